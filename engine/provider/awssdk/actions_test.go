@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/authorize"
 )
 
-// demanded returns the IAM actions that the recorded requests require, and clears that list.
-func (rec *recorder) demanded() []string {
+// takeIAMActions returns the IAM actions that the recorded requests require, and clears that list.
+func (rec *recorder) takeIAMActions() []string {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 	seen := slices.Sorted(maps.Keys(rec.seen))
@@ -21,10 +21,11 @@ func (rec *recorder) demanded() []string {
 	return seen
 }
 
-// asked runs a type's lifecycle and returns the IAM actions that deploy, plan and destroy use.
-func asked(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) Actions {
+// observedIAMActions runs a type's lifecycle and returns the IAM actions that deploy, plan and
+// destroy use.
+func observedIAMActions(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) Actions {
 	t.Helper()
-	s := samples(r, typ, peculiarities[r.Type])[0].sample()
+	s := samples(r, typ, sampleRulesByType[r.Type])[0].sample()
 	request := &provider.Request{
 		Session: rec.session(), Stack: stack, LogicalID: "Res", Type: r.Type, Name: "made", NameProperty: r.Name,
 		Token: "token", Properties: s.props,
@@ -47,14 +48,14 @@ func asked(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) A
 	if r.Attributes != nil {
 		_, _ = r.Attributes(t.Context(), request)
 	}
-	a := Actions{Deploy: rec.demanded()}
+	a := Actions{Deploy: rec.takeIAMActions()}
 	if r.Lookup != nil {
 		_, _ = r.Lookup(t.Context(), request)
 	}
 	if r.Lookups != nil {
 		_, _ = r.Lookups(t.Context(), []*provider.Request{request})
 	}
-	a.Plan = rec.demanded()
+	a.Plan = rec.takeIAMActions()
 	rec.take()
 	// Before the engine repeats a delete, it looks up which resource has the name, so a destroy
 	// needs those permissions too.
@@ -68,7 +69,7 @@ func asked(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) A
 	if _, err := d.Delete(t.Context(), request); err != nil {
 		t.Errorf("delete: %v", err)
 	}
-	a.Destroy = rec.demanded()
+	a.Destroy = rec.takeIAMActions()
 	rec.take()
 	a.Deploy = slices.Concat(a.Deploy, a.Plan, a.Destroy)
 	return a

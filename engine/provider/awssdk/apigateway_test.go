@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestRestAPI(t *testing.T) {
+func TestRestAPIIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -26,7 +26,7 @@ func TestRestAPI(t *testing.T) {
 		}
 		return []any{*out.Name, aws.ToString(out.Description), string(out.ApiKeySource), out.Tags["a"], string(out.EndpointConfiguration.Types[0])}, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGateway::RestApi",
 		steps: []step{
 			{"create", `{"Name": "Shop", "Description": "d", "ApiKeySourceType": "AUTHORIZER", "MinimumCompressionSize": 5,
@@ -48,7 +48,7 @@ func TestRestAPI(t *testing.T) {
 // have that response, so it must read the ID from AWS.
 func TestRestAPIRootResourceIDIsReturned(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::ApiGateway::RestApi"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::ApiGateway::RestApi"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "Api", Type: "AWS::ApiGateway::RestApi", Properties: object(t, `{"Name": "Rooted"}`)}
 	made, err := d.Create(t.Context(), r)
 	if err != nil {
@@ -66,7 +66,7 @@ func TestRestAPIRootResourceIDIsReturned(t *testing.T) {
 
 // An OpenAPI definition creates the API's resources and methods. A property such as Name takes
 // precedence over the definition.
-func TestRestAPIDefinition(t *testing.T) {
+func TestRestAPIIsCreatedFromOpenAPIDefinition(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
 	body := `{"openapi": "3.0.1", "info": {"title": "Defined", "version": "1"}, "paths": {"/pets": {"get": {"responses": {"200": {"description": "ok"}}}}}}`
@@ -85,7 +85,7 @@ func TestRestAPIDefinition(t *testing.T) {
 		"Named otherwise": `{"Name": "Named otherwise", "Body": ` + body + `}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			life{
+			lifecycleTest{
 				typ: "AWS::ApiGateway::RestApi",
 				steps: []step{{"create", props, func(ctx context.Context, id string) (any, error) {
 					out, err := c.GetRestApi(ctx, &apigateway.GetRestApiInput{RestApiId: &id})
@@ -111,7 +111,7 @@ func TestRestAPIDefinition(t *testing.T) {
 
 // Checks the generated patch operations directly, because the emulator either does not report their
 // effect or applies them differently from AWS.
-func TestAPIGatewayPatchOperations(t *testing.T) {
+func TestAPIGatewayPropertyChangesBecomePatchOperations(t *testing.T) {
 	show := func(p patch) (out []string) {
 		for _, o := range p {
 			v := "-"
@@ -193,11 +193,11 @@ func anAPI(t *testing.T, c *apigateway.Client) (api, root string) {
 	return *out.Id, *resources.Items[0].Id
 }
 
-func TestRestResource(t *testing.T) {
+func TestRestAPIResourceIsCreatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
 	api, root := anAPI(t, c)
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGateway::Resource",
 		steps: []step{{"create", `{"RestApiId": "` + api + `", "ParentId": "` + root + `", "PathPart": "{id+}"}`,
 			func(ctx context.Context, id string) (any, error) {
@@ -217,7 +217,7 @@ func TestRestResource(t *testing.T) {
 
 // A method's physical ID is "apiID|resourceID|HTTPMethod", because API Gateway needs all three to
 // identify it.
-func TestRestMethod(t *testing.T) {
+func TestRestAPIMethodIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
 	api, root := anAPI(t, c)
@@ -246,7 +246,7 @@ func TestRestMethod(t *testing.T) {
 		return got, nil
 	}
 	base := `{"RestApiId": "` + api + `", "ResourceId": "` + root + `", "HttpMethod": "POST"`
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGateway::Method", id: api + "|" + root + "|POST",
 		steps: []step{
 			{"create", base + `, "ApiKeyRequired": true, "AuthorizationType": "AWS_IAM",
@@ -268,10 +268,10 @@ func TestRestMethod(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestRestMethodResumed(t *testing.T) {
+func TestInterruptedRestAPIMethodCreateCanBeResumed(t *testing.T) {
 	s := emulated(t)
 	api, root := anAPI(t, apigateway.NewFromConfig(s.Config))
-	d := provider.Drive(describe(t, "AWS::ApiGateway::Method"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::ApiGateway::Method"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "M", Type: "AWS::ApiGateway::Method", Properties: object(t,
 		`{"RestApiId": "`+api+`", "ResourceId": "`+root+`", "HttpMethod": "GET", "MethodResponses": [{"StatusCode": "200"}],
 			"Integration": {"Type": "MOCK", "IntegrationResponses": [{"StatusCode": "200"}]}}`)}
@@ -284,17 +284,17 @@ func TestRestMethodResumed(t *testing.T) {
 	}
 }
 
-func TestRestDeploymentAndStage(t *testing.T) {
+func TestRestDeploymentAndStageAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
 	api, root := anAPI(t, c)
-	method := provider.Drive(describe(t, "AWS::ApiGateway::Method"), nil)
+	method := provider.Drive(resourceDefinition(t, "AWS::ApiGateway::Method"), nil)
 	_, err := method.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "M", Type: "AWS::ApiGateway::Method", Properties: object(t,
 		`{"RestApiId": "`+api+`", "ResourceId": "`+root+`", "HttpMethod": "GET", "Integration": {"Type": "MOCK"}}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGateway::Deployment",
 		steps: []step{{"create", `{"RestApiId": "` + api + `", "Description": "d", "StageName": "own",
 			"StageDescription": {"Description": "s", "Variables": {"v": "1"}, "MetricsEnabled": true}}`,
@@ -332,7 +332,7 @@ func TestRestDeploymentAndStage(t *testing.T) {
 		return got, nil
 	}
 	base := `{"RestApiId": "` + api + `", "StageName": "prod", "DeploymentId": "`
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGateway::Stage", id: "prod",
 		steps: []step{
 			{"create", base + ids[0] + `", "Description": "d", "TracingEnabled": true, "Variables": {"v": "1"}, "Tags": [{"Key": "a", "Value": "1"}],
@@ -356,7 +356,7 @@ func TestRestDeploymentAndStage(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestRestAuthorizerAndAccount(t *testing.T) {
+func TestRestAuthorizerAndAccountAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
 	api, _ := anAPI(t, c)
@@ -371,7 +371,7 @@ func TestRestAuthorizerAndAccount(t *testing.T) {
 		return []any{*out.Name, *out.IdentitySource, *out.AuthorizerResultTtlInSeconds}, nil
 	}
 	base := `{"RestApiId": "` + api + `", "Type": "TOKEN", "AuthorizerUri": "arn:aws:apigateway:eu-west-1:lambda:path/f", "IdentitySource": "method.request.header.`
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGateway::Authorizer",
 		steps: []step{
 			{"create", base + `A", "Name": "a", "AuthorizerResultTtlInSeconds": 10}`, seen, []any{"a", "method.request.header.A", int32(10)}},
@@ -382,7 +382,7 @@ func TestRestAuthorizerAndAccount(t *testing.T) {
 		noRead: true, deletedOnce: true,
 	}.run(t, s)
 
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGateway::Account", id: "ApiGatewayAccount",
 		attributes: map[string]string{"Id": "ApiGatewayAccount"},
 		steps: []step{

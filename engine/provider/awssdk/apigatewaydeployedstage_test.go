@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestCredentialsOfAnotherOwnersStageAreNotStored(t *testing.T) {
+func TestSecretsInOverwrittenStageVariablesAreNotStored(t *testing.T) {
 	variables := value.NewObject("apiKey", "new", "database", "new", "alias", "new")
 	stored := value.JSON(overwrittenSettings(value.NewObject("StageDescription", value.NewObject("Variables", variables)), &apigateway.GetStageOutput{
 		DeploymentId: new("abc123"),

@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestHTTPAPI(t *testing.T) {
+func TestHTTPAPIIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigatewayv2.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -29,7 +29,7 @@ func TestHTTPAPI(t *testing.T) {
 		return got, nil
 	}
 	const owner = "0123456789abcdef0123456789abcdef"
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGatewayV2::Api",
 		steps: []step{
 			{"create", `{"Name": "Shop", "ProtocolType": "HTTP", "Description": "d", "Version": "1", "CorsConfiguration": {"AllowOrigins": ["*"]}, "Tags": {"a": "1"}}`, seen,
@@ -46,7 +46,7 @@ func TestHTTPAPI(t *testing.T) {
 		noRead: true,
 	}.run(t, s)
 
-	d := provider.Drive(describe(t, "AWS::ApiGatewayV2::Api"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::ApiGatewayV2::Api"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "Api", Type: "AWS::ApiGatewayV2::Api", Properties: object(t, `{"Name": "Known", "ProtocolType": "HTTP"}`)}
 	made, err := d.Create(t.Context(), r)
 	if err != nil {
@@ -72,10 +72,10 @@ func TestHTTPAPI(t *testing.T) {
 	}
 }
 
-func TestHTTPAPIDefinition(t *testing.T) {
+func TestHTTPAPIIsCreatedFromOpenAPIDefinition(t *testing.T) {
 	s := emulated(t)
 	c := apigatewayv2.NewFromConfig(s.Config)
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGatewayV2::Api",
 		steps: []step{{"create", `{"Body": {"openapi": "3.0.1", "info": {"title": "Defined", "version": "1"}, "paths": {"/pets": {"get": {"x-amazon-apigateway-integration": {"type": "HTTP_PROXY", "httpMethod": "GET", "uri": "https://example.com"}}}}}}`,
 			func(ctx context.Context, id string) (any, error) {
@@ -106,7 +106,7 @@ func anHTTPAPI(t *testing.T, c *apigatewayv2.Client) string {
 	return *out.ApiId
 }
 
-func TestHTTPIntegrationAndRoute(t *testing.T) {
+func TestHTTPIntegrationAndRouteAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigatewayv2.NewFromConfig(s.Config)
 	api := anHTTPAPI(t, c)
@@ -121,7 +121,7 @@ func TestHTTPIntegrationAndRoute(t *testing.T) {
 		return []any{aws.ToString(out.Description), *out.IntegrationUri, out.RequestParameters, out.ResponseParameters["200"]["append:header.a"]}, nil
 	}
 	base := `{"ApiId": "` + api + `", "IntegrationType": "HTTP_PROXY", "IntegrationMethod": "GET", "PayloadFormatVersion": "1.0", "IntegrationUri": "https://example.com/`
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGatewayV2::Integration",
 		steps: []step{
 			{"create", base + `a", "Description": "d", "RequestParameters": {"append:header.x": "1", "append:header.y": "2"},
@@ -144,7 +144,7 @@ func TestHTTPIntegrationAndRoute(t *testing.T) {
 		}
 		return []any{*out.RouteKey, aws.ToString(out.Target), aws.ToString(out.OperationName), string(out.AuthorizationType), len(out.RequestParameters)}, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGatewayV2::Route",
 		steps: []step{
 			{"create", `{"ApiId": "` + api + `", "RouteKey": "GET /a", "Target": "integrations/x", "OperationName": "a", "AuthorizationType": "AWS_IAM",
@@ -158,7 +158,7 @@ func TestHTTPIntegrationAndRoute(t *testing.T) {
 }
 
 // The test sets noFind because the emulator cannot list authorizers.
-func TestHTTPAuthorizer(t *testing.T) {
+func TestHTTPAPIAuthorizerIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigatewayv2.NewFromConfig(s.Config)
 	api := anHTTPAPI(t, c)
@@ -173,7 +173,7 @@ func TestHTTPAuthorizer(t *testing.T) {
 		return []any{*out.Name, *out.JwtConfiguration.Issuer, out.IdentitySource}, nil
 	}
 	base := `{"ApiId": "` + api + `", "AuthorizerType": "JWT", "IdentitySource": ["$request.header.Authorization"], "Name": "`
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGatewayV2::Authorizer",
 		steps: []step{
 			{"create", base + `a", "JwtConfiguration": {"Issuer": "https://example.com/a", "Audience": ["x"]}}`, seen, []any{"a", "https://example.com/a", []string{"$request.header.Authorization"}}},
@@ -186,14 +186,14 @@ func TestHTTPAuthorizer(t *testing.T) {
 
 // The emulator does not implement UpdateStage, so the test checks the update's SDK input instead of
 // sending it.
-func TestHTTPStage(t *testing.T) {
+func TestHTTPAPIStageIsCreatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := apigatewayv2.NewFromConfig(s.Config)
 	api := anHTTPAPI(t, c)
 	get := func(ctx context.Context, id string) (*apigatewayv2.GetStageOutput, error) {
 		return c.GetStage(ctx, &apigatewayv2.GetStageInput{ApiId: &api, StageName: &id})
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::ApiGatewayV2::Stage", id: "$default",
 		steps: []step{
 			{"create", `{"ApiId": "` + api + `", "StageName": "$default", "AutoDeploy": true, "StageVariables": {"v": "1"}, "Tags": {"a": "1"},

@@ -12,7 +12,7 @@ import (
 // Data sources, resolvers and API keys get the same physical IDs as in the cdkd CLI, such as
 // "apiID|name". Imports and deletes also accept the ARN, which is the physical ID in
 // CloudFormation.
-func TestAppSyncChildIDs(t *testing.T) {
+func TestAppSyncChildResourcesAcceptCompositeIDsAndARNs(t *testing.T) {
 	const api = "arn:aws:appsync:eu-west-1:123456789012:apis/a"
 	rec := startRecorder(t)
 	for _, tt := range []struct{ typ, props, id, attribute, arn, deletes string }{
@@ -22,7 +22,7 @@ func TestAppSyncChildIDs(t *testing.T) {
 	} {
 		t.Run(tt.typ, func(t *testing.T) {
 			r := &provider.Request{Session: rec.session(), Stack: stack, LogicalID: "Res", Type: "AWS::AppSync::" + tt.typ, Properties: object(t, tt.props)}
-			d := provider.Drive(describe(t, r.Type), nil)
+			d := provider.Drive(resourceDefinition(t, r.Type), nil)
 			made, err := d.Create(t.Context(), r)
 			if err != nil || made.PhysicalID != tt.id || made.Attributes.String(tt.attribute) != tt.arn {
 				t.Errorf("created %q with ARN %q, error %v; want the composite ID and its ARN", made.PhysicalID, made.Attributes.String(tt.attribute), err)
@@ -41,13 +41,13 @@ func TestAppSyncChildIDs(t *testing.T) {
 	}
 }
 
-func TestAppSyncAPIKey(t *testing.T) {
+func TestAppSyncAPIKeyIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	// The emulator returns fractional timestamps, which the SDK cannot parse.
 	defer moto.RemoveFault(moto.AddFault(sandbox.Fault{Service: "appsync", Replace: [2]string{".0", ""}}))
-	api := lastSegment(made(t, s, "AWS::AppSync::GraphQLApi", "", `{"Name": "keyed", "AuthenticationType": "API_KEY"}`), "/")
-	life{typ: "AWS::AppSync::ApiKey", deletedOnce: true, steps: []step{
+	api := lastSegment(createPrerequisite(t, s, "AWS::AppSync::GraphQLApi", "", `{"Name": "keyed", "AuthenticationType": "API_KEY"}`), "/")
+	lifecycleTest{typ: "AWS::AppSync::ApiKey", deletedOnce: true, steps: []step{
 		{name: "described", props: fmt.Sprintf(`{"ApiId": %q, "Description": "one"}`, api)},
-		{name: "described otherwise", props: fmt.Sprintf(`{"ApiId": %q, "Description": "two"}`, api)},
+		{name: "change the description", props: fmt.Sprintf(`{"ApiId": %q, "Description": "two"}`, api)},
 	}}.run(t, s)
 }

@@ -15,15 +15,15 @@ import (
 // the template changes that size.
 func TestAutoScalingUpdateKeepsScaledCapacity(t *testing.T) {
 	s := emulated(t)
-	vpc := made(t, s, "AWS::EC2::VPC", "", `{"CidrBlock": "10.7.0.0/16"}`)
-	subnet := made(t, s, "AWS::EC2::Subnet", "", fmt.Sprintf(`{"VpcId": %q, "CidrBlock": "10.7.0.0/24"}`, vpc))
-	template := made(t, s, "AWS::EC2::LaunchTemplate", "", `{"LaunchTemplateName": "scaled", "LaunchTemplateData": {"ImageId": "ami-12c6146b", "InstanceType": "t3.micro"}}`)
+	vpc := createPrerequisite(t, s, "AWS::EC2::VPC", "", `{"CidrBlock": "10.7.0.0/16"}`)
+	subnet := createPrerequisite(t, s, "AWS::EC2::Subnet", "", fmt.Sprintf(`{"VpcId": %q, "CidrBlock": "10.7.0.0/24"}`, vpc))
+	template := createPrerequisite(t, s, "AWS::EC2::LaunchTemplate", "", `{"LaunchTemplateName": "scaled", "LaunchTemplateData": {"ImageId": "ami-12c6146b", "InstanceType": "t3.micro"}}`)
 	props := func(max, desired, cooldown string) string {
 		return fmt.Sprintf(`{"AutoScalingGroupName": "scaled", "MinSize": "0", "MaxSize": %q, "DesiredCapacity": %q, "Cooldown": %q, "VPCZoneIdentifier": [%q], "LaunchTemplate": {"LaunchTemplateId": %q, "Version": "1"}}`,
 			max, desired, cooldown, subnet, template)
 	}
 	now := props("4", "0", "300")
-	made(t, s, "AWS::AutoScaling::AutoScalingGroup", "scaled", now)
+	createPrerequisite(t, s, "AWS::AutoScaling::AutoScalingGroup", "scaled", now)
 	client := scalingClient(s)
 	if _, err := client.SetDesiredCapacity(t.Context(), &autoscaling.SetDesiredCapacityInput{AutoScalingGroupName: aws.String("scaled"), DesiredCapacity: aws.Int32(2)}); err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func TestAutoScalingUpdateKeepsScaledCapacity(t *testing.T) {
 		{props("5", "0", "60"), []int32{0, 5, 2}},
 		{props("5", "1", "60"), []int32{0, 5, 1}},
 	} {
-		_, err := provider.Drive(describe(t, "AWS::AutoScaling::AutoScalingGroup"), nil).Update(t.Context(), &provider.Request{
+		_, err := provider.Drive(resourceDefinition(t, "AWS::AutoScaling::AutoScalingGroup"), nil).Update(t.Context(), &provider.Request{
 			Session: s, Stack: stack, LogicalID: "Group", Type: "AWS::AutoScaling::AutoScalingGroup", PhysicalID: "scaled",
 			Properties: object(t, step.props), Previous: object(t, now),
 		})

@@ -9,7 +9,7 @@ import (
 
 // Some attributes, such as a queue's ARN, can be computed before the resource exists. They must
 // match the values that AWS assigns.
-func TestAttributesKnownBeforeCreate(t *testing.T) {
+func TestPredictableAttributesAreKnownBeforeCreate(t *testing.T) {
 	for name, test := range map[string]struct {
 		typ, name, props string
 		attribute, want  string // want is "" if the attribute is not known yet
@@ -28,7 +28,7 @@ func TestAttributesKnownBeforeCreate(t *testing.T) {
 		"key":                          {"AWS::KMS::Key", "", `{}`, "Arn", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			known := provider.Drive(describe(t, test.typ), nil).Known(&provider.Request{
+			known := provider.Drive(resourceDefinition(t, test.typ), nil).Known(&provider.Request{
 				Stack: stack, LogicalID: "Res", Type: test.typ, Name: test.name, Properties: object(t, test.props),
 			})
 			if got, _ := value.Text(known.Value(test.attribute)); got != test.want {

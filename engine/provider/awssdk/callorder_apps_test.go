@@ -9,7 +9,7 @@ import (
 
 // Each case's name starts with the source of the expected behavior: a file in internal/service of
 // hashicorp/terraform-provider-aws.
-func TestOrderOfAPIGatewayCalls(t *testing.T) {
+func TestAPIGatewayCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		private     = `{"Body": {"v": %d}, "Policy": "deny", "EndpointConfiguration": {"Types": ["PRIVATE"]%s}}`
 		endpoints   = `, "VpcEndpointIds": ["declared"]`
@@ -71,7 +71,7 @@ func TestOrderOfAPIGatewayCalls(t *testing.T) {
 	})
 }
 
-func TestOrderOfApplicationServiceAPICalls(t *testing.T) {
+func TestApplicationServiceCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		totp  = `{"MfaConfiguration": %q, "EnabledMfas": ["SOFTWARE_TOKEN_MFA"]}`
 		sms   = `{"MfaConfiguration": %q, "SmsConfiguration": {"SnsCallerArn": "r"}}`
@@ -86,11 +86,11 @@ func TestOrderOfApplicationServiceAPICalls(t *testing.T) {
 			typ: "Cognito::UserPool", before: f(totp, "OPTIONAL"), after: f(totp, "ON"),
 			calls: "UpdateUserPool SetUserPoolMfaConfig", has: []string{`"OPTIONAL"`, `"ON","SoftwareTokenMfaConfiguration"`},
 		},
-		"cognitoidp/user_pool.go: also with the default factor": {
+		"cognitoidp/user_pool.go: required SMS MFA is set through its own call": {
 			typ: "Cognito::UserPool", before: f(sms, "OFF"), after: f(sms, "ON"),
 			calls: "UpdateUserPool SetUserPoolMfaConfig", has: []string{`"OFF"`, `"ON","SmsMfaConfiguration"`},
 		},
-		"cognitoidp/user_pool.go: and after a create": {
+		"cognitoidp/user_pool.go: required MFA is set after the create": {
 			typ: "Cognito::UserPool", after: f(totp, "ON"), responses: responses{"CreateUserPool": {`{"UserPool": {"Id": "p"}}`}},
 			calls: "CreateUserPool SetUserPoolMfaConfig", has: []string{`{"PoolName":"res"}`},
 		},

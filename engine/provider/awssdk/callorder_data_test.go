@@ -9,7 +9,7 @@ import (
 // internal/service of hashicorp/terraform-provider-aws, or "handler" for CloudFormation's own
 // resource handler.
 
-func TestOrderOfDatabaseCalls(t *testing.T) {
+func TestDatabaseCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		instance    = `{"DBInstances": [{"DBInstanceStatus": "available"}]}`
 		cluster     = `{"DBClusters": [{"Status": "available"}]}`
@@ -27,7 +27,7 @@ func TestOrderOfDatabaseCalls(t *testing.T) {
 			responses: instanceReads(`"ReadReplicaSourceDBInstanceIdentifier": "s", "BackupRetentionPeriod": 14, "PreferredBackupWindow": "w"`, `"MultiAZ": false`),
 			has:       []string{"PromoteReadReplica&BackupRetentionPeriod=14", "PreferredBackupWindow=w"},
 		},
-		"rds/instance.go: and enables the backups that the template adds": {
+		"rds/instance.go: a promotion enables the backups that the template adds": {
 			typ: "RDS::DBInstance", before: `{"SourceDBInstanceIdentifier": "s"}`, after: `{"BackupRetentionPeriod": 7}`,
 			responses: instanceReads(`"ReadReplicaSourceDBInstanceIdentifier": "s", "BackupRetentionPeriod": 0`, `"MultiAZ": false`),
 			has:       []string{"PromoteReadReplica", "BackupRetentionPeriod=7"}, lacks: []string{"BackupRetentionPeriod=0"},
@@ -39,7 +39,7 @@ func TestOrderOfDatabaseCalls(t *testing.T) {
 			}},
 			has: []string{"DBInstanceIdentifier=res&Source", "ApplyImmediately=true&DBInstanceIdentifier=res&DBParameterGroupName=g"},
 		},
-		"rds/instance.go: or has it already": {
+		"rds/instance.go: a replica that already has its parameter group is not rebooted": {
 			typ: "RDS::DBInstance", after: replica,
 			responses: responses{"DescribeDBInstances": {instance}, "CreateDBInstanceReadReplica": {newInstance}, "ModifyDBInstance": {noChange}},
 			lacks:     []string{"Reboot"},
@@ -47,10 +47,10 @@ func TestOrderOfDatabaseCalls(t *testing.T) {
 		"rds/instance.go: allowing an upgrade is no modification": {
 			typ: "RDS::DBInstance", before: `{}`, after: `{"AllowMajorVersionUpgrade": true}`, responses: unmodified,
 		},
-		"rds/instance.go: but an ignored setting is an error": {
+		"rds/instance.go: an ignored setting is an error": {
 			typ: "RDS::DBInstance", before: `{"VPCSecurityGroups": ["g"]}`, after: `{"VPCSecurityGroups": []}`, responses: unmodified, err: "No modifications",
 		},
-		"rds/instance.go: the secret's key needs its switch": {
+		"rds/instance.go: the secret's key is sent with ManageMasterUserPassword": {
 			typ: "RDS::DBInstance", before: `{"ManageMasterUserPassword": true}`, after: `{"ManageMasterUserPassword": true, "MasterUserSecret": {"KmsKeyId": "k"}}`,
 			responses: responses{"DescribeDBInstances": {instance}}, has: []string{"ManageMasterUserPassword=true&MasterUserSecretKmsKeyId=k"},
 		},
@@ -58,7 +58,7 @@ func TestOrderOfDatabaseCalls(t *testing.T) {
 			typ: "RDS::DBInstance", before: "{" + oldRole + "}", after: "{" + newRole + "}", responses: instanceReads(oldRole, `"AssociatedRoles": []`),
 			calls: "RemoveRoleFromDBInstance DescribeDBInstances DescribeDBInstances AddRoleToDBInstance",
 		},
-		"rds/cluster_role_association.go: in a cluster too": {
+		"rds/cluster_role_association.go: a cluster's role is removed before the next is added": {
 			typ: "RDS::DBCluster", before: "{" + oldRole + "}", after: "{" + newRole + "}", responses: responses{"DescribeDBClusters": {clusterRead(oldRole), cluster}},
 			calls: "RemoveRoleFromDBCluster DescribeDBClusters DescribeDBClusters AddRoleToDBCluster",
 		},
@@ -100,7 +100,7 @@ func TestOrderOfDatabaseCalls(t *testing.T) {
 	})
 }
 
-func TestOrderOfTableAndStreamCalls(t *testing.T) {
+func TestTableAndStreamCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		updated      = `{"TableDescription": {}}`
 		activeTable  = `{"Table": {"TableStatus": "ACTIVE"}}`
@@ -125,7 +125,7 @@ func TestOrderOfTableAndStreamCalls(t *testing.T) {
 		"dynamodb/contributor_insights.go: enabling is asynchronous": {
 			typ: "DynamoDB::Table", before: `{}`, after: insights, responses: insightsBecome(`{"ContributorInsightsStatus": "ENABLED"}`), lacks: []string{"Contributor Insights"},
 		},
-		"dynamodb/contributor_insights.go: and can fail": {
+		"dynamodb/contributor_insights.go: an asynchronous failure fails the update": {
 			typ: "DynamoDB::Table", before: `{}`, after: insights, err: "rule limit",
 			responses: insightsBecome(`{"ContributorInsightsStatus": "FAILED", "FailureException": {"ExceptionDescription": "rule limit reached"}}`),
 		},
@@ -149,7 +149,7 @@ func TestOrderOfTableAndStreamCalls(t *testing.T) {
 			typ: "DynamoDB::Table", before: `{}`, after: `{"BillingMode": "PAY_PER_REQUEST", "DeletionProtectionEnabled": true}`,
 			responses: responses{"UpdateTable": {updated, updated}, "DescribeTable": slowly(`{"Table": {"TableStatus": "UPDATING"}}`, activeTable)},
 		},
-		"kinesis/stream.go: so may resharding": {
+		"kinesis/stream.go: resharding may take the whole timeout": {
 			typ: "Kinesis::Stream", before: `{"ShardCount": 1}`, after: `{"ShardCount": 2}`,
 			responses: responses{"DescribeStreamSummary": slowly(`{"StreamDescriptionSummary": {"StreamStatus": "UPDATING"}}`, activeStream)},
 		},
@@ -178,7 +178,7 @@ func TestOrderOfTableAndStreamCalls(t *testing.T) {
 	})
 }
 
-func TestOrderOfBucketAndRepositoryCalls(t *testing.T) {
+func TestS3AndECRCallsAreSentInRequiredOrder(t *testing.T) {
 	const retention = `"ObjectLockConfiguration": {"Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}}`
 	replicated := func(scope string) string {
 		return `{"VersioningConfiguration": {"Status": "Enabled"},
@@ -192,10 +192,10 @@ func TestOrderOfBucketAndRepositoryCalls(t *testing.T) {
 		"s3/bucket_replication_configuration.go: a filter needs a priority": {
 			typ: "S3::Bucket", before: `{}`, after: replicated(`"Filter": {"Prefix": "p"},`), has: []string{"<Priority>0<"}, lacks: []string{"<Prefix></Prefix>"},
 		},
-		"s3/bucket_object_lock_configuration.go: a retention rule needs the switch": {
+		"s3/bucket_object_lock_configuration.go: a retention rule is sent with ObjectLockEnabled": {
 			typ: "S3::Bucket", after: `{"ObjectLockEnabled": true, ` + retention + `}`, has: []string{"<ObjectLockEnabled>Enabled<"},
 		},
-		"s3/bucket_object_lock_configuration.go: but does not lock a bucket by itself": {
+		"s3/bucket_object_lock_configuration.go: a retention rule alone does not enable Object Lock": {
 			typ: "S3::Bucket", before: `{}`, after: `{` + retention + `}`, lacks: []string{"ObjectLockEnabled"},
 		},
 		"s3/bucket_lifecycle_configuration.go: a rule has a filter and one kind of expiration": {
@@ -216,7 +216,7 @@ func TestOrderOfBucketAndRepositoryCalls(t *testing.T) {
 	runExchanges(t, cases)
 }
 
-func TestOrderOfSecurityAndAuditCalls(t *testing.T) {
+func TestSecurityServiceCallsAreSentInRequiredOrder(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"cloudtrail/cloudtrail.go: an empty list is the default selector": {
 			typ: "CloudTrail::Trail", after: `{"S3BucketName": "b", "IsLogging": true, "EventSelectors": []}`, responses: responses{"CreateTrail": {`{"TrailARN": "trail/t"}`}},
@@ -240,7 +240,7 @@ func TestOrderOfSecurityAndAuditCalls(t *testing.T) {
 			typ: "IAM::User", before: `{"Policies": [{"PolicyName": "p"}], "ManagedPolicyArns": ["m"], "LoginProfile": {"Password": "p"}}`, after: `{}`,
 			responses: responses{"DeleteUserPolicy": {"!NoSuchEntity"}, "DetachUserPolicy": {"!NoSuchEntity"}, "DeleteLoginProfile": {"!NoSuchEntity"}},
 		},
-		"iam/group_policy.go, group_policy_attachment.go: of a group too": {
+		"iam/group_policy.go, group_policy_attachment.go: a group's removed policies may be absent": {
 			typ: "IAM::Group", before: `{"Policies": [{"PolicyName": "p"}], "ManagedPolicyArns": ["m"]}`, after: `{}`,
 			responses: responses{"DeleteGroupPolicy": {"!NoSuchEntity"}, "DetachGroupPolicy": {"!NoSuchEntity"}},
 		},

@@ -12,7 +12,7 @@ import (
 // If a case's name starts with a file name, the expected behavior comes from that file in
 // internal/service of hashicorp/terraform-provider-aws.
 
-func TestVPCCallOrder(t *testing.T) {
+func TestVPCCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		address = `{"NatGatewayAddresses": [{"AllocationId": %q, "Status": %q}]}`
 		gateway = `{"NatGateways": [{"State": "available", "NatGatewayAddresses": [%s]}]}`
@@ -57,7 +57,7 @@ func TestVPCCallOrder(t *testing.T) {
 	})
 }
 
-func TestInstanceCallOrder(t *testing.T) {
+func TestEC2InstanceCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		instance     = `{"Reservations": [{"Instances": [{"State": {"Name": %q}}]}]}`
 		disk         = `{"Reservations": [{"Instances": [{"BlockDeviceMappings": [{"Ebs": {"VolumeId": %q, "Status": "detaching"}}]}]}]}`
@@ -102,7 +102,7 @@ func TestInstanceCallOrder(t *testing.T) {
 	})
 }
 
-func TestRejectedInstanceRestartIsNotSkipped(t *testing.T) {
+func TestThrottledInstanceRestartIsRetriedOrFailsTheUpdate(t *testing.T) {
 	const instance = `{"Reservations": [{"Instances": [{"State": {"Name": %q}}]}]}`
 	for rejections, finalState := range map[int]string{2: "running", 100: "stopped"} {
 		withFakeAWS(t, nil, func(f *fakeAWS) {
@@ -117,7 +117,7 @@ func TestRejectedInstanceRestartIsNotSkipped(t *testing.T) {
 	}
 }
 
-func TestLoadBalancingCallOrder(t *testing.T) {
+func TestELBAndAutoScalingCallsAreSentInRequiredOrder(t *testing.T) {
 	const certificate = `{"ListenerArn": "l", "Certificates": [{"CertificateArn": "a"}]}`
 	removal := func(failure string) responses {
 		return responses{"DescribeListenerCertificates": {certificate}, "RemoveListenerCertificates": {failure}}
@@ -180,7 +180,7 @@ func TestLoadBalancingCallOrder(t *testing.T) {
 	})
 }
 
-func TestDNSAndEdgeCallOrder(t *testing.T) {
+func TestDNSAndCloudFrontCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		dns          = `"DnsConfig": {"DnsRecords": [{"Type": "A", "TTL": 7}]}`
 		operation    = `{"OperationId": "o"}`
@@ -207,7 +207,7 @@ func TestDNSAndEdgeCallOrder(t *testing.T) {
 			responses: responses{"GetDistributionConfig": {config}, "GetDistribution": {deployed}, "UpdateDistribution": failing(1, "PreconditionFailed: stale", "{}")},
 			calls:     "GetDistributionConfig UpdateDistribution GetDistributionConfig UpdateDistribution",
 		},
-		"cloudfront/distribution.go: so does a delete": {
+		"cloudfront/distribution.go: a delete reads a stale ETag again": {
 			typ: "CloudFront::Distribution", before: `{}`,
 			responses: responses{"GetDistributionConfig": {config}, "GetDistribution": {deployed}, "DeleteDistribution": failing(1, "PreconditionFailed: stale", "{}")},
 			calls:     "GetDistributionConfig GetDistribution GetDistributionConfig DeleteDistribution GetDistributionConfig DeleteDistribution",

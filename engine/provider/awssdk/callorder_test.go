@@ -24,7 +24,7 @@ func TestDependentAPICallsAreSentInOrder(t *testing.T) {
 			typ: "ApiGateway::Method", before: f(method, false), after: f(method, true),
 			calls: "UpdateMethod PutIntegration PutIntegrationResponse", has: []string{`"cacheKeyParameters":["method.request.querystring.user"]`},
 		},
-		"apigateway/method.go: in a rollback too": {
+		"apigateway/method.go: cache keys are restored in a rollback": {
 			typ: "ApiGateway::Method", before: f(method, true), after: f(method, false), rollback: true, calls: "UpdateMethod PutIntegration",
 		},
 		"lambda/function.go: code signing, configuration, code": {
@@ -65,7 +65,7 @@ func TestDependentAPICallsAreSentInOrder(t *testing.T) {
 		"kms/key.go: a key is enabled first": {
 			typ: "KMS::Key", before: `{"Enabled": false}`, after: `{"Enabled": true, "EnableKeyRotation": true}`, calls: "EnableKey EnableKeyRotation",
 		},
-		"kms/key.go: and disabled last": {
+		"kms/key.go: a key is disabled last": {
 			typ: "KMS::Key", before: `{}`, after: `{"Enabled": false, "EnableKeyRotation": true}`, calls: "EnableKeyRotation DisableKey",
 		},
 		"secretsmanager/secret.go: replicas are removed first": {
@@ -90,7 +90,7 @@ func TestDependentAPICallsAreSentInOrder(t *testing.T) {
 			calls: "DescribeSubnets ModifySubnetAttribute DisassociateSubnetCidrBlock DescribeSubnets AssociateSubnetCidrBlock DescribeSubnets ModifySubnetAttribute",
 			has:   []string{"Creation.Value=false", "Creation.Value=true"},
 		},
-		"ec2/vpc_subnet.go: or when a rollback finds the old block": {
+		"ec2/vpc_subnet.go: assignment resumes when a rollback finds the old block": {
 			typ: "EC2::Subnet", before: f(ipv6, "b"), after: f(ipv6, "a"), rollback: true, unsure: true,
 			responses: responses{"DescribeSubnets": {f(subnet, "a", "associated")}},
 			has:       []string{"Creation.Value=true"}, lacks: []string{"SubnetCidrBlock"},
@@ -98,7 +98,7 @@ func TestDependentAPICallsAreSentInOrder(t *testing.T) {
 	})
 }
 
-func TestEscapedMediaTypes(t *testing.T) {
+func TestEscapedBinaryMediaTypesAreNotEscapedTwice(t *testing.T) {
 	const escaped = `{"BinaryMediaTypes": ["*~1*"]}`
 	runExchanges(t, map[string]exchange{
 		"create": {typ: "ApiGateway::RestApi", after: escaped, responses: responses{"CreateRestApi": {`{"Id": "a"}`}}, has: []string{`["*/*"]`}},
@@ -110,7 +110,7 @@ func TestEscapedMediaTypes(t *testing.T) {
 	})
 }
 
-func TestDeletingASchemaDocumentNeedsForce(t *testing.T) {
+func TestOnlySSMSchemaDocumentsAreDeletedWithForce(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"schema":  {typ: "SSM::Document", before: `{"DocumentType": "ApplicationConfigurationSchema"}`, has: []string{`"Force":true`}},
 		"command": {typ: "SSM::Document", before: `{"DocumentType": "Command"}`, lacks: []string{"Force"}},

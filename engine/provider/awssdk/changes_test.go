@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestUpdatesThatUseDifferentAPICallsThanCreate(t *testing.T) {
+func TestPropertyChangesUseTheirDedicatedAPICalls(t *testing.T) {
 	rec := startRecorder(t)
 	for name, test := range map[string]struct {
 		typ, before, after string
@@ -43,7 +43,7 @@ func TestUpdatesThatUseDifferentAPICallsThanCreate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			rec.take()
-			_, err := provider.Drive(describe(t, test.typ), nil).Update(t.Context(), &provider.Request{
+			_, err := provider.Drive(resourceDefinition(t, test.typ), nil).Update(t.Context(), &provider.Request{
 				Session: rec.session(), Stack: stack, LogicalID: "Res", Type: test.typ, PhysicalID: "made",
 				Previous: object(t, test.before), Properties: object(t, test.after),
 			})
@@ -61,15 +61,15 @@ func TestUpdatesThatUseDifferentAPICallsThanCreate(t *testing.T) {
 func TestDatabaseDeleteTakesFinalSnapshotOnlyOnRequest(t *testing.T) {
 	rec := startRecorder(t)
 	for name, test := range map[string]struct{ typ, props, snapshot, want string }{
-		"a database's":         {"AWS::RDS::DBInstance", `{}`, "db-final", "FinalDBSnapshotIdentifier=db-final"},
-		"a cluster's":          {"AWS::RDS::DBCluster", `{}`, "db-final", "FinalDBSnapshotIdentifier=db-final"},
+		"a DB instance":        {"AWS::RDS::DBInstance", `{}`, "db-final", "FinalDBSnapshotIdentifier=db-final"},
+		"a DB cluster":         {"AWS::RDS::DBCluster", `{}`, "db-final", "FinalDBSnapshotIdentifier=db-final"},
 		"none":                 {"AWS::RDS::DBInstance", `{}`, "", "SkipFinalSnapshot=true"},
 		"a cluster's database": {"AWS::RDS::DBInstance", `{"DBClusterIdentifier": "c"}`, "db-final", "SkipFinalSnapshot=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rec.take()
 			rec.gone = "DBInstanceNotFound"
-			_, err := provider.Drive(describe(t, test.typ), nil).Delete(t.Context(), &provider.Request{
+			_, err := provider.Drive(resourceDefinition(t, test.typ), nil).Delete(t.Context(), &provider.Request{
 				Session: rec.session(), Stack: stack, LogicalID: "Res", Type: test.typ, PhysicalID: "db",
 				Properties: object(t, test.props), FinalSnapshot: test.snapshot,
 			})
@@ -103,7 +103,7 @@ func TestDatabaseChangesApplyImmediately(t *testing.T) {
 			}
 			t.Run(typ+" "+name, func(t *testing.T) {
 				rec.take()
-				_, err := provider.Drive(describe(t, typ), nil).Update(t.Context(), &provider.Request{
+				_, err := provider.Drive(resourceDefinition(t, typ), nil).Update(t.Context(), &provider.Request{
 					Session: rec.session(), Stack: stack, LogicalID: "Res", Type: typ, PhysicalID: "db",
 					Previous: object(t, `{"EngineVersion": "16.1"}`), Properties: object(t, test.after),
 				})
@@ -160,7 +160,7 @@ func TestValuesThatAWSWouldKeepOrOmitAreSentExplicitly(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := &provider.Request{Session: rec.session(), Stack: stack, LogicalID: strings.Repeat("R", 70), Type: "AWS::" + test.typ, Name: "made", Properties: object(t, test.after)}
 			var err error
-			if d := provider.Drive(describe(t, r.Type), nil); test.before == "" {
+			if d := provider.Drive(resourceDefinition(t, r.Type), nil); test.before == "" {
 				_, err = d.Create(t.Context(), r)
 			} else {
 				r.PhysicalID, r.Previous = "made", object(t, test.before)
@@ -177,7 +177,7 @@ func TestValuesThatAWSWouldKeepOrOmitAreSentExplicitly(t *testing.T) {
 }
 
 // Each case changes two bucket configurations that S3 accepts in only one order.
-func TestBucketUpdateOrder(t *testing.T) {
+func TestDependentBucketConfigurationsAreUpdatedInOrder(t *testing.T) {
 	rec := startRecorder(t)
 	const versioned = `"VersioningConfiguration": {"Status": "Enabled"}}`
 	for _, test := range []struct{ before, after, first string }{
@@ -186,7 +186,7 @@ func TestBucketUpdateOrder(t *testing.T) {
 		{`{}`, `{"ObjectLockEnabled": true, ` + versioned, "PutBucketVersioning"},
 	} {
 		r := &provider.Request{Session: rec.session(), Stack: stack, Type: "AWS::S3::Bucket", PhysicalID: "made", Previous: object(t, test.before), Properties: object(t, test.after)}
-		_, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r)
+		_, err := provider.Drive(resourceDefinition(t, r.Type), nil).Update(t.Context(), r)
 		if sent := rec.take(); err != nil || len(sent) < 2 || !strings.HasSuffix(sent[0].operation, test.first) {
 			t.Errorf("%v; want %s first: %v", err, test.first, sent)
 		}
@@ -197,7 +197,7 @@ func TestNestedFilterPolicyIsRemovedBeforeScope(t *testing.T) {
 	rec := startRecorder(t)
 	r := &provider.Request{Session: rec.session(), Stack: stack, Type: "AWS::SNS::Subscription", PhysicalID: "made",
 		Previous: object(t, `{"FilterPolicyScope": "MessageBody", "FilterPolicy": {"a": {"b": [1]}}}`), Properties: object(t, `{}`)}
-	_, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r)
+	_, err := provider.Drive(resourceDefinition(t, r.Type), nil).Update(t.Context(), r)
 	if sent := rec.take(); err != nil || len(sent) != 2 || !strings.Contains(sent[1].text, "FilterPolicyScope") {
 		t.Errorf("%v: %v; want two calls, FilterPolicyScope last", sent, err)
 	}
@@ -207,7 +207,7 @@ func TestNestedFilterPolicyIsRemovedBeforeScope(t *testing.T) {
 // would go unnoticed.
 func TestDeleteRejectsTopicInAnotherRegion(t *testing.T) {
 	r := &provider.Request{Session: startRecorder(t).session(), Stack: stack, Type: "AWS::SNS::Topic", PhysicalID: "arn:aws:sns:us-west-2:123456789012:t"}
-	if _, err := provider.Drive(describe(t, r.Type), nil).Delete(t.Context(), r); !errors.As(err, new(*provider.RegionError)) {
+	if _, err := provider.Drive(resourceDefinition(t, r.Type), nil).Delete(t.Context(), r); !errors.As(err, new(*provider.RegionError)) {
 		t.Errorf("got %v; want a RegionError", err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestDistribution(t *testing.T) {
+func TestDistributionIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := cloudfront.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -50,7 +50,7 @@ func TestDistribution(t *testing.T) {
 		return `{"Id": "o", "DomainName": "` + domain + `", "CustomOriginConfig": {"OriginProtocolPolicy": "https-only", "OriginSSLProtocols": ["TLSv1.2"]}}`
 	}
 	behavior := `"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "redirect-to-https", "CachePolicyId": "658327ea-f89d-4fab-a63d-7e88639e58f6", "AllowedMethods": ["GET", "HEAD", "OPTIONS"]}`
-	life{
+	lifecycleTest{
 		typ: "AWS::CloudFront::Distribution",
 		steps: []step{
 			{"create", `{"DistributionConfig": {"Enabled": true, "Comment": "c", "PriceClass": "PriceClass_100", "Aliases": ["a.example.com"], "Origins": [` + origin("a.example.org") + `], ` + behavior + `}, "Tags": [{"Key": "a", "Value": "1"}]}`, seen,
@@ -71,9 +71,9 @@ func TestDistribution(t *testing.T) {
 // CloudFront rejects a repeated create with DistributionAlreadyExists and names the existing
 // distribution. The provider uses that distribution if its caller reference is this create's token.
 // The emulator creates a duplicate instead of failing, so the test supplies the error.
-func TestDistributionIsRecoveredByCallerReference(t *testing.T) {
+func TestRepeatedCreateFindsDistributionByCallerReference(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::CloudFront::Distribution"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::CloudFront::Distribution"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "Cdn", Type: "AWS::CloudFront::Distribution", Token: "mine", Properties: object(t,
 		`{"DistributionConfig": {"Enabled": true, "Origins": [{"Id": "o", "DomainName": "o.s3.amazonaws.com", "S3OriginConfig": {}}],
 			"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all", "ForwardedValues": {"QueryString": true}}}}`)}
@@ -157,7 +157,7 @@ func TestDistributionConfigIsConvertedToAPIFormat(t *testing.T) {
 	}
 }
 
-func TestOriginAccessControl(t *testing.T) {
+func TestOriginAccessControlIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := cloudfront.NewFromConfig(s.Config)
 	get := func(ctx context.Context, id string) (*cloudfront.GetOriginAccessControlOutput, error) {
@@ -174,7 +174,7 @@ func TestOriginAccessControl(t *testing.T) {
 	config := func(description, signing string) string {
 		return `{"OriginAccessControlConfig": {"Name": "Shop-Access", ` + description + `"OriginAccessControlOriginType": "s3", "SigningProtocol": "sigv4", "SigningBehavior": "` + signing + `"}}`
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::CloudFront::OriginAccessControl",
 		steps: []step{
 			{"create", config(`"Description": "d", `, "always"), seen, []string{"Shop-Access", "d", "always"}},

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestAlarm(t *testing.T) {
+func TestAlarmIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := cloudwatch.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, name string) (any, error) {
@@ -39,8 +39,8 @@ func TestAlarm(t *testing.T) {
 		return got, nil
 	}
 	base := `"MetricName": "m", "Namespace": "n", "Period": 60, "EvaluationPeriods": "1", "Statistic": "Sum", "ComparisonOperator": "GreaterThanThreshold"`
-	life{
-		typ: "AWS::CloudWatch::Alarm", physical: "Shop-Alarm", id: "Shop-Alarm",
+	lifecycleTest{
+		typ: "AWS::CloudWatch::Alarm", physicalName: "Shop-Alarm", id: "Shop-Alarm",
 		attributes: map[string]string{"Arn": "arn:aws:cloudwatch:eu-west-1:123456789012:alarm:Shop-Alarm"},
 		steps: []step{
 			{"create", `{` + base + `, "Threshold": "1.5", "AlarmDescription": "d", "Dimensions": [{"Name": "a", "Value": "b"}], "Tags": [{"Key": "a", "Value": "1"}]}`, seen,
@@ -52,7 +52,7 @@ func TestAlarm(t *testing.T) {
 		noRead: true,
 	}.run(t, s)
 
-	d := provider.Drive(describe(t, "AWS::CloudWatch::Alarm"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::CloudWatch::Alarm"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "A", Type: "AWS::CloudWatch::Alarm", Name: "Shop-HeldAlarm", Properties: object(t, `{`+base+`, "Threshold": 1}`)}
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
 		t.Errorf("lookup of an unused name returned %+v, %v; want nil", h, err)
@@ -65,7 +65,7 @@ func TestAlarm(t *testing.T) {
 	}
 }
 
-func TestAlarmCriteria(t *testing.T) {
+func TestAlarmPromQLCriteriaAreConvertedToAPIFormat(t *testing.T) {
 	in, err := putAlarmInput.Input(&provider.Request{Properties: object(t, `{"EvaluationCriteria": {"PromQLCriteria": {"Query": "up", "PendingPeriod": "60"}}}`)})
 	if err != nil {
 		t.Fatal(err)

@@ -48,7 +48,7 @@ func TestSampleAppResourcesProduceValidSDKRequests(t *testing.T) {
 				declared, _ := v.(*value.Object)
 				if r, ok := described[declared.String("Type")]; ok {
 					count++
-					checkBinds(t, session, path, id, r, declared.Object("Properties"))
+					checkSDKInputs(t, session, path, id, r, declared.Object("Properties"))
 					rec.take()
 				}
 			}
@@ -63,7 +63,7 @@ func TestSampleAppResourcesProduceValidSDKRequests(t *testing.T) {
 	}
 }
 
-func checkBinds(t *testing.T, s *provider.Session, path, id string, r provider.Resource, declared *value.Object) {
+func checkSDKInputs(t *testing.T, s *provider.Session, path, id string, r provider.Resource, declared *value.Object) {
 	t.Helper()
 	props, _ := withoutIntrinsics(declared).(*value.Object)
 	if props == nil {
@@ -74,7 +74,7 @@ func checkBinds(t *testing.T, s *provider.Session, path, id string, r provider.R
 	}
 	typ, _ := schema.Lookup(r.Type)
 	if recast := r.Recast; recast != nil {
-		lost := func(path string) bool { return reaches(props, strings.Split(path, ".")) }
+		lost := func(path string) bool { return hasValueAt(props, strings.Split(path, ".")) }
 		if slices.ContainsFunc(recast.Lost, lost) || recast.Beyond != nil && len(recast.Beyond(props)) > 0 {
 			// The SDK provider cannot represent this resource, such as a global table in several
 			// Regions, so a deploy uses Cloud Control for it.
@@ -82,7 +82,7 @@ func checkBinds(t *testing.T, s *provider.Session, path, id string, r provider.R
 		}
 	}
 	for _, u := range r.Coverage(typ).Unhandled {
-		if reaches(props, strings.Split(u, ".")) {
+		if hasValueAt(props, strings.Split(u, ".")) {
 			t.Errorf("%s: %s (%s) uses %s, which is not covered", path, id, r.Type, u)
 		}
 	}
@@ -139,15 +139,15 @@ func withoutIntrinsics(v any) any {
 	return v
 }
 
-// reaches reports whether v has a value at a path, in any element of the lists along it.
-func reaches(v any, path []string) bool {
+// hasValueAt reports whether v has a value at a path, in any element of the lists along it.
+func hasValueAt(v any, path []string) bool {
 	switch v := v.(type) {
 	case []any:
-		return slices.ContainsFunc(v, func(e any) bool { return reaches(e, path) })
+		return slices.ContainsFunc(v, func(e any) bool { return hasValueAt(e, path) })
 	case *value.Object:
 		if len(path) > 0 {
 			m, ok := v.Get(path[0])
-			return ok && reaches(m, path[1:])
+			return ok && hasValueAt(m, path[1:])
 		}
 	}
 	return len(path) == 0

@@ -42,7 +42,7 @@ func TestTypesWhoseCreateReusesExistingResourcesHaveNameLookup(t *testing.T) {
 
 // The response to a create can be lost. Each type must then either be able to find the resource
 // that was created, or have a create call that is safe to repeat.
-func TestEveryCreateIsRecoverable(t *testing.T) {
+func TestEveryCreateCanBeFoundOrRepeatedAfterLostResponse(t *testing.T) {
 	repeatable := map[string]string{
 		"AWS::ElasticLoadBalancingV2::ListenerCertificate": "a certificate is added once",
 

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestTable(t *testing.T) {
+func TestTableIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := dynamodb.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, name string) (any, error) {
@@ -67,8 +67,8 @@ func TestTable(t *testing.T) {
 	index := func(name, projection string) string {
 		return fmt.Sprintf(`{"IndexName": %q, "KeySchema": [{"AttributeName": "g", "KeyType": "HASH"}], "Projection": {"ProjectionType": %q}}`, name, projection)
 	}
-	life{
-		typ: "AWS::DynamoDB::Table", physical: "Shop-Table", id: "Shop-Table",
+	lifecycleTest{
+		typ: "AWS::DynamoDB::Table", physicalName: "Shop-Table", id: "Shop-Table",
 		attributes: map[string]string{"Arn": "arn:aws:dynamodb:eu-west-1:123456789012:table/Shop-Table"},
 		steps: []step{
 			{"create", `{` + keys + `, "BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [` + index("one", "ALL") + `],
@@ -95,7 +95,7 @@ func TestTable(t *testing.T) {
 // have created a table with the same name.
 func TestTableIsFoundByOwnershipTag(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::DynamoDB::Table"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::DynamoDB::Table"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "T", Type: "AWS::DynamoDB::Table", Name: "Shop-Found", OwnerTag: "mine",
 		Properties: object(t, `{"BillingMode": "PAY_PER_REQUEST", "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}`)}
 	if id, err := d.Find(t.Context(), r); id != "" || err != nil {

@@ -92,7 +92,7 @@ func tagsSeen(tags []types.Tag, seen map[string]string) map[string]string {
 	return seen
 }
 
-func TestVPC(t *testing.T) {
+func TestVPCIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := ec2.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -112,7 +112,7 @@ func TestVPC(t *testing.T) {
 		m["dns"] = text(value.NewObject("a", *support.EnableDnsSupport.Value), "a") + " " + text(value.NewObject("a", *names.EnableDnsHostnames.Value), "a")
 		return m, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::VPC", owner: t.Name() + "1", attributes: map[string]string{"CidrBlock": "10.1.0.0/16"},
 		steps: []step{
 			{"create", `{"CidrBlock": "10.1.0.0/16", "EnableDnsHostnames": true, "EnableDnsSupport": true, "InstanceTenancy": "dedicated",
@@ -134,7 +134,7 @@ func TestVPC(t *testing.T) {
 // A VPC's attributes include its default security group and network ACL, which need separate reads.
 func TestVPCAttributesIncludeDefaultSecurityGroupAndACL(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::EC2::VPC"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::VPC"), nil)
 	made, err := d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "V", Type: "AWS::EC2::VPC",
 		Properties: object(t, `{"CidrBlock": "10.2.0.0/16"}`)})
 	if err != nil {
@@ -161,7 +161,7 @@ func TestVPCAttributesIncludeDefaultSecurityGroupAndACL(t *testing.T) {
 
 // EC2 can change a VPC's InstanceTenancy only to "default".
 func TestVPCTenancyChangesInPlaceOnlyToDefault(t *testing.T) {
-	d := provider.Drive(describe(t, "AWS::EC2::VPC"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::VPC"), nil)
 	_, err := d.Update(t.Context(), &provider.Request{LogicalID: "V", Type: "AWS::EC2::VPC", PhysicalID: "vpc-1",
 		Previous: object(t, `{}`), Properties: object(t, `{"InstanceTenancy": "dedicated"}`)})
 	if _, ok := err.(*provider.UnsupportedUpdateError); !ok {
@@ -169,7 +169,7 @@ func TestVPCTenancyChangesInPlaceOnlyToDefault(t *testing.T) {
 	}
 }
 
-func TestSubnet(t *testing.T) {
+func TestSubnetIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.3.0.0/16")
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -184,7 +184,7 @@ func TestSubnet(t *testing.T) {
 		return m, nil
 	}
 	fixed := `"VpcId": "` + n.vpc + `", "CidrBlock": "10.3.1.0/24", "AvailabilityZone": "eu-west-1b"`
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::Subnet", owner: t.Name() + "2",
 		attributes: map[string]string{"AvailabilityZone": "eu-west-1b", "CidrBlock": "10.3.1.0/24", "VpcId": n.vpc},
 		steps: []step{

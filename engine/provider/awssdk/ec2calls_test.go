@@ -18,9 +18,9 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// answering starts a fake EC2 for calls that the emulator lacks. It responds with the given XML for
-// each action and records the requests.
-func answering(t *testing.T, answers map[string]string) (*provider.Session, func() []string) {
+// startFakeEC2 starts a fake EC2 for calls that the emulator lacks. It responds with the given XML
+// for each action and records the requests.
+func startFakeEC2(t *testing.T, answers map[string]string) (*provider.Session, func() []string) {
 	t.Helper()
 	var mu sync.Mutex
 	var calls []string
@@ -56,7 +56,7 @@ const aGateway = `<natGatewaySet><item><natGatewayId>nat-1</natGatewayId><natGat
 	<item><allocationId>eipalloc-3</allocationId><associationId>eipassoc-3</associationId><isPrimary>false</isPrimary><privateIp>10.0.0.3</privateIp></item>
 	</natGatewayAddressSet></item></natGatewaySet>`
 
-func TestNATGatewayAddressUpdates(t *testing.T) {
+func TestNATGatewayUpdateAddsAndRemovesOnlyChangedAddresses(t *testing.T) {
 	for name, test := range map[string]struct {
 		old, new string
 		want     []string
@@ -84,7 +84,7 @@ func TestNATGatewayAddressUpdates(t *testing.T) {
 			[]string{"UnassignPrivateNatGatewayAddress NatGatewayId=nat-1 PrivateIpAddress.1=10.0.0.3"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, calls := answering(t, map[string]string{"DescribeNatGateways": aGateway})
+			s, calls := startFakeEC2(t, map[string]string{"DescribeNatGateways": aGateway})
 			r := &provider.Request{Session: s, LogicalID: "N", Type: "AWS::EC2::NatGateway", PhysicalID: "nat-1",
 				Previous: object(t, test.old), Properties: object(t, test.new)}
 			if _, err := updateNAT(t.Context(), r, provider.Compare(r.Previous, r.Properties)); err != nil {
@@ -116,8 +116,8 @@ func TestEachSubnetSettingUsesItsOwnCall(t *testing.T) {
 			[]string{"DisableLniAtDeviceIndex.Value=true", "MapPublicIpOnLaunch.Value=false", "PrivateDnsHostnameTypeOnLaunch=ip-name"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, calls := answering(t, map[string]string{"CreateSubnet": `<subnet><subnetId>subnet-1</subnetId></subnet>`})
-			d := provider.Drive(describe(t, "AWS::EC2::Subnet"), nil)
+			s, calls := startFakeEC2(t, map[string]string{"CreateSubnet": `<subnet><subnetId>subnet-1</subnetId></subnet>`})
+			d := provider.Drive(resourceDefinition(t, "AWS::EC2::Subnet"), nil)
 			r := &provider.Request{Session: s, Stack: stack, LogicalID: "S", Type: "AWS::EC2::Subnet", Properties: object(t, test.new)}
 			r.Properties.Set("VpcId", "vpc-1")
 			var err error
@@ -158,7 +158,7 @@ func TestEachRunningInstanceSettingUsesOneCall(t *testing.T) {
 		"its profile": {`{"IamInstanceProfile": "p"}`, "AssociateIamInstanceProfile IamInstanceProfile.Name=p InstanceId=i-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, calls := answering(t, nil)
+			s, calls := startFakeEC2(t, nil)
 			r := &provider.Request{Session: s, LogicalID: "I", Type: "AWS::EC2::Instance", PhysicalID: "i-1", Previous: object(t, `{}`), Properties: object(t, test.new)}
 			if _, err := updateInstance(t.Context(), r, provider.Compare(r.Previous, r.Properties)); err != nil {
 				t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestInternetGateway(t *testing.T) {
+func TestInternetGatewayIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := ec2.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -22,7 +22,7 @@ func TestInternetGateway(t *testing.T) {
 		}
 		return tagsSeen(out.InternetGateways[0].Tags, map[string]string{}), nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::InternetGateway", owner: t.Name() + "3",
 		steps: []step{
 			{"create", `{"Tags": [{"Key": "a", "Value": "1"}]}`, seen, map[string]string{"tag:a": "1", "tag:cdkd-action:create": "set"}},
@@ -33,11 +33,11 @@ func TestInternetGateway(t *testing.T) {
 }
 
 // The physical ID must keep the format "gateway|vpc", because existing state files use it.
-func TestGatewayAttachment(t *testing.T) {
+func TestGatewayAttachmentIsCreatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.4.0.0/16")
 	g := n.gateway(false)
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::VPCGatewayAttachment", owner: t.Name() + "4", id: g + "|" + n.vpc, attributes: map[string]string{"AttachmentType": "IGW"},
 		steps: []step{{name: "create", props: `{"InternetGatewayId": "` + g + `", "VpcId": "` + n.vpc + `"}`}},
 		gone: func(ctx context.Context, id string) error {
@@ -51,7 +51,7 @@ func TestGatewayAttachmentSwitchesGateway(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.5.0.0/16")
 	old, new := n.gateway(true), n.gateway(false)
-	d := provider.Drive(describe(t, "AWS::EC2::VPCGatewayAttachment"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::VPCGatewayAttachment"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "A", Type: "AWS::EC2::VPCGatewayAttachment", PhysicalID: old + "|" + n.vpc,
 		Previous:   object(t, `{"InternetGatewayId": "`+old+`", "VpcId": "`+n.vpc+`"}`),
 		Properties: object(t, `{"InternetGatewayId": "`+new+`", "VpcId": "`+n.vpc+`"}`)}
@@ -69,7 +69,7 @@ func TestGatewayAttachmentSwitchesGateway(t *testing.T) {
 	}
 }
 
-func TestElasticIP(t *testing.T) {
+func TestElasticIPIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.6.0.0/16")
 	i := n.instance(n.subnet("10.6.1.0/24"))
@@ -86,13 +86,13 @@ func TestElasticIP(t *testing.T) {
 		}
 		return tagsSeen(a.Tags, map[string]string{"instance": aws.ToString(a.InstanceId)}), nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::EIP", owner: t.Name() + "5",
 		steps: []step{
 			{"create", `{"Domain": "vpc", "InstanceId": "` + i + `", "Tags": [{"Key": "a", "Value": "1"}]}`, seen,
 				map[string]string{"instance": i, "tag:a": "1", "tag:cdkd-action:create": "set"}},
-			{"let go", `{"Domain": "vpc"}`, seen, map[string]string{"instance": "", "tag:cdkd-action:create": "set"}},
-			{"given again", `{"Domain": "vpc", "InstanceId": "` + i + `"}`, seen, map[string]string{"instance": i, "tag:cdkd-action:create": "set"}},
+			{"disassociate", `{"Domain": "vpc"}`, seen, map[string]string{"instance": "", "tag:cdkd-action:create": "set"}},
+			{"associate again", `{"Domain": "vpc", "InstanceId": "` + i + `"}`, seen, map[string]string{"instance": i, "tag:cdkd-action:create": "set"}},
 		},
 		gone: func(ctx context.Context, _ string) error {
 			_, err := n.DescribeAddresses(ctx, &ec2.DescribeAddressesInput{AllocationIds: []string{id}})
@@ -103,9 +103,9 @@ func TestElasticIP(t *testing.T) {
 
 // If waits are disabled, the EC2 instance may not be running yet, so the address cannot be
 // associated with it. The create returns the AWS CLI command that associates it later.
-func TestElasticIPWithoutWaits(t *testing.T) {
+func TestElasticIPReportsAssociateCommandWhenWaitsAreDisabled(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::EC2::EIP"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::EIP"), nil)
 	made, err := d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "E", Type: "AWS::EC2::EIP", Wait: provider.WaitNone,
 		Properties: object(t, `{"InstanceId": "i-0123456789abcdef0"}`)})
 	if err != nil {
@@ -117,7 +117,7 @@ func TestElasticIPWithoutWaits(t *testing.T) {
 	}
 }
 
-func TestNATGateway(t *testing.T) {
+func TestNATGatewayIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.7.0.0/16")
 	subnet, address := n.subnet("10.7.1.0/24"), n.address()
@@ -135,7 +135,7 @@ func TestNATGateway(t *testing.T) {
 		}
 		return tagsSeen(out.NatGateways[0].Tags, map[string]string{}), nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::NatGateway", owner: t.Name() + "6",
 		steps: []step{
 			{"create", `{"SubnetId": "` + subnet + `", "AllocationId": "` + address + `", "Tags": [{"Key": "a", "Value": "1"}]}`, seen,
@@ -153,7 +153,7 @@ func TestNATGateway(t *testing.T) {
 }
 
 // EC2 rejects the release of an address that is still in use.
-func TestReleaseOfAnAddressInUse(t *testing.T) {
+func TestElasticIPIsReleasedEvenIfStillAssociated(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.22.0.0/16")
 	instance, address := n.instance(n.subnet("10.22.1.0/24")), n.address()
@@ -162,7 +162,7 @@ func TestReleaseOfAnAddressInUse(t *testing.T) {
 	}
 	fault := moto.AddFault(sandbox.Fault{Service: "ec2", Action: "ReleaseAddress", Code: "InvalidIPAddress.InUse", Status: 400, Count: 1})
 	defer moto.RemoveFault(fault)
-	d := provider.Drive(describe(t, "AWS::EC2::EIP"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::EIP"), nil)
 	if _, err := d.Delete(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "E", Type: "AWS::EC2::EIP", PhysicalID: "1.2.3.4|" + address}); err != nil {
 		t.Fatal(err)
 	}
@@ -171,9 +171,9 @@ func TestReleaseOfAnAddressInUse(t *testing.T) {
 	}
 }
 
-func TestAdoptGatewayAttachment(t *testing.T) {
+func TestGatewayAttachmentImportConvertsCloudFormationID(t *testing.T) {
 	r := &provider.Request{Type: "AWS::EC2::VPCGatewayAttachment", PhysicalID: "IGW|vpc-1", Properties: object(t, `{"InternetGatewayId": "igw-1", "VpcId": "vpc-1"}`)}
-	if id, err := provider.Drive(describe(t, r.Type), nil).Adopt(t.Context(), r); id != "igw-1|vpc-1" {
+	if id, err := provider.Drive(resourceDefinition(t, r.Type), nil).Adopt(t.Context(), r); id != "igw-1|vpc-1" {
 		t.Errorf("it is adopted as %q: %v; want igw-1|vpc-1", id, err)
 	}
 }

@@ -38,12 +38,12 @@ func (n network) rulesSeen(ctx context.Context, id string) (any, error) {
 	return rules, nil
 }
 
-func TestSecurityGroup(t *testing.T) {
+func TestSecurityGroupIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.12.0.0/16")
 	other := n.group("other")
 	fixed := `"VpcId": "` + n.vpc + `", "GroupDescription": "d", "GroupName": "web"`
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::SecurityGroup", owner: t.Name() + "1", attributes: map[string]string{"VpcId": n.vpc},
 		steps: []step{
 			{"allow all outbound, as the CDK declares it", `{` + fixed + `,
@@ -62,7 +62,7 @@ func TestSecurityGroup(t *testing.T) {
 			return err
 		},
 	}.run(t, s)
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::SecurityGroup", owner: t.Name() + "2",
 		steps: []step{
 			{"deny all outbound", `{"VpcId": "` + n.vpc + `", "GroupDescription": "d", "Tags": [{"Key": "a", "Value": "1"}],
@@ -110,7 +110,7 @@ func TestAddingRulesIsIdempotent(t *testing.T) {
 	}
 }
 
-func TestSecurityGroupRuleIdentity(t *testing.T) {
+func TestEquivalentSecurityGroupRulesCompareEqual(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b string
 		same bool
@@ -157,13 +157,13 @@ func TestSecurityGroupReadOmitsStandaloneRules(t *testing.T) {
 	}
 }
 
-func TestSecurityGroupIngress(t *testing.T) {
+func TestIngressRuleIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.14.0.0/16")
 	group, peer := n.group("in"), n.group("peer")
 	rest := `"GroupId": "` + group + `", "IpProtocol": "tcp", "FromPort": 5432, "ToPort": 5432, "CidrIp": "10.0.0.0/8"`
 	seen := func(ctx context.Context, _ string) (any, error) { return n.rulesSeen(ctx, group) }
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::SecurityGroupIngress", owner: t.Name() + "3", id: group + "|tcp|5432|5432",
 		steps: []step{
 			{"create", `{` + rest + `, "Description": "a"}`, seen, []string{"in tcp 5432 10.0.0.0/8 a", "out -1 -1 0.0.0.0/0 "}},
@@ -176,11 +176,11 @@ func TestSecurityGroupIngress(t *testing.T) {
 			return provider.ErrNotFound
 		},
 	}.run(t, s)
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::SecurityGroupIngress", owner: t.Name() + "4", id: group + "|-1|-1|-1",
 		steps: []step{{name: "create", props: `{"GroupId": "` + group + `", "IpProtocol": "-1", "CidrIpv6": "fd00::/8"}`}},
 	}.run(t, s)
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::SecurityGroupIngress", id: group + "|tcp|80|81",
 		steps: []step{{name: "create", props: `{"GroupId": "` + group + `", "IpProtocol": "tcp", "FromPort": 80, "ToPort": 81, "SourceSecurityGroupId": "` + peer + `"}`}},
 	}.run(t, s)
@@ -188,11 +188,11 @@ func TestSecurityGroupIngress(t *testing.T) {
 
 // If state has no rule ID for an ingress rule, the delete identifies the rule by its protocol,
 // ports and source.
-func TestIngressDeleteWithoutRuleID(t *testing.T) {
+func TestIngressRuleIsDeletedWithoutItsRuleID(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.15.0.0/16")
 	group := n.group("older")
-	d := provider.Drive(describe(t, "AWS::EC2::SecurityGroupIngress"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::SecurityGroupIngress"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: "AWS::EC2::SecurityGroupIngress",
 		Properties: object(t, `{"GroupId": "`+group+`", "IpProtocol": "udp", "FromPort": 53, "ToPort": 53, "CidrIp": "10.0.0.0/8"}`)}
 	made, err := d.Create(t.Context(), r)
@@ -211,7 +211,7 @@ func TestIngressDeleteWithoutRuleID(t *testing.T) {
 	}
 }
 
-func TestSecurityGroupEgress(t *testing.T) {
+func TestEgressRuleIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.16.0.0/16")
 	group := n.group("out")
@@ -222,7 +222,7 @@ func TestSecurityGroupEgress(t *testing.T) {
 		}
 		return n.rulesSeen(ctx, group)
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::SecurityGroupEgress", owner: t.Name() + "5",
 		steps: []step{
 			{"create", `{` + rest + `}`, seen, []string{"out tcp 443 10.0.0.0/8 "}},
@@ -234,18 +234,18 @@ func TestSecurityGroupEgress(t *testing.T) {
 // If a security group has a separate AWS::EC2::SecurityGroupEgress rule, a rollback must not
 // restore EC2's default rule, which allows all outbound traffic, unless the group declares that
 // rule inline.
-func TestInlineEgressWithStandaloneRule(t *testing.T) {
+func TestRollbackRestoresDefaultEgressOnlyWithoutStandaloneRules(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.116.0.0/16")
 	closed := `{"VpcId": "` + n.vpc + `", "GroupDescription": "d"}`
 	open := strings.Replace(closed, "{", `{"SecurityGroupEgress": [{"IpProtocol": "-1", "CidrIp": "0.0.0.0/0", "Description": "all"}], `, 1)
 	r := &provider.Request{Session: s, Stack: stack, Type: "AWS::EC2::SecurityGroup", Properties: object(t, open)}
-	r.PhysicalID = made(t, s, r.Type, "", open)
-	made(t, s, "AWS::EC2::SecurityGroupEgress", "", `{"GroupId": "`+r.PhysicalID+`", "IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"}`)
+	r.PhysicalID = createPrerequisite(t, s, r.Type, "", open)
+	createPrerequisite(t, s, "AWS::EC2::SecurityGroupEgress", "", `{"GroupId": "`+r.PhysicalID+`", "IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"}`)
 	r.Rollback = true
 	for _, next := range []string{open, closed, open} {
 		r.Previous, r.Properties = r.Properties, object(t, next)
-		if _, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r); err != nil {
+		if _, err := provider.Drive(resourceDefinition(t, r.Type), nil).Update(t.Context(), r); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := n.rulesSeen(t.Context(), r.PhysicalID); err != nil || strings.Contains(fmt.Sprint(got), "0.0.0.0/0") != (next == open) {
@@ -254,8 +254,8 @@ func TestInlineEgressWithStandaloneRule(t *testing.T) {
 	}
 	// Without a standalone rule, a rollback restores the default egress rule.
 	narrow := strings.Replace(open, "0.0.0.0/0", "10.0.0.0/8", 1)
-	r.PhysicalID, r.Previous, r.Properties = made(t, s, r.Type, "", strings.Replace(narrow, "{", `{"GroupName": "narrow", `, 1)), object(t, narrow), object(t, closed)
-	_, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r)
+	r.PhysicalID, r.Previous, r.Properties = createPrerequisite(t, s, r.Type, "", strings.Replace(narrow, "{", `{"GroupName": "narrow", `, 1)), object(t, narrow), object(t, closed)
+	_, err := provider.Drive(resourceDefinition(t, r.Type), nil).Update(t.Context(), r)
 	if got, _ := n.rulesSeen(t.Context(), r.PhysicalID); err != nil || fmt.Sprint(got) != "[out -1 -1 0.0.0.0/0 ]" {
 		t.Errorf("it has %v: %v; want only the default egress rule", got, err)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestVPCEndpoint(t *testing.T) {
+func TestVPCEndpointIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.17.0.0/16")
 	first, second := n.table(), n.table()
@@ -27,7 +27,7 @@ func TestVPCEndpoint(t *testing.T) {
 		}
 		return append([]string{}, out.VpcEndpoints[0].RouteTableIds...), nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::VPCEndpoint", owner: t.Name() + "1",
 		steps: []step{
 			{"create", `{` + fixed + `, "RouteTableIds": ["` + first + `"], "Tags": [{"Key": "a", "Value": "1"}],
@@ -45,7 +45,7 @@ func TestVPCEndpoint(t *testing.T) {
 		},
 	}.run(t, s)
 	subnet, group := n.subnet("10.17.1.0/24"), n.group("endpoint")
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::VPCEndpoint", owner: t.Name() + "2",
 		steps: []step{{name: "create", props: `{"VpcId": "` + n.vpc + `", "ServiceName": "com.amazonaws.eu-west-1.sqs", "VpcEndpointType": "Interface",
 			"PrivateDnsEnabled": true, "SubnetIds": ["` + subnet + `"], "SecurityGroupIds": ["` + group + `"]}`}},
@@ -79,7 +79,7 @@ func TestVPCEndpointUpdateSendsOnlyChanges(t *testing.T) {
 	}
 }
 
-func TestFlowLog(t *testing.T) {
+func TestFlowLogIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.18.0.0/16")
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -91,7 +91,7 @@ func TestFlowLog(t *testing.T) {
 	}
 	fixed := `"ResourceId": "` + n.vpc + `", "ResourceType": "VPC", "TrafficType": "ALL", "LogDestinationType": "cloud-watch-logs",
 		"LogGroupName": "flows", "DeliverLogsPermissionArn": "arn:aws:iam::123456789012:role/flows", "MaxAggregationInterval": 60`
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::FlowLog", owner: t.Name(),
 		steps: []step{
 			{"create", `{` + fixed + `, "Tags": [{"Key": "a", "Value": "1"}]}`, seen, map[string]string{"of": n.vpc, "tag:a": "1", "tag:cdkd-action:create": "set"}},
@@ -101,7 +101,7 @@ func TestFlowLog(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestLaunchTemplate(t *testing.T) {
+func TestLaunchTemplateIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := ec2.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -112,7 +112,7 @@ func TestLaunchTemplate(t *testing.T) {
 		v := out.LaunchTemplateVersions[0]
 		return []any{*v.VersionNumber, string(v.LaunchTemplateData.InstanceType)}, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::LaunchTemplate", attributes: map[string]string{"DefaultVersionNumber": "1"},
 		steps: []step{
 			{"create", `{"LaunchTemplateName": "web", "LaunchTemplateData": {"InstanceType": "t3.micro", "ImageId": "ami-12c6146b",
@@ -128,7 +128,7 @@ func TestLaunchTemplate(t *testing.T) {
 // that refer to LatestVersionNumber get the new version.
 func TestLaunchTemplateUpdateReturnsVersion(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::EC2::LaunchTemplate"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::LaunchTemplate"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "T", Type: "AWS::EC2::LaunchTemplate", Token: "of this create",
 		Properties: object(t, `{"LaunchTemplateData": {"InstanceType": "t3.micro"}}`)}
 	made, err := d.Create(t.Context(), r)
@@ -150,7 +150,7 @@ func TestLaunchTemplateUpdateReturnsVersion(t *testing.T) {
 	}
 }
 
-func TestInstance(t *testing.T) {
+func TestEC2InstanceIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.19.0.0/16")
 	subnet, first, second := n.subnet("10.19.1.0/24"), n.group("first"), n.group("second")
@@ -181,10 +181,10 @@ func TestInstance(t *testing.T) {
 	}
 	script := base64.StdEncoding.EncodeToString([]byte("#!/bin/sh"))
 	fixed := `"ImageId": "` + anImage + `", "SubnetId": "` + subnet + `"`
-	life{
+	lifecycleTest{
 		// noRead is set because the emulator keeps reporting the original instance profile after it
 		// changes.
-		typ: "AWS::EC2::Instance", noWalk: true, owner: t.Name(), noRead: true,
+		typ: "AWS::EC2::Instance", noPropertyUpdates: true, owner: t.Name(), noRead: true,
 		steps: []step{
 			{"create", `{` + fixed + `, "InstanceType": "t3.micro", "SecurityGroupIds": ["` + first + `"], "IamInstanceProfile": "Shop-ProfileA", "SourceDestCheck": false,
 				"UserData": "` + script + `", "Tags": [{"Key": "Name", "Value": "a"}]}`, seen,
@@ -232,11 +232,11 @@ func TestUpdatedUserDataIsNotEncodedTwice(t *testing.T) {
 	}
 }
 
-func TestReadInstance(t *testing.T) {
+func TestEC2InstanceIsReadBackAsDeclared(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.20.0.0/16")
 	subnet, group := n.subnet("10.20.1.0/24"), n.group("read")
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::Instance", owner: t.Name(),
 		steps: []step{{name: "create", props: `{"ImageId": "` + anImage + `", "SubnetId": "` + subnet + `", "InstanceType": "t3.micro", "SecurityGroupIds": ["` + group + `"],
 			"UserData": "IyEvYmluL3No", "SourceDestCheck": false, "EbsOptimized": true, "Tags": [{"Key": "Name", "Value": "a"}]}`}},
@@ -253,7 +253,7 @@ func TestMissingInstanceProfileIsAssociatedAfterLaunch(t *testing.T) {
 	}
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "I", Type: "AWS::EC2::Instance", PhysicalID: n.instance(n.subnet("10.23.1.0/24")),
 		Properties: object(t, `{"IamInstanceProfile": "Shop-Late"}`)}
-	if err := describe(t, r.Type).Wait.Wait(t.Context(), r); err != nil {
+	if err := resourceDefinition(t, r.Type).Wait.Wait(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
 	i, err := describeInstance(t.Context(), r)

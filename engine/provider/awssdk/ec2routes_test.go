@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestRouteTable(t *testing.T) {
+func TestRouteTableIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.8.0.0/16")
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -20,7 +20,7 @@ func TestRouteTable(t *testing.T) {
 		}
 		return tagsSeen(out.RouteTables[0].Tags, map[string]string{}), nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::RouteTable", owner: t.Name() + "1",
 		steps: []step{
 			{"create", `{"VpcId": "` + n.vpc + `", "Tags": [{"Key": "a", "Value": "1"}]}`, seen, map[string]string{"tag:a": "1", "tag:cdkd-action:create": "set"}},
@@ -30,7 +30,7 @@ func TestRouteTable(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestRoute(t *testing.T) {
+func TestRouteIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.9.0.0/16")
 	table, gateway := n.table(), n.gateway(true)
@@ -51,7 +51,7 @@ func TestRoute(t *testing.T) {
 		}
 		return nil, provider.ErrNotFound
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::Route", owner: t.Name() + "2", id: table + "|0.0.0.0/0", attributes: map[string]string{"CidrBlock": "0.0.0.0/0"},
 		steps: []step{
 			{"create", `{"RouteTableId": "` + table + `", "DestinationCidrBlock": "0.0.0.0/0", "GatewayId": "` + gateway + `"}`, seen, gateway},
@@ -60,17 +60,17 @@ func TestRoute(t *testing.T) {
 		},
 		gone: func(ctx context.Context, id string) error { _, err := seen(ctx, id); return err },
 	}.run(t, s)
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::Route", owner: t.Name() + "3", id: table + "|::/0",
 		steps: []step{{name: "create", props: `{"RouteTableId": "` + table + `", "DestinationIpv6CidrBlock": "::/0", "GatewayId": "` + gateway + `"}`}},
 	}.run(t, s)
 }
 
-func TestRouteTableAssociation(t *testing.T) {
+func TestRouteTableAssociationIsCreatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.10.0.0/16")
 	table, subnet := n.table(), n.subnet("10.10.1.0/24")
-	life{
+	lifecycleTest{
 		typ: "AWS::EC2::SubnetRouteTableAssociation", owner: t.Name() + "4",
 		steps: []step{{name: "create", props: `{"RouteTableId": "` + table + `", "SubnetId": "` + subnet + `"}`}},
 		gone: func(ctx context.Context, id string) error {
@@ -87,7 +87,7 @@ func TestRouteTableAssociationIsReplaced(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.11.0.0/16")
 	first, second, subnet := n.table(), n.table(), n.subnet("10.11.1.0/24")
-	d := provider.Drive(describe(t, "AWS::EC2::SubnetRouteTableAssociation"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::EC2::SubnetRouteTableAssociation"), nil)
 	request := func(table string) *provider.Request {
 		return &provider.Request{Session: s, Stack: stack, LogicalID: "A", Type: "AWS::EC2::SubnetRouteTableAssociation",
 			Properties: object(t, `{"RouteTableId": "`+table+`", "SubnetId": "`+subnet+`"}`)}

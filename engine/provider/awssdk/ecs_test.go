@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestCluster(t *testing.T) {
+func TestECSClusterIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := ecs.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -37,8 +37,8 @@ func TestCluster(t *testing.T) {
 		return got, nil
 	}
 	const owner = "0123456789abcdef0123456789abcdef"
-	life{
-		typ: "AWS::ECS::Cluster", physical: "Shop-Cluster", id: "Shop-Cluster",
+	lifecycleTest{
+		typ: "AWS::ECS::Cluster", physicalName: "Shop-Cluster", id: "Shop-Cluster",
 		attributes: map[string]string{"Arn": "arn:aws:ecs:eu-west-1:123456789012:cluster/Shop-Cluster"},
 		steps: []step{
 			{"create", `{"ClusterSettings": [{"Name": "containerInsights", "Value": "enabled"}], "CapacityProviders": ["FARGATE"],
@@ -52,7 +52,7 @@ func TestCluster(t *testing.T) {
 	}.run(t, s)
 
 	// A deleted cluster is still listed, but its name is free.
-	d := provider.Drive(describe(t, "AWS::ECS::Cluster"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::ECS::Cluster"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "C", Type: "AWS::ECS::Cluster", Name: "Shop-Cluster"}
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
 		t.Errorf("a deleted cluster holds its name: %+v, %v", h, err)
@@ -69,7 +69,7 @@ const containers = `"ContainerDefinitions": [{"Name": "web", "Image": "nginx", "
 	"Environment": [{"Name": "A", "Value": "1"}], "PortMappings": [{"ContainerPort": 80}],
 	"LogConfiguration": {"LogDriver": "awslogs", "Options": {"awslogs-group": "g", "Awslogs-Other": "o"}}}]`
 
-func TestTaskDefinition(t *testing.T) {
+func TestTaskDefinitionIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := ecs.NewFromConfig(s.Config)
 	get := func(ctx context.Context, id string) (*ecs.DescribeTaskDefinitionOutput, error) {
@@ -88,7 +88,7 @@ func TestTaskDefinition(t *testing.T) {
 			ecsTagMap(out.Tags)["a"], ecsTagMap(out.Tags)["b"]}, nil
 	}
 	options := map[string]string{"awslogs-group": "g", "Awslogs-Other": "o"}
-	life{
+	lifecycleTest{
 		typ: "AWS::ECS::TaskDefinition", id: id,
 		attributes: map[string]string{"TaskDefinitionArn": id},
 		steps: []step{
@@ -106,13 +106,13 @@ func TestTaskDefinition(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestECSService(t *testing.T) {
+func TestECSServiceIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := ecs.NewFromConfig(s.Config)
 	if _, err := c.CreateCluster(t.Context(), &ecs.CreateClusterInput{ClusterName: aws.String("Shop-Serving")}); err != nil {
 		t.Fatal(err)
 	}
-	d := provider.Drive(describe(t, "AWS::ECS::TaskDefinition"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::ECS::TaskDefinition"), nil)
 	var tasks []string
 	for range 2 {
 		made, err := d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "Task", Type: "AWS::ECS::TaskDefinition", Properties: object(t, `{`+containers+`}`)})
@@ -131,8 +131,8 @@ func TestECSService(t *testing.T) {
 	}
 	base := `{"Cluster": "Shop-Serving", "LaunchType": "EC2", "TaskDefinition": "`
 	const id = "arn:aws:ecs:eu-west-1:123456789012:service/Shop-Serving/Shop-Service"
-	life{
-		typ: "AWS::ECS::Service", physical: "Shop-Service", id: id,
+	lifecycleTest{
+		typ: "AWS::ECS::Service", physicalName: "Shop-Service", id: id,
 		attributes: map[string]string{"ServiceArn": id, "Name": "Shop-Service"},
 		steps: []step{
 			{"create", base + tasks[0] + `", "DesiredCount": "2", "Tags": [{"Key": "a", "Value": "1"}]}`, seen, []any{int32(2), tasks[0], "1", ""}},
@@ -144,7 +144,7 @@ func TestECSService(t *testing.T) {
 }
 
 // An update sends only changes, and defaults for removed properties.
-func TestECSServiceUpdateSendsOnlyChangesAndResets(t *testing.T) {
+func TestECSServiceUpdateSendsOnlyChangedAndRemovedProperties(t *testing.T) {
 	old := object(t, `{"Cluster": "c", "TaskDefinition": "t:1", "LoadBalancers": [{"ContainerName": "w"}], "PlatformVersion": "1.3.0",
 		"DeploymentConfiguration": {"Alarms": {"Enable": true, "Rollback": true, "AlarmNames": ["a"]}}, "ForceNewDeployment": {"EnableForceNewDeployment": true, "ForceNewDeploymentNonce": "1"}}`)
 	new := object(t, `{"Cluster": "c", "TaskDefinition": "t:2", "LoadBalancers": [{"ContainerName": "w"}], "DesiredCount": 3,
@@ -182,7 +182,7 @@ func TestECSLifecycleHookDetailsBecomeSDKDocument(t *testing.T) {
 	}
 }
 
-func TestServiceSteadyState(t *testing.T) {
+func TestECSServiceIsSteadyOnlyAfterRolloutCompletes(t *testing.T) {
 	primary := func(state types.DeploymentRolloutState) types.Deployment {
 		return types.Deployment{Status: aws.String("PRIMARY"), RolloutState: state, RolloutStateReason: aws.String("why")}
 	}
@@ -204,7 +204,7 @@ func TestServiceSteadyState(t *testing.T) {
 	}
 }
 
-func TestECSServiceUpdateFollowsItsDeployment(t *testing.T) {
+func TestECSServiceUpdateWaitsForTheDeploymentItStarted(t *testing.T) {
 	deployment := func(id, status string, state types.DeploymentRolloutState, updated int64) types.Deployment {
 		return types.Deployment{Id: &id, Status: &status, RolloutState: state, UpdatedAt: new(time.Unix(updated, 0))}
 	}

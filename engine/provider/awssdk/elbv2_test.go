@@ -38,7 +38,7 @@ func aNetwork(t *testing.T, s *provider.Session) (vpc string, subnets []string, 
 	return vpc, subnets, *groups.SecurityGroups[0].GroupId
 }
 
-func TestLoadBalancer(t *testing.T) {
+func TestLoadBalancerIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := elbv2.NewFromConfig(s.Config)
 	_, subnets, group := aNetwork(t, s)
@@ -67,8 +67,8 @@ func TestLoadBalancer(t *testing.T) {
 	}
 	const owner = "0123456789abcdef0123456789abcdef"
 	base := `{"Name": "Shop-Lb", "Type": "application", "Scheme": "internal", "SecurityGroups": ["` + group + `"], "Subnets": ["` + subnets[0] + `", "` + subnets[1] + `"`
-	life{
-		typ: "AWS::ElasticLoadBalancingV2::LoadBalancer", physical: "Shop-Lb",
+	lifecycleTest{
+		typ: "AWS::ElasticLoadBalancingV2::LoadBalancer", physicalName: "Shop-Lb",
 		attributes: map[string]string{"LoadBalancerName": "Shop-Lb"},
 		steps: []step{
 			{"create", base + `], "LoadBalancerAttributes": [{"Key": "idle_timeout.timeout_seconds", "Value": "30"}, {"Key": "deletion_protection.enabled", "Value": "true"}], "Tags": [{"Key": "a", "Value": "1"}]}`, seen,
@@ -89,10 +89,10 @@ func TestLoadBalancer(t *testing.T) {
 }
 
 // Also checks that a resumed create returns the same attributes as the original create.
-func TestLoadBalancerLookupAndUnprotect(t *testing.T) {
+func TestLoadBalancerIsFoundByNameAndDeletionProtectionIsDisabled(t *testing.T) {
 	s := emulated(t)
 	_, subnets, _ := aNetwork(t, s)
-	d := provider.Drive(describe(t, "AWS::ElasticLoadBalancingV2::LoadBalancer"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::ElasticLoadBalancingV2::LoadBalancer"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "Lb", Type: "AWS::ElasticLoadBalancingV2::LoadBalancer", Name: "Shop-Held"}
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
 		t.Fatalf("lookup of an unused name returned %+v, %v; want nil", h, err)
@@ -132,7 +132,7 @@ func TestLoadBalancerLookupAndUnprotect(t *testing.T) {
 	}
 }
 
-func TestTargetGroup(t *testing.T) {
+func TestTargetGroupIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := elbv2.NewFromConfig(s.Config)
 	vpc, _, _ := aNetwork(t, s)
@@ -164,8 +164,8 @@ func TestTargetGroup(t *testing.T) {
 		return got, nil
 	}
 	base := `{"Port": 80, "Protocol": "HTTP", "VpcId": "` + vpc + `", "TargetType": "ip"`
-	life{
-		typ: "AWS::ElasticLoadBalancingV2::TargetGroup", physical: "Shop-Group",
+	lifecycleTest{
+		typ: "AWS::ElasticLoadBalancingV2::TargetGroup", physicalName: "Shop-Group",
 		attributes: map[string]string{"TargetGroupName": "Shop-Group"},
 		steps: []step{
 			{"create", base + `, "HealthCheckPath": "/a", "HealthCheckIntervalSeconds": 10, "Matcher": {"HttpCode": "200-299"}, "Targets": [{"Id": "10.0.0.1", "Port": 80}],
@@ -184,7 +184,7 @@ func TestTargetGroup(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestListenerAndRule(t *testing.T) {
+func TestListenerAndRuleAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := elbv2.NewFromConfig(s.Config)
 	_, subnets, _ := aNetwork(t, s)
@@ -199,7 +199,7 @@ func TestListenerAndRule(t *testing.T) {
 	get := func(ctx context.Context, id string) (*elbv2.DescribeListenersOutput, error) {
 		return c.DescribeListeners(ctx, &elbv2.DescribeListenersInput{ListenerArns: []string{id}})
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::ElasticLoadBalancingV2::Listener",
 		steps: []step{
 			{"create", on + `"80", "DefaultActions": ` + fixed("404") + `, "Tags": [{"Key": "a", "Value": "1"}]}`,
@@ -223,7 +223,7 @@ func TestListenerAndRule(t *testing.T) {
 		noRead: true,
 	}.run(t, s)
 
-	d := provider.Drive(describe(t, "AWS::ElasticLoadBalancingV2::Listener"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::ElasticLoadBalancingV2::Listener"), nil)
 	made, err := d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "L", Type: "AWS::ElasticLoadBalancingV2::Listener",
 		Properties: object(t, on+`82, "DefaultActions": `+fixed("404")+`}`)})
 	if err != nil {
@@ -244,7 +244,7 @@ func TestListenerAndRule(t *testing.T) {
 		return `{"ListenerArn": "` + made.PhysicalID + `", "Priority": ` + priority + `, "Actions": ` + fixed(code) + `,
 			"Conditions": [{"Field": "path-pattern", "PathPatternConfig": {"Values": ["` + path + `"]}}]}`
 	}
-	life{
+	lifecycleTest{
 		typ:        "AWS::ElasticLoadBalancingV2::ListenerRule",
 		attributes: map[string]string{"IsDefault": "false"},
 		steps: []step{
@@ -257,7 +257,7 @@ func TestListenerAndRule(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestLoadBalancingAttributeChanges(t *testing.T) {
+func TestRemovedELBAttributesAreResetOnlyIfDefaultIsKnown(t *testing.T) {
 	got, kept := attributeChanges(&provider.Request{
 		Previous:   object(t, `{"List": {"stays": "1", "changes": "1", "known": "x", "unknown": "x", "a.header_value": "v"}}`),
 		Properties: object(t, `{"List": {"stays": "1", "changes": "2", "new": "3"}}`),
@@ -271,7 +271,7 @@ func TestLoadBalancingAttributeChanges(t *testing.T) {
 	}
 }
 
-func TestHealthCheckDefaults(t *testing.T) {
+func TestHealthCheckDefaultsDependOnProtocolAndTargetType(t *testing.T) {
 	for name, test := range map[string]struct{ props, path, timeout, interval, enabled string }{
 		"web":                        {`{"Protocol": "HTTP"}`, "/", "5", "30", "true"},
 		"gRPC":                       {`{"Protocol": "HTTP", "ProtocolVersion": "GRPC"}`, "/AWS.ALB/healthcheck", "5", "30", "true"},

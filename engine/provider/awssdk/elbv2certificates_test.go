@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestListenerCertificateChanges(t *testing.T) {
+func TestOnlyDeclaredListenerCertificatesAreAddedAndRemoved(t *testing.T) {
 	live := responses{"DescribeListenerCertificates": {`{"Certificates": [{"CertificateArn": "a"}, {"CertificateArn": "other"}, {"CertificateArn": "main", "IsDefault": true}]}`}}
 	runExchanges(t, map[string]exchange{
 		"one certificate per call": {
@@ -30,10 +30,10 @@ func TestListenerCertificateChanges(t *testing.T) {
 	})
 }
 
-func TestListenerCertificateLifecycle(t *testing.T) {
+func TestListenerCertificateIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	create := func(typ, properties string) string {
-		made, err := provider.Drive(describe(t, typ), nil).Create(t.Context(), &provider.Request{
+		made, err := provider.Drive(resourceDefinition(t, typ), nil).Create(t.Context(), &provider.Request{
 			Session: s, Stack: stack, Type: typ, Name: "Shop-SNI", Properties: object(t, properties), Wait: provider.WaitNone,
 		})
 		if err != nil {
@@ -54,7 +54,7 @@ func TestListenerCertificateLifecycle(t *testing.T) {
 	attached := func(ctx context.Context, _ string) (any, error) {
 		return attachedCertificates(ctx, &provider.Request{Session: s, Properties: object(t, with(a))}, []string{a, b})
 	}
-	life{typ: "AWS::ElasticLoadBalancingV2::ListenerCertificate", steps: []step{
+	lifecycleTest{typ: "AWS::ElasticLoadBalancingV2::ListenerCertificate", steps: []step{
 		{"create", with(a), attached, []string{a}}, {"another certificate", with(b), attached, []string{b}},
 	}}.run(t, s)
 }

@@ -45,8 +45,8 @@ func TestMain(m *testing.M) {
 		// Only a run without a -run filter can verify that every type was checked for drift. CI
 		// skips some tests, but none of those checks drift.
 		whole := flag.Lookup("test.run").Value.String() == ""
-		if left := uncompared(); code == 0 && whole && len(left) > 0 {
-			fmt.Println("drift is looked for, against notCompared, or not looked for in:", left)
+		if left := wrongDriftExemptions(); code == 0 && whole && len(left) > 0 {
+			fmt.Println("these types must either be checked for drift or be listed in driftCheckExemptions, but not both:", left)
 			code = 1
 		}
 	}
@@ -59,8 +59,8 @@ var stack = provider.Stack{
 }
 
 // emulated returns a session for the shared emulator. Its requests bypass the sandbox's strict
-// mode, which enforces AWS rules that the emulator lacks. Use [strictly] to apply those rules to an
-// operation.
+// mode, which enforces AWS rules that the emulator lacks. Use [inStrictMode] to apply those rules
+// to an operation.
 func emulated(t *testing.T) *provider.Session {
 	t.Helper()
 	tier.Require(t, tier.Integration)
@@ -73,9 +73,9 @@ func emulated(t *testing.T) *provider.Session {
 	return &provider.Session{Config: moto.LenientConfig()}
 }
 
-// strictly runs one provider operation in the sandbox's strict mode, which enforces AWS rules that
-// the emulator lacks.
-func strictly[T any](ctx context.Context, operation func(context.Context, *provider.Request) (T, error), r *provider.Request) (T, error) {
+// inStrictMode runs one provider operation in the sandbox's strict mode, which enforces AWS rules
+// that the emulator lacks.
+func inStrictMode[T any](ctx context.Context, operation func(context.Context, *provider.Request) (T, error), r *provider.Request) (T, error) {
 	lenient, config := r.Session, r.Session.Config.Copy()
 	config.Credentials = moto.Config().Credentials
 	r.Session = &provider.Session{Config: config}
@@ -92,14 +92,15 @@ type step struct {
 	want  any
 }
 
-// A life tests one resource against the emulator. The first step creates the resource and the other
-// steps update it. The resource is then deleted twice, because a repeated delete must succeed.
-type life struct {
-	typ        string
-	physical   string // the name that the resource is created with
-	id         string // wanted physical ID; "" when the service chooses
-	attributes map[string]string
-	steps      []step
+// A lifecycleTest tests one resource against the emulator. The first step creates the resource and
+// the other steps update it. The resource is then deleted twice, because a repeated delete must
+// succeed.
+type lifecycleTest struct {
+	typ          string
+	physicalName string // the name that the resource is created with
+	id           string // wanted physical ID; "" when the service chooses
+	attributes   map[string]string
+	steps        []step
 	// owner is the value of the ownership tag. Set it if Find could match another test's resource,
 	// which has the same default value.
 	owner string
@@ -118,14 +119,15 @@ type life struct {
 	// skips the second delete, for types where the emulator does not answer it with a not-found
 	// error.
 	noFind, deletedOnce bool
-	// noWalk skips [life.walk], which updates each property in turn to a generated value.
-	noWalk bool
-	// undeleted, if set, is the reason that the emulator cannot delete the resource.
-	undeleted string
-	wait      provider.WaitMode
+	// noPropertyUpdates skips [lifecycleTest.updateEachProperty], which updates each property in
+	// turn to a generated value.
+	noPropertyUpdates bool
+	// cannotDelete, if set, is the reason that the emulator cannot delete the resource.
+	cannotDelete string
+	wait         provider.WaitMode
 }
 
-func describe(t *testing.T, typ string) provider.Resource {
+func resourceDefinition(t *testing.T, typ string) provider.Resource {
 	t.Helper()
 	for _, r := range Resources() {
 		if r.Type == typ {
@@ -145,9 +147,9 @@ func object(t *testing.T, text string) *value.Object {
 	return o
 }
 
-// notAgain lists the updates that [again] skips, with the reason. A key is a resource type,
-// optionally followed by a property.
-var notAgain = map[string]string{
+// unrepeatableUpdates lists the updates that [repeatUpdate] skips, with the reason. A key is a
+// resource type, optionally followed by a property.
+var unrepeatableUpdates = map[string]string{
 	"AWS::EC2::LaunchTemplate":                         "it makes one more version, which the steps count",
 	"AWS::IAM::ManagedPolicy PolicyDocument":           "it makes one more version, which the steps count",
 	"AWS::ApiGateway::Method MethodResponses":          "the emulator crashes where AWS says that there is none",
@@ -163,32 +165,32 @@ var notAgain = map[string]string{
 	"AWS::CloudTrail::Trail InsightSelectors":          "the emulator keeps a selector twice",
 }
 
-// again sends a successful update a second time, as a deploy does if the first response was lost,
-// and checks that it still succeeds.
-func again(ctx context.Context, t *testing.T, sent *provider.Request) {
+// repeatUpdate sends a successful update a second time, as a deploy does if the first response was
+// lost, and checks that it still succeeds.
+func repeatUpdate(ctx context.Context, t *testing.T, sent *provider.Request) {
 	t.Helper()
 	changed := provider.Compare(sent.Previous, sent.Properties)
-	for what := range notAgain {
+	for what := range unrepeatableUpdates {
 		if typ, property, _ := strings.Cut(what, " "); typ == sent.Type && (property == "" || changed.Changed(property)) {
 			return
 		}
 	}
 	r := *sent
 	r.Unsure = true
-	if _, err := provider.Drive(describe(t, r.Type), cloudcontrol.New(cloudcontrol.Options{})).Update(ctx, &r); err != nil {
+	if _, err := provider.Drive(resourceDefinition(t, r.Type), cloudcontrol.New(cloudcontrol.Options{})).Update(ctx, &r); err != nil {
 		t.Errorf("an update of %s, sent again: %v\nfrom %s\nto   %s", r.Type, err, value.JSON(r.Previous), value.JSON(r.Properties))
 	}
 }
 
-func (l life) run(t *testing.T, s *provider.Session) {
+func (l lifecycleTest) run(t *testing.T, s *provider.Session) {
 	t.Helper()
 	// The timeout is generous, because the machine may be busy.
 	ctx, cancel := context.WithTimeout(timescale.Faster(t.Context(), 100), 10*time.Minute)
 	defer cancel()
-	d := provider.Drive(describe(t, l.typ), nil)
+	d := provider.Drive(resourceDefinition(t, l.typ), nil)
 	retrying := provider.Retrying(d, provider.Policies{Delete: retry.ForDelete(retry.Classifier{})})
 	request := func() *provider.Request {
-		return &provider.Request{Session: s, Stack: stack, LogicalID: "Res", Type: l.typ, Name: l.physical, Wait: l.wait}
+		return &provider.Request{Session: s, Stack: stack, LogicalID: "Res", Type: l.typ, Name: l.physicalName, Wait: l.wait}
 	}
 
 	var id, owner string
@@ -205,7 +207,7 @@ func (l life) run(t *testing.T, s *provider.Session) {
 			if found, err := d.Find(ctx, r); !l.noFind && (found != "" || err != nil) {
 				t.Errorf("%s: found %q, %v before the create", st.name, found, err)
 			}
-			made, err := strictly(ctx, retrying.Create, r)
+			made, err := inStrictMode(ctx, retrying.Create, r)
 			if err != nil {
 				t.Fatalf("%s: create: %v", st.name, err)
 			}
@@ -227,7 +229,7 @@ func (l life) run(t *testing.T, s *provider.Session) {
 			}
 		} else {
 			r.PhysicalID, r.Previous, r.Attributes = id, recorded, attributes
-			updated, err := strictly(ctx, retrying.Update, r)
+			updated, err := inStrictMode(ctx, retrying.Update, r)
 			if refused := l.refused[st.name]; refused != "" {
 				if err == nil || !strings.Contains(err.Error(), refused) {
 					t.Errorf("%s: %v, want the emulator to refuse it: %s", st.name, err, refused)
@@ -237,7 +239,7 @@ func (l life) run(t *testing.T, s *provider.Session) {
 			if err != nil {
 				t.Fatalf("%s: update: %v", st.name, err)
 			}
-			again(ctx, t, r)
+			repeatUpdate(ctx, t, r)
 			if updated.Attributes != nil {
 				attributes = updated.Attributes
 			}
@@ -279,7 +281,7 @@ func (l life) run(t *testing.T, s *provider.Session) {
 				}
 			}
 			if before != nil {
-				l.drifted(t, st.name, &state.Resource{ResourceType: l.typ, Properties: was, Observed: before}, recorded, got)
+				l.checkDrift(t, st.name, &state.Resource{ResourceType: l.typ, Properties: was, Observed: before}, recorded, got)
 			}
 			before = got
 		}
@@ -287,21 +289,21 @@ func (l life) run(t *testing.T, s *provider.Session) {
 
 	r := request()
 	r.PhysicalID, r.Properties, r.Attributes = id, recorded, attributes
-	if !l.noWalk {
-		l.walk(t, s, r)
+	if !l.noPropertyUpdates {
+		l.updateEachProperty(t, s, r)
 	}
 
 	for _, when := range []string{"delete", "delete again"} {
-		if l.deletedOnce && when != "delete" || l.undeleted != "" {
+		if l.deletedOnce && when != "delete" || l.cannotDelete != "" {
 			break
 		}
 		r := request()
 		r.PhysicalID, r.Properties, r.Attributes = id, recorded, attributes
-		if _, err := strictly(ctx, retrying.Delete, r); err != nil {
+		if _, err := inStrictMode(ctx, retrying.Delete, r); err != nil {
 			t.Fatalf("%s: %v", when, err)
 		}
 	}
-	if res := d.Resource(); l.undeleted == "" && !l.noFind && res.Tags.AtCreate {
+	if res := d.Resource(); l.cannotDelete == "" && !l.noFind && res.Tags.AtCreate {
 		r := request()
 		r.Properties, r.OwnerTag = object(t, l.steps[0].props), stdcmp.Or(l.owner, "0123456789abcdef0123456789abcdef")
 		if r.PhysicalID, _ = d.Find(ctx, r); r.PhysicalID == id {
@@ -317,10 +319,10 @@ func (l life) run(t *testing.T, s *provider.Session) {
 	}
 }
 
-// drifted tests drift detection by treating a step as a change made outside the stack. It compares
-// the state entry from before the step with the properties read after it. Exactly the properties
-// that the step changed must be reported as drifted.
-func (l life) drifted(t *testing.T, step string, row *state.Resource, now, read *value.Object) {
+// checkDrift tests drift detection by treating a step as a change made outside the stack. It
+// compares the state entry from before the step with the properties read after it. Exactly the
+// properties that the step changed must be reported as drifted.
+func (l lifecycleTest) checkDrift(t *testing.T, step string, row *state.Resource, now, read *value.Object) {
 	t.Helper()
 	found, silent := drift.Compare(row, read).Properties(), l.unread
 	if typ, ok := schema.Lookup(l.typ); ok {

@@ -13,11 +13,11 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestRule(t *testing.T) {
+func TestEventBridgeRuleIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := eventbridge.NewFromConfig(s.Config)
-	life{
-		typ: "AWS::Events::EventBus", physical: "Shop-Empty", id: "Shop-Empty",
+	lifecycleTest{
+		typ: "AWS::Events::EventBus", physicalName: "Shop-Empty", id: "Shop-Empty",
 		attributes: map[string]string{"Arn": "arn:aws:events:eu-west-1:123456789012:event-bus/Shop-Empty", "Name": "Shop-Empty"},
 		steps: []step{{"create", `{"Name": "Shop-Empty", "Tags": [{"Key": "a", "Value": "1"}]}`, func(ctx context.Context, id string) (any, error) {
 			out, err := c.ListTagsForResource(ctx, &eventbridge.ListTagsForResourceInput{ResourceARN: aws.String("arn:aws:events:eu-west-1:123456789012:event-bus/" + id)})
@@ -71,8 +71,8 @@ func TestRule(t *testing.T) {
 			return `{"Id": "` + id + `", "Arn": "arn:aws:sqs:eu-west-1:123456789012:q", "Input": "` + input + `"}`
 		}
 		t.Run("on bus "+bus, func(t *testing.T) {
-			life{
-				typ: "AWS::Events::Rule", physical: "Shop-Rule", id: id, attributes: map[string]string{"Arn": id, "RuleName": "Shop-Rule"},
+			lifecycleTest{
+				typ: "AWS::Events::Rule", physicalName: "Shop-Rule", id: id, attributes: map[string]string{"Arn": id, "RuleName": "Shop-Rule"},
 				steps: []step{
 					{"create", `{` + property + `"Description": "d", "EventPattern": {"source": ["a"]}, "State": "DISABLED", "Tags": [{"Key": "k", "Value": "v"}],
 						"Targets": [` + target("one", "1") + `,` + target("two", "2") + `]}`, seen,
@@ -106,7 +106,7 @@ func manyTargets(target func(id, input string) string) string {
 	return b.String()
 }
 
-func TestEventBridgeRuleNameAndBus(t *testing.T) {
+func TestRuleNameAndEventBusAreParsedFromARN(t *testing.T) {
 	for id, want := range map[string][2]string{
 		"arn:aws:events:r:a:rule/name":                           {"name", ""},
 		"arn:aws:events:r:a:rule/bus/name":                       {"name", "bus"},

@@ -65,7 +65,7 @@ func (e exchange) run(f *fakeAWS) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	var err error
-	switch d := provider.Drive(describe(t, r.Type), nil); {
+	switch d := provider.Drive(resourceDefinition(t, r.Type), nil); {
 	case e.before == "":
 		r.PhysicalID = ""
 		_, err = d.Create(ctx, r)

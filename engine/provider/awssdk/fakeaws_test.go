@@ -89,7 +89,7 @@ func (f *fakeAWS) Do(req *http.Request) (*http.Response, error) {
 // apply runs one operation on a resource: a create if old is empty, a delete if new is empty, and
 // otherwise an update.
 func (f *fakeAWS) apply(typ, id, old, new string) (err error) {
-	p := provider.Retrying(provider.Drive(describe(f.t, typ), nil), provider.Policies{Delete: retry.ForDestroy(retry.Classifier{})})
+	p := provider.Retrying(provider.Drive(resourceDefinition(f.t, typ), nil), provider.Policies{Delete: retry.ForDestroy(retry.Classifier{})})
 	r := &provider.Request{
 		Session: f.session, Stack: stack, LogicalID: "Res", Type: typ, Name: "res", Properties: object(f.t, cmp.Or(new, old)),
 		Notice: func(text string) { f.notices = append(f.notices, text) },

@@ -64,7 +64,7 @@ func (s *snapshots) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // The delete of these types does not take a final snapshot, so a separate call takes it first. A
 // snapshot from an earlier attempt is reused if it is recent or still in progress. An old,
 // completed snapshot is not reused, because it lacks the data written since.
-func TestSnapshotBeforeADelete(t *testing.T) {
+func TestFinalSnapshotIsTakenUnlessARecentOneExists(t *testing.T) {
 	now := time.Now().UTC()
 	recent, old := now.Add(-time.Minute), now.Add(-25*time.Hour)
 	volume := func(id, state string, begun time.Time) string {

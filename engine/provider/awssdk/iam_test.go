@@ -48,7 +48,7 @@ func rolePolicies(c *iam.Client) func(context.Context, string) (any, error) {
 	}
 }
 
-func TestRole(t *testing.T) {
+func TestRoleIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, name string) (any, error) {
@@ -73,8 +73,8 @@ func TestRole(t *testing.T) {
 		return []any{aws.ToString(out.Role.Description), *out.Role.MaxSessionDuration, policies, boundary, tags}, nil
 	}
 	const managed = `"arn:aws:iam::aws:policy/service-role/AWSLambdaBasicExecutionRole"`
-	life{
-		typ: "AWS::IAM::Role", physical: "Shop-Role", id: "Shop-Role",
+	lifecycleTest{
+		typ: "AWS::IAM::Role", physicalName: "Shop-Role", id: "Shop-Role",
 		attributes: map[string]string{"Arn": "arn:aws:iam::123456789012:role/app/Shop-Role"},
 		steps: []step{
 			{"create", `{"Path": "/app/", "AssumeRolePolicyDocument": ` + trustsLambda + `, "Description": "for tests", "MaxSessionDuration": 7200,
@@ -100,7 +100,7 @@ func TestRole(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestRoleDeleteTakesItOutOfInstanceProfiles(t *testing.T) {
+func TestRoleIsRemovedFromInstanceProfilesBeforeDelete(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	aRole(t, s, "Shop-Profiled")
@@ -111,7 +111,7 @@ func TestRoleDeleteTakesItOutOfInstanceProfiles(t *testing.T) {
 	if _, err := c.AddRoleToInstanceProfile(t.Context(), &iam.AddRoleToInstanceProfileInput{InstanceProfileName: profile, RoleName: aws.String("Shop-Profiled")}); err != nil {
 		t.Fatal(err)
 	}
-	d := provider.Drive(describe(t, "AWS::IAM::Role"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::IAM::Role"), nil)
 	if _, err := d.Delete(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: "AWS::IAM::Role", PhysicalID: "Shop-Profiled"}); err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestRoleDeleteTakesItOutOfInstanceProfiles(t *testing.T) {
 
 // Reading a role must not report an inline policy that belongs to a separate AWS::IAM::Policy
 // resource.
-func TestReadRoleLeavesOutOthersPolicies(t *testing.T) {
+func TestRoleReadOmitsInlinePoliciesOfOtherResources(t *testing.T) {
 	s := emulated(t)
 	aRole(t, s, "Shop-Shared")
 	_, err := iam.NewFromConfig(s.Config).PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{
@@ -128,7 +128,7 @@ func TestReadRoleLeavesOutOthersPolicies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := provider.Drive(describe(t, "AWS::IAM::Role"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::IAM::Role"), nil)
 	got, err := d.Read(t.Context(), &provider.Request{
 		Session: s, Stack: stack, LogicalID: "R", Type: "AWS::IAM::Role", PhysicalID: "Shop-Shared",
 		Properties: object(t, `{"AssumeRolePolicyDocument": `+trustsLambda+`}`),
@@ -141,7 +141,7 @@ func TestReadRoleLeavesOutOthersPolicies(t *testing.T) {
 	}
 }
 
-func TestInlinePolicy(t *testing.T) {
+func TestInlinePolicyIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	aRole(t, s, "Shop-PolicyRoleA")
@@ -164,8 +164,8 @@ func TestInlinePolicy(t *testing.T) {
 		}
 		return append(has, strings.Join(u.PolicyNames, " ")), nil
 	}
-	life{
-		typ: "AWS::IAM::Policy", physical: "Shop-Policy", id: "Shop-Policy",
+	lifecycleTest{
+		typ: "AWS::IAM::Policy", physicalName: "Shop-Policy", id: "Shop-Policy",
 		steps: []step{
 			{"create", `{"PolicyName": "Shop-Policy", "PolicyDocument": ` + allows("s3:*") + `, "Roles": ["Shop-PolicyRoleA"], "Users": ["Shop-PolicyUser"]}`, on,
 				[]string{"Shop-Policy", "", "Shop-Policy"}},
@@ -183,7 +183,7 @@ func TestInlinePolicy(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestManagedPolicy(t *testing.T) {
+func TestManagedPolicyIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	aRole(t, s, "Shop-ManagedRoleA")
@@ -207,8 +207,8 @@ func TestManagedPolicy(t *testing.T) {
 	props := func(action, role string) string {
 		return `{"ManagedPolicyName": "Shop-Managed", "Path": "/app/", "Description": "d", "PolicyDocument": ` + allows(action) + `, "Roles": ["` + role + `"]}`
 	}
-	l := life{
-		typ: "AWS::IAM::ManagedPolicy", physical: "Shop-Managed", id: id,
+	l := lifecycleTest{
+		typ: "AWS::IAM::ManagedPolicy", physicalName: "Shop-Managed", id: id,
 		attributes: map[string]string{"PolicyArn": id},
 		steps: []step{
 			{"create", props("s3:Get*", "Shop-ManagedRoleA"), seen, []any{1, []string{"Shop-ManagedRoleA"}}},
@@ -225,7 +225,7 @@ func TestManagedPolicy(t *testing.T) {
 	l.run(t, s)
 }
 
-func TestInstanceProfile(t *testing.T) {
+func TestInstanceProfileIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	aRole(t, s, "Shop-ProfileRoleA")
@@ -241,8 +241,8 @@ func TestInstanceProfile(t *testing.T) {
 		}
 		return names, nil
 	}
-	life{
-		typ: "AWS::IAM::InstanceProfile", physical: "Shop-Profile", id: "Shop-Profile",
+	lifecycleTest{
+		typ: "AWS::IAM::InstanceProfile", physicalName: "Shop-Profile", id: "Shop-Profile",
 		attributes: map[string]string{"Arn": "arn:aws:iam::123456789012:instance-profile/Shop-Profile"},
 		steps: []step{
 			{"create", `{"Roles": ["Shop-ProfileRoleA"]}`, seen, []string{"Shop-ProfileRoleA"}},
@@ -255,7 +255,7 @@ func TestInstanceProfile(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestUserAndGroup(t *testing.T) {
+func TestUserAndGroupAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	if _, err := c.CreateGroup(t.Context(), &iam.CreateGroupInput{GroupName: aws.String("Shop-GroupA")}); err != nil {
@@ -269,8 +269,8 @@ func TestUserAndGroup(t *testing.T) {
 		_, err = c.GetLoginProfile(ctx, &iam.GetLoginProfileInput{UserName: &name})
 		return []any{len(in.Groups), err == nil}, nil
 	}
-	life{
-		typ: "AWS::IAM::User", physical: "Shop-User", id: "Shop-User",
+	lifecycleTest{
+		typ: "AWS::IAM::User", physicalName: "Shop-User", id: "Shop-User",
 		attributes: map[string]string{"Arn": "arn:aws:iam::123456789012:user/Shop-User"},
 		steps: []step{
 			{"create", `{"Groups": ["Shop-GroupA"], "LoginProfile": {"Password": "Very-secret-1"},
@@ -285,8 +285,8 @@ func TestUserAndGroup(t *testing.T) {
 		},
 		unread: []string{"LoginProfile"},
 	}.run(t, s)
-	life{
-		typ: "AWS::IAM::Group", physical: "Shop-Group", id: "Shop-Group",
+	lifecycleTest{
+		typ: "AWS::IAM::Group", physicalName: "Shop-Group", id: "Shop-Group",
 		attributes: map[string]string{"Arn": "arn:aws:iam::123456789012:group/Shop-Group"},
 		steps: []step{
 			{name: "create", props: `{"Policies": [{"PolicyName": "a", "PolicyDocument": ` + allows("s3:*") + `}]}`},

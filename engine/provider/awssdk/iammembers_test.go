@@ -10,12 +10,12 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestMembersKeysAndProviders(t *testing.T) {
+func TestOtherIAMTypesAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	for _, name := range []string{"key-one", "key-two"} {
-		made(t, s, "AWS::IAM::User", name, `{"UserName": "`+name+`"}`)
-		made(t, s, "AWS::IAM::Group", name, `{"GroupName": "`+name+`"}`)
+		createPrerequisite(t, s, "AWS::IAM::User", name, `{"UserName": "`+name+`"}`)
+		createPrerequisite(t, s, "AWS::IAM::Group", name, `{"GroupName": "`+name+`"}`)
 	}
 	members := func(ctx context.Context, _ string) (any, error) {
 		var all [2]int
@@ -28,7 +28,7 @@ func TestMembersKeysAndProviders(t *testing.T) {
 		}
 		return all, nil
 	}
-	livesOf(t, s, map[string]life{
+	runLifecycleTests(t, s, map[string]lifecycleTest{
 		"members": {typ: "AWS::IAM::UserToGroupAddition", id: "Shop-Res", steps: []step{
 			{"one", `{"GroupName": "key-one", "Users": ["key-one"]}`, members, [2]int{1, 0}},
 			{"another", `{"GroupName": "key-one", "Users": ["key-two"]}`, members, [2]int{1, 0}},
@@ -36,7 +36,7 @@ func TestMembersKeysAndProviders(t *testing.T) {
 		}},
 		"access key": {typ: "AWS::IAM::AccessKey", steps: []step{
 			{name: "inactive", props: `{"UserName": "key-one", "Status": "Inactive", "Serial": 1}`},
-			{name: "that is", props: `{"UserName": "key-one", "Status": "Active", "Serial": 1}`},
+			{name: "active", props: `{"UserName": "key-one", "Status": "Active", "Serial": 1}`},
 		}},
 		"provider": {typ: "AWS::IAM::OIDCProvider", id: "arn:aws:iam::123456789012:oidc-provider/id.example.com", deletedOnce: true, steps: []step{
 			{name: "for one client", props: `{"Url": "https://id.example.com", "ClientIdList": ["a"], "ThumbprintList": ["0123456789012345678901234567890123456789"], "Tags": [{"Key": "a", "Value": "1"}]}`},
@@ -44,7 +44,7 @@ func TestMembersKeysAndProviders(t *testing.T) {
 		}},
 		"linked role": {typ: "AWS::IAM::ServiceLinkedRole", id: "AWSServiceRoleForAutoScaling_shop", steps: []step{
 			{name: "described", props: `{"AWSServiceName": "autoscaling.amazonaws.com", "CustomSuffix": "shop", "Description": "one"}`},
-			{name: "described otherwise", props: `{"AWSServiceName": "autoscaling.amazonaws.com", "CustomSuffix": "shop", "Description": "two"}`},
+			{name: "change the description", props: `{"AWSServiceName": "autoscaling.amazonaws.com", "CustomSuffix": "shop", "Description": "two"}`},
 		}},
 	})
 }
@@ -53,8 +53,8 @@ func TestMembersKeysAndProviders(t *testing.T) {
 // masks it.
 func TestAccessKeySecretIsNoEcho(t *testing.T) {
 	s := emulated(t)
-	made(t, s, "AWS::IAM::User", "key-secret", `{"UserName": "key-secret"}`)
-	d := provider.Drive(describe(t, "AWS::IAM::AccessKey"), nil)
+	createPrerequisite(t, s, "AWS::IAM::User", "key-secret", `{"UserName": "key-secret"}`)
+	d := provider.Drive(resourceDefinition(t, "AWS::IAM::AccessKey"), nil)
 	got, err := d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "Key", Type: "AWS::IAM::AccessKey", Properties: object(t, `{"UserName": "key-secret"}`)})
 	if err != nil {
 		t.Fatal(err)
@@ -70,12 +70,12 @@ func TestAccessKeySecretIsNoEcho(t *testing.T) {
 
 // IAM fetches an OIDC provider's thumbprint itself only during the create. If ThumbprintList is
 // removed later, the old thumbprints stay, and the update must report that.
-func TestRemovingThumbprintsIsPartialUpdate(t *testing.T) {
+func TestRemovedOIDCThumbprintsAreReportedAsUnchanged(t *testing.T) {
 	s := emulated(t)
 	const typ = "AWS::IAM::OIDCProvider"
-	d := provider.Drive(describe(t, typ), nil)
+	d := provider.Drive(resourceDefinition(t, typ), nil)
 	before := object(t, `{"Url": "https://prints.example.com", "ThumbprintList": ["0123456789012345678901234567890123456789"]}`)
-	id := made(t, s, typ, "", `{"Url": "https://prints.example.com", "ThumbprintList": ["0123456789012345678901234567890123456789"]}`)
+	id := createPrerequisite(t, s, typ, "", `{"Url": "https://prints.example.com", "ThumbprintList": ["0123456789012345678901234567890123456789"]}`)
 	got, err := d.Update(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "P", Type: typ, PhysicalID: id, Previous: before, Properties: object(t, `{"Url": "https://prints.example.com"}`)})
 	if err != nil || got.Partial == "" {
 		t.Errorf("update: %+v, %v; want to be told that they stay", got, err)

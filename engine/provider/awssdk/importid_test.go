@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestCompositeIDFromCloudFormationID(t *testing.T) {
+func TestImportConvertsCloudFormationIDToCompositeID(t *testing.T) {
 	for _, tt := range []struct {
 		resource   provider.Resource
 		properties *value.Object

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestKey(t *testing.T) {
+func TestKMSKeyIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := kms.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -48,7 +48,7 @@ func TestKey(t *testing.T) {
 		return got, nil
 	}
 	policy := `{"Version": "2012-10-17", "Statement": [{"Sid": "mine", "Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::123456789012:root"}, "Action": "kms:*", "Resource": "*"}]}`
-	life{
+	lifecycleTest{
 		typ: "AWS::KMS::Key",
 		steps: []step{
 			{"create", `{"Description": "d", "EnableKeyRotation": true, "KeyPolicy": ` + policy + `, "Tags": [{"Key": "a", "Value": "1"}], "PendingWindowInDays": 7}`, seen,
@@ -70,7 +70,7 @@ func TestKey(t *testing.T) {
 
 func TestKMSKeyIsFoundByOwnershipTag(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::KMS::Key"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::KMS::Key"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "K", Type: "AWS::KMS::Key", OwnerTag: "key-of-find", Properties: object(t, `{}`)}
 	if id, err := d.Find(t.Context(), r); id != "" || err != nil {
 		t.Errorf("found %q, %v before the create", id, err)
@@ -84,7 +84,7 @@ func TestKMSKeyIsFoundByOwnershipTag(t *testing.T) {
 	}
 }
 
-func TestKeyAlias(t *testing.T) {
+func TestKMSAliasIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := kms.NewFromConfig(s.Config)
 	var keys []string
@@ -102,7 +102,7 @@ func TestKeyAlias(t *testing.T) {
 		}
 		return *out.KeyMetadata.KeyId, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::KMS::Alias", id: "alias/shop",
 		steps: []step{
 			{"create", `{"AliasName": "alias/shop", "TargetKeyId": "` + keys[0] + `"}`, seen, keys[0]},

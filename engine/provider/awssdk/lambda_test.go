@@ -32,7 +32,7 @@ func aFunction(t *testing.T, s *provider.Session, name string) (arn string) {
 	return *out.FunctionArn
 }
 
-func TestFunction(t *testing.T) {
+func TestFunctionIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := lambda.NewFromConfig(s.Config)
 	role := aRole(t, s, "Shop-FnRole")
@@ -58,8 +58,8 @@ func TestFunction(t *testing.T) {
 	base := `"Role": "` + role + `", "Runtime": "python3.13", "Handler": "index.handler"`
 	code := func(text string) string { return `"Code": {"ZipFile": "def handler(e, c): return '` + text + `'"}` }
 	var before string
-	life{
-		typ: "AWS::Lambda::Function", physical: "Shop-Fn", id: "Shop-Fn",
+	lifecycleTest{
+		typ: "AWS::Lambda::Function", physicalName: "Shop-Fn", id: "Shop-Fn",
 		attributes: map[string]string{"Arn": "arn:aws:lambda:eu-west-1:123456789012:function:Shop-Fn"},
 		steps: []step{
 			{"create", `{` + base + `, ` + code("a") + `, "Timeout": "10", "MemorySize": 256, "Description": "d", "Environment": {"Variables": {"ONE": "1", "TWO": 2}},

@@ -12,7 +12,7 @@ import (
 )
 
 // No emulator supports provisioned concurrency, so the responses are canned.
-func TestCodeThatCannotStartFailsTheDeploy(t *testing.T) {
+func TestLambdaInitializationFailureFailsVersionOrAlias(t *testing.T) {
 	const arn = "arn:aws:lambda:eu-west-1:123456789012:function:f:"
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, map[string]string{
@@ -35,7 +35,7 @@ func TestCodeThatCannotStartFailsTheDeploy(t *testing.T) {
 	} {
 		r := &provider.Request{Session: session, Stack: stack, Type: "AWS::Lambda::" + tt.typ, Properties: object(t, tt.after)}
 		var err error
-		if d := provider.Drive(describe(t, r.Type), nil); tt.before == "" {
+		if d := provider.Drive(resourceDefinition(t, r.Type), nil); tt.before == "" {
 			_, err = d.Create(t.Context(), r)
 		} else {
 			r.PhysicalID, r.Previous = arn+"live", object(t, tt.before)

@@ -17,13 +17,13 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestPermission(t *testing.T) {
+func TestLambdaPermissionIsCreatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := lambda.NewFromConfig(s.Config)
 	aFunction(t, s, "Shop-Permitted")
 	props := `{"FunctionName": "Shop-Permitted", "Action": "lambda:InvokeFunction", "Principal": "s3.amazonaws.com",
 		"SourceArn": "arn:aws:s3:::bucket", "SourceAccount": "123456789012"}`
-	life{
+	lifecycleTest{
 		typ: "AWS::Lambda::Permission",
 		steps: []step{{"create", props, func(ctx context.Context, id string) (any, error) {
 			out, err := c.GetPolicy(ctx, &lambda.GetPolicyInput{FunctionName: aws.String("Shop-Permitted")})
@@ -34,7 +34,7 @@ func TestPermission(t *testing.T) {
 		}, true}},
 	}.run(t, s)
 
-	d := provider.Drive(describe(t, "AWS::Lambda::Permission"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::Lambda::Permission"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "Res", Type: "AWS::Lambda::Permission", Properties: object(t, props)}
 	if id, err := d.Find(t.Context(), r); id != "" || err != nil {
 		t.Errorf("found %q, %v before the create", id, err)
@@ -56,7 +56,7 @@ func TestPermission(t *testing.T) {
 	}
 }
 
-func TestLambdaPermissionStatementID(t *testing.T) {
+func TestLambdaPermissionStatementIDIsStableUniqueAndValid(t *testing.T) {
 	id := func(stackName, logicalID, props string) string {
 		return statementID(&provider.Request{Stack: provider.Stack{Name: stackName}, LogicalID: logicalID, Properties: object(t, props)})
 	}
@@ -77,7 +77,7 @@ func TestLambdaPermissionStatementID(t *testing.T) {
 	}
 }
 
-func TestEventSourceMapping(t *testing.T) {
+func TestEventSourceMappingIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := lambda.NewFromConfig(s.Config)
 	aFunction(t, s, "Shop-Consumer")
@@ -92,7 +92,7 @@ func TestEventSourceMapping(t *testing.T) {
 		return []any{*out.BatchSize, *out.State}, nil
 	}
 	base := `"FunctionName": "Shop-Consumer", "EventSourceArn": "arn:aws:sqs:eu-west-1:123456789012:Shop-Source"`
-	life{
+	lifecycleTest{
 		typ: "AWS::Lambda::EventSourceMapping",
 		steps: []step{
 			{"create", `{` + base + `, "BatchSize": 5}`, seen, []any{int32(5), "Enabled"}},
@@ -107,7 +107,7 @@ func TestEventSourceMapping(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestLayerVersion(t *testing.T) {
+func TestLayerVersionIsCreatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	bucket := s3.NewFromConfig(s.Config, func(o *s3.Options) { o.UsePathStyle = true })
 	_, err := bucket.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String("shop-layers"),
@@ -124,8 +124,8 @@ func TestLayerVersion(t *testing.T) {
 	}
 	c := lambda.NewFromConfig(s.Config)
 	const id = "arn:aws:lambda:eu-west-1:123456789012:layer:Shop-Layer:1"
-	life{
-		typ: "AWS::Lambda::LayerVersion", physical: "Shop-Layer", id: id,
+	lifecycleTest{
+		typ: "AWS::Lambda::LayerVersion", physicalName: "Shop-Layer", id: id,
 		attributes: map[string]string{"LayerVersionArn": id},
 		steps: []step{{
 			"create", `{"Content": {"S3Bucket": "shop-layers", "S3Key": "l.zip"}, "CompatibleRuntimes": ["python3.13"], "Description": "d"}`,
@@ -144,7 +144,7 @@ func TestLayerVersion(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestFunctionURL(t *testing.T) {
+func TestFunctionURLIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := lambda.NewFromConfig(s.Config)
 	fn := aFunction(t, s, "Shop-Web")
@@ -159,7 +159,7 @@ func TestFunctionURL(t *testing.T) {
 		}
 		return []any{out.AuthType, origins}, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::Lambda::Url", id: fn,
 		attributes: map[string]string{"FunctionArn": fn},
 		steps: []step{

@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 )
 
-func TestVersionAliasAndInvokeConfig(t *testing.T) {
+func TestVersionAliasAndInvokeConfigAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := lambda.NewFromConfig(s.Config)
 	fn := aFunction(t, s, "Shop-Versioned")
@@ -17,7 +17,7 @@ func TestVersionAliasAndInvokeConfig(t *testing.T) {
 		_, err := c.GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: &id})
 		return err
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::Lambda::Version", id: fn + ":1",
 		attributes: map[string]string{"Version": "1", "FunctionArn": fn + ":1"},
 		steps:      []step{{name: "create", props: `{"FunctionName": "Shop-Versioned", "Description": "d"}`}},
@@ -38,7 +38,7 @@ func TestVersionAliasAndInvokeConfig(t *testing.T) {
 	if _, err := c.PublishVersion(t.Context(), &lambda.PublishVersionInput{FunctionName: &fn}); err != nil {
 		t.Fatal(err)
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::Lambda::Alias", id: fn + ":live",
 		attributes: map[string]string{"AliasArn": fn + ":live"},
 		steps: []step{
@@ -56,7 +56,7 @@ func TestVersionAliasAndInvokeConfig(t *testing.T) {
 		}
 		return aws.ToInt32(out.MaximumRetryAttempts), nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::Lambda::EventInvokeConfig", id: "Shop-Versioned|$LATEST",
 		steps: []step{
 			{"create", `{"FunctionName": "Shop-Versioned", "Qualifier": "$LATEST", "MaximumRetryAttempts": "1"}`, config, int32(1)},

@@ -28,7 +28,7 @@ func TestResourceDefinitionsAreShort(t *testing.T) {
 		}
 		for _, d := range file.Decls {
 			f, ok := d.(*ast.FuncDecl)
-			if !ok || returns(f) != "provider.Resource" {
+			if !ok || resultType(f) != "provider.Resource" {
 				continue
 			}
 			n := fset.Position(f.End()).Line - fset.Position(f.Pos()).Line + 1

@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestLogGroup(t *testing.T) {
+func TestLogGroupIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := logs.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, name string) (any, error) {
@@ -34,8 +34,8 @@ func TestLogGroup(t *testing.T) {
 		return fmt.Sprint(aws.ToInt32(g.RetentionInDays), " ", tags.Tags, " ", aws.ToString(g.KmsKeyId)), nil
 	}
 	const key = "arn:aws:kms:eu-west-1:123456789012:key/k"
-	life{
-		typ: "AWS::Logs::LogGroup", physical: "/shop/log", id: "/shop/log",
+	lifecycleTest{
+		typ: "AWS::Logs::LogGroup", physicalName: "/shop/log", id: "/shop/log",
 		attributes: map[string]string{"Arn": "arn:aws:logs:eu-west-1:123456789012:log-group:/shop/log:*"},
 		steps: []step{
 			{"create", `{"RetentionInDays": 7, "Tags": [{"Key": "a", "Value": "1"}], "KmsKeyId": "` + key + `"}`, seen, "7 map[a:1] " + key},
@@ -58,7 +58,7 @@ func TestExistingLogGroupIsReused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	d := provider.Drive(describe(t, "AWS::Logs::LogGroup"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::Logs::LogGroup"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "L", Type: "AWS::Logs::LogGroup", Name: "/aws/lambda/Shop-Taken",
 		Properties: object(t, `{"RetentionInDays": 3, "Tags": [{"Key": "a", "Value": "1"}]}`)}
 	h, err := d.Lookup(t.Context(), r)
@@ -78,7 +78,7 @@ func TestExistingLogGroupIsReused(t *testing.T) {
 	}
 }
 
-func TestLogFilters(t *testing.T) {
+func TestLogFiltersAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := logs.NewFromConfig(s.Config)
 	if _, err := c.CreateLogGroup(t.Context(), &logs.CreateLogGroupInput{LogGroupName: aws.String("/shop/filtered")}); err != nil {
@@ -95,8 +95,8 @@ func TestLogFilters(t *testing.T) {
 	props := func(pattern string) string {
 		return `{"LogGroupName": "/shop/filtered", "FilterPattern": "` + pattern + `", "MetricTransformations": [{"MetricName": "m", "MetricNamespace": "n", "MetricValue": 1, "DefaultValue": "0"}]}`
 	}
-	life{
-		typ: "AWS::Logs::MetricFilter", noWalk: true, id: "/shop/filtered|Shop-Res",
+	lifecycleTest{
+		typ: "AWS::Logs::MetricFilter", noPropertyUpdates: true, id: "/shop/filtered|Shop-Res",
 		steps: []step{
 			{"create", props("a"), metrics, []string{"Shop-Res", "a", "m"}},
 			// The result is not checked, because the emulator ignores a second PutMetricFilter.
@@ -114,7 +114,7 @@ func TestLogFilters(t *testing.T) {
 		}
 		return []string{*out.SubscriptionFilters[0].FilterName, *out.SubscriptionFilters[0].FilterPattern}, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::Logs::SubscriptionFilter", id: "Shop-Res|/shop/filtered",
 		steps: []step{
 			{"create", `{"LogGroupName": "/shop/filtered", "FilterPattern": "", "DestinationArn": "` + fn + `"}`, subscriptions, []string{"Shop-Res", ""}},

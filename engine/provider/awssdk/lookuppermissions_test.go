@@ -7,7 +7,7 @@ import (
 
 // Plans and deploys look up these types by name, so both need the listed IAM action. A lookup may
 // need further actions to read creation times and tags, which are not checked here.
-func TestNameLookupPermissions(t *testing.T) {
+func TestPlanAndDeployPermissionsIncludeLookupByName(t *testing.T) {
 	for typ, action := range map[string]string{
 		"AWS::SQS::Queue":                           "sqs:GetQueueUrl",
 		"AWS::SNS::Topic":                           "sns:GetTopicAttributes",

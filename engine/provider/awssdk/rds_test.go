@@ -19,7 +19,7 @@ func clusterRead(fields string) string {
 	return `{"DBClusters": [{"Status": "available", ` + fields + `}]}`
 }
 
-func TestDBInstanceChanges(t *testing.T) {
+func TestDBInstanceChangesAreAppliedAndAwaited(t *testing.T) {
 	const (
 		small   = `"DBInstanceClass": "small"`
 		replica = `"ReadReplicaSourceDBInstanceIdentifier": "s"`
@@ -45,7 +45,7 @@ func TestDBInstanceChanges(t *testing.T) {
 			responses: instanceReads(small),
 			lacks:     []string{"Modify"},
 		},
-		"nor does its rollback": {
+		"rolling back the snapshot's removal changes nothing": {
 			typ: "RDS::DBInstance", before: `{}`, after: `{"DBSnapshotIdentifier": "s"}`, rollback: true,
 			responses: instanceReads(small),
 			lacks:     []string{"Modify"},
@@ -110,7 +110,7 @@ func TestDBInstanceChanges(t *testing.T) {
 	})
 }
 
-func TestDBClusterChanges(t *testing.T) {
+func TestDBClusterChangesAreAppliedAndAwaited(t *testing.T) {
 	const member = `{"GlobalClusters": [{"GlobalClusterMembers": [{"DBClusterArn": "arn:aws:rds:eu-west-1:123456789012:cluster:res"}]}]}`
 	idle := clusterRead(`"Port": 1`)
 	reads := responses{"DescribeDBClusters": {idle}}

@@ -17,18 +17,18 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/authorize"
 )
 
-// A reach finds the SDK operations that each resource type can call, by parsing this package and
-// following identifiers from the type's definition. Unlike a recording of requests, this covers
+// A callGraph finds the SDK operations that each resource type can call, by parsing this package
+// and following identifiers from the type's definition. Unlike a recording of requests, this covers
 // branches that no test runs, so the resulting IAM permissions are complete.
-type reach struct {
+type callGraph struct {
 	decls    map[string][]ast.Node           // functions, methods and variables by name
 	services map[*ast.File]map[string]string // imported SDK packages by local name, per file
 	fileOf   map[ast.Node]*ast.File
 }
 
-func newReach(t *testing.T) *reach {
+func newCallGraph(t *testing.T) *callGraph {
 	t.Helper()
-	r := &reach{decls: map[string][]ast.Node{}, services: map[*ast.File]map[string]string{}, fileOf: map[ast.Node]*ast.File{}}
+	r := &callGraph{decls: map[string][]ast.Node{}, services: map[*ast.File]map[string]string{}, fileOf: map[ast.Node]*ast.File{}}
 	entries, err := os.ReadDir(".")
 	if err != nil {
 		t.Fatal(err)
@@ -75,9 +75,9 @@ func newReach(t *testing.T) *reach {
 	return r
 }
 
-// from adds to found the IAM actions of every SDK operation that is reachable from node n. local
-// maps the enclosing function's variables to the expressions assigned to them.
-func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, seen map[ast.Node]bool, found map[string]bool) {
+// collectActions adds to found the IAM actions of every SDK operation that is reachable from node
+// n. local maps the enclosing function's variables to the expressions assigned to them.
+func (r *callGraph) collectActions(file *ast.File, n ast.Node, local map[string][]ast.Node, seen map[ast.Node]bool, found map[string]bool) {
 	if seen[n] {
 		return
 	}
@@ -99,38 +99,38 @@ func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, se
 				}
 				return true
 			})
-			r.from(file, n.Body, inner, seen, found)
+			r.collectActions(file, n.Body, inner, seen, found)
 			return false
 		// Follow only the value, because the key is a field name.
 		case *ast.KeyValueExpr:
-			r.from(file, n.Value, local, seen, found)
+			r.collectActions(file, n.Value, local, seen, found)
 			return false
 		case *ast.SelectorExpr:
 			// This is a method expression such as (*sqs.Client).CreateQueue.
-			if pkg := client(n.X); r.services[file][pkg] != "" {
+			if pkg := clientPackage(n.X); r.services[file][pkg] != "" {
 				r.operation(r.services[file][pkg], n.Sel.Name, found)
 			}
 			pkg, ok := n.X.(*ast.Ident)
 			if operation, input := strings.CutSuffix(n.Sel.Name, "Input"); ok && input && r.services[file][pkg.Name] != "" {
 				r.operation(r.services[file][pkg.Name], operation, found)
 			}
-			r.from(file, n.X, local, seen, found)
+			r.collectActions(file, n.X, local, seen, found)
 			for _, d := range r.decls[n.Sel.Name] {
-				if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && r.akin(file, r.fileOf[d]) {
-					r.from(r.fileOf[d], d, nil, seen, found)
+				if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && r.shareService(file, r.fileOf[d]) {
+					r.collectActions(r.fileOf[d], d, nil, seen, found)
 				}
 			}
 			return false
 		case *ast.Ident:
 			for _, d := range local[n.Name] {
-				r.from(file, d, local, seen, found)
+				r.collectActions(file, d, local, seen, found)
 			}
 			if n.Obj != nil && file.Scope.Lookup(n.Name) != n.Obj {
 				break // a local variable or parameter shadows the package-level name
 			}
 			for _, d := range r.decls[n.Name] {
-				if f, ok := d.(*ast.FuncDecl); !ok || f.Recv == nil && !describes(f) {
-					r.from(r.fileOf[d], d, nil, seen, found)
+				if f, ok := d.(*ast.FuncDecl); !ok || f.Recv == nil && !returnsDefinitions(f) {
+					r.collectActions(r.fileOf[d], d, nil, seen, found)
 				}
 			}
 		}
@@ -138,10 +138,10 @@ func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, se
 	})
 }
 
-// akin reports whether two files import the same SDK service, or one of them imports none. Method
-// calls are resolved by name only, so this condition keeps a call from matching another service's
-// method of the same name.
-func (r *reach) akin(a, b *ast.File) bool {
+// shareService reports whether two files import the same SDK service, or one of them imports none.
+// Method calls are resolved by name only, so this condition keeps a call from matching another
+// service's method of the same name.
+func (r *callGraph) shareService(a, b *ast.File) bool {
 	for name := range r.services[a] {
 		if r.services[b][name] != "" {
 			return true
@@ -150,9 +150,9 @@ func (r *reach) akin(a, b *ast.File) bool {
 	return len(r.services[a]) == 0 || len(r.services[b]) == 0
 }
 
-// client returns the package name in a receiver expression such as (*sqs.Client), or "" if n has
-// another form.
-func client(n ast.Expr) string {
+// clientPackage returns the package name in a receiver expression such as (*sqs.Client), or "" if n
+// has another form.
+func clientPackage(n ast.Expr) string {
 	paren, ok := n.(*ast.ParenExpr)
 	if !ok {
 		return ""
@@ -168,7 +168,7 @@ func client(n ast.Expr) string {
 	return fmt.Sprint(sel.X)
 }
 
-func (r *reach) operation(service, name string, found map[string]bool) {
+func (r *callGraph) operation(service, name string, found map[string]bool) {
 	method := "POST"
 	for prefix, m := range map[string]string{"Get": "GET", "Update": "PATCH", "Delete": "DELETE", "Untag": "DELETE", "Put": "PUT", "Reimport": "PUT"} {
 		if strings.HasPrefix(name, prefix) {
@@ -183,11 +183,11 @@ func (r *reach) operation(service, name string, found map[string]bool) {
 	}
 }
 
-// describes reports whether a function returns [provider.Resource] definitions. The analysis starts
-// at such functions and never follows a call into one.
-func describes(f *ast.FuncDecl) bool { return strings.Contains(returns(f), "Resource") }
+// returnsDefinitions reports whether a function returns [provider.Resource] definitions. The
+// analysis starts at such functions and never follows a call into one.
+func returnsDefinitions(f *ast.FuncDecl) bool { return strings.Contains(resultType(f), "Resource") }
 
-func returns(f *ast.FuncDecl) string {
+func resultType(f *ast.FuncDecl) string {
 	if f.Type.Results == nil || len(f.Type.Results.List) != 1 {
 		return ""
 	}
@@ -204,8 +204,8 @@ func returns(f *ast.FuncDecl) string {
 
 var readOnly = regexp.MustCompile(`:(GET|Get|List|Describe|BatchGet)`)
 
-// types returns the IAM actions that each resource type can need, keyed by type name.
-func (r *reach) types() map[string]Actions {
+// actionsByType returns the IAM actions that each resource type can need, keyed by type name.
+func (r *callGraph) actionsByType() map[string]Actions {
 	all := map[string]Actions{}
 	for _, decls := range r.decls {
 		for _, d := range decls {
@@ -238,7 +238,7 @@ func (r *reach) types() map[string]Actions {
 			found := map[string]map[string][]ast.Node{}
 			// If one function builds the definitions of several types, the arguments of each call
 			// count for the type that the call names.
-			for name, arguments := range r.parameters(d) {
+			for name, arguments := range r.argumentsByType(d) {
 				found[name] = map[string][]ast.Node{"": arguments}
 			}
 			ast.Inspect(d, func(n ast.Node) bool {
@@ -264,7 +264,7 @@ func (r *reach) types() map[string]Actions {
 					if variable, ok := kv.Value.(*ast.Ident); ok {
 						names = local[variable.Name]
 						if f, ok := d.(*ast.FuncDecl); ok && names == nil {
-							names = r.callers(f.Name.Name)
+							names = r.firstArguments(f.Name.Name)
 						}
 					}
 				}
@@ -287,7 +287,7 @@ func (r *reach) types() map[string]Actions {
 				for member, nodes := range members {
 					reached := map[string]bool{}
 					for _, n := range nodes {
-						r.from(file, n, local, map[ast.Node]bool{}, reached)
+						r.collectActions(file, n, local, map[ast.Node]bool{}, reached)
 					}
 					actions := slices.Collect(maps.Keys(reached))
 					a.Deploy = append(a.Deploy, actions...)
@@ -310,9 +310,9 @@ func (r *reach) types() map[string]Actions {
 	return all
 }
 
-// parameters finds the calls in n of the form f("AWS::Service::Type", ...), where f builds a
+// argumentsByType finds the calls in n of the form f("AWS::Service::Type", ...), where f builds a
 // resource definition. It returns each call's remaining arguments, keyed by type name.
-func (r *reach) parameters(n ast.Node) map[string][]ast.Node {
+func (r *callGraph) argumentsByType(n ast.Node) map[string][]ast.Node {
 	found := map[string][]ast.Node{}
 	ast.Inspect(n, func(n ast.Node) bool {
 		call, ok := n.(*ast.CallExpr)
@@ -321,7 +321,7 @@ func (r *reach) parameters(n ast.Node) map[string][]ast.Node {
 		}
 		text, isText := call.Args[0].(*ast.BasicLit)
 		callee, isName := call.Fun.(*ast.Ident)
-		if !isText || !isName || !slices.ContainsFunc(r.decls[callee.Name], func(d ast.Node) bool { f, ok := d.(*ast.FuncDecl); return ok && describes(f) }) {
+		if !isText || !isName || !slices.ContainsFunc(r.decls[callee.Name], func(d ast.Node) bool { f, ok := d.(*ast.FuncDecl); return ok && returnsDefinitions(f) }) {
 			return true
 		}
 		if name, _ := strconv.Unquote(text.Value); strings.HasPrefix(name, "AWS::") {
@@ -334,9 +334,9 @@ func (r *reach) parameters(n ast.Node) map[string][]ast.Node {
 	return found
 }
 
-// callers returns the first argument of every call to the named function. For a function that
-// builds the definitions of several types, those are the type names.
-func (r *reach) callers(function string) (names []ast.Node) {
+// firstArguments returns the first argument of every call to the named function. For a function
+// that builds the definitions of several types, those are the type names.
+func (r *callGraph) firstArguments(function string) (names []ast.Node) {
 	for _, decls := range r.decls {
 		for _, d := range decls {
 			ast.Inspect(d, func(n ast.Node) bool {
@@ -352,7 +352,7 @@ func (r *reach) callers(function string) (names []ast.Node) {
 
 // actions.tsv must list the IAM actions of all SDK operations that each type's code can call.
 func TestActionTableMatchesCode(t *testing.T) {
-	all := newReach(t).types()
+	all := newCallGraph(t).actionsByType()
 	var table strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		line := []string{name}
@@ -372,8 +372,8 @@ func TestActionTableMatchesCode(t *testing.T) {
 	}
 }
 
-// inTable checks that actions.tsv includes the observed actions.
-func inTable(t *testing.T, typ string, seen Actions) {
+// checkActionsListed checks that actions.tsv includes the observed actions.
+func checkActionsListed(t *testing.T, typ string, seen Actions) {
 	t.Helper()
 	known, _ := ActionsOf(typ)
 	for _, c := range []struct {
@@ -390,7 +390,7 @@ func inTable(t *testing.T, typ string, seen Actions) {
 // require that permission.
 func TestOnlyIAMTypesWritePolicies(t *testing.T) {
 	writes := regexp.MustCompile(`iam:(Attach|Put)\w+`)
-	for typ, actions := range newReach(t).types() {
+	for typ, actions := range newCallGraph(t).actionsByType() {
 		if action := writes.FindString(fmt.Sprint(actions)); action != "" && !strings.HasPrefix(typ, "AWS::IAM::") {
 			t.Errorf("%s is given %s; want no policy writes outside IAM types", typ, action)
 		}

@@ -34,7 +34,7 @@ type recorder struct {
 	server *httptest.Server
 	mu     sync.Mutex
 	sent   []sentRequest
-	seen   map[string]bool // IAM actions of the requests since the last call to demanded
+	seen   map[string]bool // IAM actions of the requests since the last call to takeIAMActions
 
 	gone    string // error code for reads after a delete
 	deleted bool
@@ -99,12 +99,12 @@ func (rec *recorder) answer(w http.ResponseWriter, req *http.Request) {
 	switch {
 	case content == "application/cbor":
 		v, err := cbor.Decode(body)
-		text += fmt.Sprintf("\n%v %v", plain(v), err)
+		text += fmt.Sprintf("\n%v %v", printableCBOR(v), err)
 		w.Header().Set("Smithy-Protocol", "rpc-v2-cbor")
 		w.Header().Set("Content-Type", "application/cbor")
 		answer = string(cbor.Encode(cbor.Map{}))
 	case strings.HasPrefix(content, "application/x-www-form-urlencoded"):
-		text += "\n" + form(string(body))
+		text += "\n" + normalizeForm(string(body))
 		action := lastSegment(operation, " ")
 		answer = fmt.Sprintf("<%[1]sResponse><%[1]sResult/></%[1]sResponse>", action)
 	case !xmlServices.MatchString(operation):
@@ -155,9 +155,9 @@ func unescaped(s string) string {
 	return s
 }
 
-// form returns a form-encoded body as sorted lines. It replaces indexes, such as the 1 in
+// normalizeForm returns a form-encoded body as sorted lines. It replaces indexes, such as the 1 in
 // Attributes.entry.1.key, with N, because map entries have no fixed order.
-func form(body string) string {
+func normalizeForm(body string) string {
 	var lines []string
 	for pair := range strings.SplitSeq(body, "&") {
 		if u, err := url.QueryUnescape(pair); err == nil {
@@ -177,21 +177,21 @@ func sortedJSON(body []byte) string {
 	return string(text)
 }
 
-// plain converts a CBOR value to ordinary maps and slices that can be printed.
-func plain(v cbor.Value) any {
+// printableCBOR converts a CBOR value to ordinary maps and slices that can be printed.
+func printableCBOR(v cbor.Value) any {
 	switch v := v.(type) {
 	case cbor.Map:
 		m := map[string]any{}
 		for k, e := range v {
-			m[k] = plain(e)
+			m[k] = printableCBOR(e)
 		}
 		return m
 	case *cbor.Tag: // CBOR encodes a timestamp as a tagged value
-		return plain(v.Value)
+		return printableCBOR(v.Value)
 	case cbor.List:
 		l := make([]any, len(v))
 		for i, e := range v {
-			l[i] = plain(e)
+			l[i] = printableCBOR(e)
 		}
 		return l
 	}
@@ -222,7 +222,7 @@ var (
 // fill populates a response that describes an existing, healthy resource.
 func fill(v reflect.Value, operation, name string, depth int) {
 	switch {
-	case depth > 8 || isEnd(name) || slices.Contains(none, operation+name):
+	case depth > 8 || isPagingOrFailure(name) || slices.Contains(emptyFields, operation+name):
 		return
 	case v.Type() == reflect.TypeFor[time.Time]():
 		v.Set(reflect.ValueOf(time.Unix(1, 0)))
@@ -246,11 +246,11 @@ func fill(v reflect.Value, operation, name string, depth int) {
 			fill(v.Index(0), operation, name, depth+1)
 		}
 	case reflect.String:
-		v.SetString(wellValue(v, operation, name))
+		v.SetString(healthyValue(v, operation, name))
 	case reflect.Int32, reflect.Int64:
 		v.SetInt(1)
 	case reflect.Bool:
-		v.SetBool(slices.Contains(yes, operation+name))
+		v.SetBool(slices.Contains(trueFields, operation+name))
 	case reflect.Map:
 		if name == "Targets" { // the IDs that a Cloud Map operation created
 			v.Set(reflect.ValueOf(map[string]string{"NAMESPACE": "made"}))
@@ -258,38 +258,39 @@ func fill(v reflect.Value, operation, name string, depth int) {
 	}
 }
 
-// ends matches the response fields that signal another page or a partial failure. [fill] leaves
-// them empty.
-var ends = regexp.MustCompile(`(?i)(next|continuation|pagination).*|^marker$|^position$|truncated|hasmore|^(failed|un(successful|processed)).*|^(errors?|failures?)$`)
+// pagingOrFailureFields matches the response fields that signal another page or a partial failure.
+// [fill] leaves them empty.
+var pagingOrFailureFields = regexp.MustCompile(`(?i)(next|continuation|pagination).*|^marker$|^position$|truncated|hasmore|^(failed|un(successful|processed)).*|^(errors?|failures?)$`)
 
-var endMatches sync.Map // caches the result of isEnd by field name
+var pagingOrFailureCache sync.Map // caches the result of isPagingOrFailure by field name
 
-func isEnd(name string) bool {
-	matches, ok := endMatches.Load(name)
+func isPagingOrFailure(name string) bool {
+	matches, ok := pagingOrFailureCache.Load(name)
 	if !ok {
-		matches = ends.MatchString(name)
-		endMatches.Store(name, matches)
+		matches = pagingOrFailureFields.MatchString(name)
+		pagingOrFailureCache.Store(name, matches)
 	}
 	return matches.(bool)
 }
 
-// none lists the response fields that [fill] leaves empty, because a provider would take a value
-// for a conflict or a pending change. yes lists the boolean fields that fill sets to true.
+// emptyFields lists the response fields that [fill] leaves empty, because a provider would take a
+// value for a conflict or a pending change. trueFields lists the boolean fields that fill sets to
+// true.
 var (
-	none = []string{"ECS DescribeClusters.CapacityProviders", "ECS DescribeClusters.DefaultCapacityProviderStrategy",
+	emptyFields = []string{"ECS DescribeClusters.CapacityProviders", "ECS DescribeClusters.DefaultCapacityProviderStrategy",
 		"RDS DescribeDBInstances.PendingModifiedValues", "RDS DescribeDBClusters.PendingModifiedValues", "ElastiCache DescribeCacheClusters.PendingModifiedValues"}
-	yes = []string{"EC2 DescribeNetworkAcls.IsDefault"}
+	trueFields = []string{"EC2 DescribeNetworkAcls.IsDefault"}
 )
 
-// well lists the status values that AWS services use for a resource that is ready.
-var well = []string{
+// readyStatuses lists the status values that AWS services use for a resource that is ready.
+var readyStatuses = []string{
 	"ACTIVE", "Active", "active", "AVAILABLE", "available", "Available", "running", "Successful", "InService", "Deployed", "deployed",
 	"ENABLED", "Enabled", "enabled", "COMPLETE", "SUCCESS", "SUCCEEDED", "ISSUED", "CREATED", "READY", "associated", "attached", "succeeded",
 }
 
-// answers holds the values of response fields that providers inspect, where a placeholder is not
-// enough. A key is either a field name or "Service Operation.Field".
-var answers = map[string]string{
+// responseValues holds the values of response fields that providers inspect, where a placeholder is
+// not enough. A key is either a field name or "Service Operation.Field".
+var responseValues = map[string]string{
 	"AssumeRolePolicyDocument": "%7B%7D", "PolicyDocument": "%7B%7D", "Policy": "{}",
 	"EC2 DescribeInternetGateways.State":               "available",
 	"EC2 DescribeVpnGateways.State":                    "attached",
@@ -303,13 +304,13 @@ var answers = map[string]string{
 	"ACM DescribeCertificate.DomainName":               "sent.example",
 }
 
-func wellValue(v reflect.Value, operation, name string) string {
-	if text, ok := answers[operation+name]; ok {
+func healthyValue(v reflect.Value, operation, name string) string {
+	if text, ok := responseValues[operation+name]; ok {
 		return text
 	}
 	if m := v.MethodByName("Values"); m.IsValid() {
 		values := m.Call(nil)[0]
-		for _, w := range well {
+		for _, w := range readyStatuses {
 			for i := range values.Len() {
 				if values.Index(i).String() == w {
 					return w
@@ -318,7 +319,7 @@ func wellValue(v reflect.Value, operation, name string) string {
 		}
 		return values.Index(0).String()
 	}
-	switch text, ok := answers[name]; {
+	switch text, ok := responseValues[name]; {
 	case ok:
 		return text
 	case strings.HasSuffix(name, "Arn"), strings.HasSuffix(name, "ARN"):

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTemporarilyRefusedDeletes(t *testing.T) {
+func TestTemporarilyRejectedDeletesAreRetried(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"a new login profile": {
 			typ: "IAM::User", before: `{}`,
@@ -23,7 +23,7 @@ func TestTemporarilyRefusedDeletes(t *testing.T) {
 	})
 }
 
-func TestRenamedPathParameterHasARemedy(t *testing.T) {
+func TestRenamedAPIPathParameterErrorExplainsTheFix(t *testing.T) {
 	withFakeAWS(t, nil, exchange{
 		typ: "ApiGateway::Resource", after: `{"RestApiId": "a", "ParentId": "p", "PathPart": "{key}"}`,
 		responses: responses{"CreateResource": {"!BadRequestException: A sibling ({id}) of this resource already has a variable path part -- only one is allowed"}},
@@ -46,12 +46,12 @@ func TestFeaturesThatBlockADeleteAreDisabled(t *testing.T) {
 			calls:     "GetHostedZone GetHostedZone UpdateHostedZoneFeatures GetHostedZone GetHostedZone GetHostedZone DeleteHostedZone",
 			has:       []string{"<EnableAcceleratedRecovery>false<"},
 		},
-		"a zone with records keeps it": {
+		"a zone with records keeps accelerated recovery": {
 			typ: "Route53::HostedZone", before: recovering,
 			responses: responses{"GetHostedZone": zone(3, "ENABLED"), "DeleteHostedZone": {"!HostedZoneNotEmpty: it has records"}},
 			lacks:     []string{"UpdateHostedZoneFeatures"}, err: "HostedZoneNotEmpty",
 		},
-		"an archive that left the template": {
+		"an archive policy that was removed from the template": {
 			typ: "SNS::Topic", before: `{"FifoTopic": true}`,
 			responses: responses{"DeleteTopic": {"!InvalidState: Invalid state: Cannot delete a topic with an ArchivePolicy", "{}"}},
 			calls:     "DeleteTopic SetTopicAttributes DeleteTopic", has: []string{"AttributeName=ArchivePolicy"},

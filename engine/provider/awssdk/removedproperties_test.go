@@ -32,7 +32,7 @@ func TestOmittedPropertiesGetCloudFormationDefaults(t *testing.T) {
 	})
 }
 
-func TestRemovedInfrastructureProperties(t *testing.T) {
+func TestRemovedComputeAndELBPropertiesAreKeptOrReset(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"the task count stays": {
 			typ: "ECS::Service", before: `{"DesiredCount": 3}`, after: `{}`,

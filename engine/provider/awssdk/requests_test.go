@@ -14,14 +14,15 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// costs lists the API calls that a resource type makes for a successful create, update and delete.
-type costs struct {
+// lifecycleCalls lists the API calls that a resource type makes for a successful create, update and
+// delete.
+type lifecycleCalls struct {
 	create, remove []string
 	update         map[string][]string // keyed by the name of the changed property
 }
 
-// most returns the property whose update takes the most requests.
-func (c costs) most() (property string) {
+// costliestUpdate returns the property whose update takes the most requests.
+func (c lifecycleCalls) costliestUpdate() (property string) {
 	for _, p := range slices.Sorted(maps.Keys(c.update)) {
 		if len(c.update[p]) > len(c.update[property]) {
 			property = p
@@ -54,22 +55,22 @@ func operations(sent []sentRequest) []string {
 	return out
 }
 
-// measure records the requests of a minimal resource's create and delete, and of an update of each
-// mutable property.
-func measure(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) costs {
+// recordLifecycleCalls records the requests of a minimal resource's create and delete, and of an
+// update of each mutable property.
+func recordLifecycleCalls(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) lifecycleCalls {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	special := peculiarities[r.Type]
+	special := sampleRulesByType[r.Type]
 	least := func(n int, and string) *value.Object {
 		s := samples(r, typ, special)[0]
 		s.n = n
 		for name := range typ.Properties {
 			if !slices.Contains(typ.Required, name) && !slices.Contains(special.needs, name) && name != and {
-				s.leave[name] = true
+				s.omit[name] = true
 			}
 		}
-		delete(s.leave, and)
+		delete(s.omit, and)
 		return s.sample().props
 	}
 	rec.take()
@@ -81,7 +82,7 @@ func measure(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type)
 			Token: "token", Properties: props, Previous: previous,
 		}
 	}
-	c := costs{update: map[string][]string{}}
+	c := lifecycleCalls{update: map[string][]string{}}
 	req := request(least(0, ""), nil)
 	made, err := d.Create(ctx, req)
 	if err != nil {
@@ -92,7 +93,7 @@ func measure(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type)
 		if !typ.Settable(name) || typ.Replaces(name) != schema.InPlace && typ.Replaces(name) != schema.ReplaceBelow {
 			continue
 		}
-		if _, left := leftOut[r.Type+" "+name]; left {
+		if _, left := cloudControlProperties[r.Type+" "+name]; left {
 			continue
 		}
 		before, after := least(0, ""), least(1000, name)
@@ -105,7 +106,7 @@ func measure(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type)
 		up.PhysicalID, up.Attributes = made.PhysicalID, made.Attributes
 		_, err := d.Update(ctx, up)
 		_, refused := errors.AsType[*provider.UnsupportedUpdateError](err)
-		switch stays := slices.Contains(special.stays, name); {
+		switch stays := slices.Contains(special.immutable, name); {
 		case stays != refused:
 			t.Errorf("update of %s: %v, want a refusal: %t", name, err, stays)
 		case err != nil && !refused:

@@ -10,10 +10,11 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// resent finds the properties that an update sends even though they did not change. It tests each
-// updatable property by changing all the others, and also returns the list of updatable properties.
-func resent(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) (names, updatable []string) {
-	special, d := peculiarities[r.Type], provider.Drive(r, nil)
+// resentProperties finds the properties that an update sends even though they did not change. It
+// tests each updatable property by changing all the others, and also returns the list of updatable
+// properties.
+func resentProperties(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) (names, updatable []string) {
+	special, d := sampleRulesByType[r.Type], provider.Drive(r, nil)
 	full := func() sample { return samples(r, typ, special)[0].sample() }
 	base := provider.Request{
 		Session: rec.session(), Stack: stack, LogicalID: "Res", Type: r.Type, Name: "made", NameProperty: r.Name, Token: "token",
@@ -26,7 +27,7 @@ func resent(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) 
 		t.Fatal(err)
 	}
 	base.PhysicalID, base.Attributes = created.PhysicalID, created.Attributes
-	for _, name := range difference(base.Properties.Keys(), slices.Concat(special.stays, d.Fixed(base.Properties), r.PutOn, []string{r.Name})) {
+	for _, name := range difference(base.Properties.Keys(), slices.Concat(special.immutable, d.Fixed(base.Properties), r.PutOn, []string{r.Name})) {
 		if how := typ.Replaces(name); (how == schema.InPlace || how == schema.ReplaceBelow) && !catalog.Of(r.Type).Replacement.Replaces(name) {
 			updatable = append(updatable, name)
 		}

@@ -44,9 +44,9 @@ change, which [overwrites drift](drift.md#deploying-over-drift).
 // If a provider accepted a property without sending it to AWS, the user's setting would be silently
 // ignored. This test also generates docs/resource-types.md.
 func TestEveryPropertyIsSent(t *testing.T) {
-	// lately counts the unsupported properties of the most used types that AWS added after their
-	// providers were written.
-	lately := 0
+	// recentlyAdded counts the unsupported properties of the most used types that AWS added after
+	// their providers were written.
+	recentlyAdded := 0
 	rec := startRecorder(t)
 	all := Resources()
 	slices.SortFunc(all, func(a, b provider.Resource) int { return strings.Compare(a.Type, b.Type) })
@@ -59,13 +59,13 @@ func TestEveryPropertyIsSent(t *testing.T) {
 			if !ok {
 				t.Fatal("there is no schema")
 			}
-			rec.demanded()
-			missing := unsent(t, rec, r, typ)
+			rec.takeIAMActions()
+			missing := unsentProperties(t, rec, r, typ)
 			unhandled := r.Coverage(typ).Unhandled
 			for _, path := range missing {
 				above, routed := within(path, unhandled)
-				_, listed := leftOut[r.Type+" "+above]
-				other, _ := within(path, keysOf(elsewhere, r.Type))
+				_, listed := cloudControlProperties[r.Type+" "+above]
+				other, _ := within(path, keysOf(notSentOnCreate, r.Type))
 				switch {
 				case routed && listed:
 					used[r.Type+" "+above] = true
@@ -78,12 +78,12 @@ func TestEveryPropertyIsSent(t *testing.T) {
 				}
 			}
 			for _, path := range unhandled {
-				if reason, ok := leftOut[r.Type+" "+path]; ok {
+				if reason, ok := cloudControlProperties[r.Type+" "+path]; ok {
 					fmt.Fprintf(&left, "- `%s` %s: %s\n", r.Type, path, reason)
-				} else if _, listed := within(path, keysOf(leftOut, r.Type)); !listed {
+				} else if _, listed := within(path, keysOf(cloudControlProperties, r.Type)); !listed {
 					fmt.Fprintf(&left, "- `%s` %s: newer than the provider\n", r.Type, path)
 					if slices.Contains(mostUsed, r.Type) && slices.Contains(typ.Recent, path) {
-						lately++
+						recentlyAdded++
 					}
 				}
 			}
@@ -100,21 +100,21 @@ func TestEveryPropertyIsSent(t *testing.T) {
 				ofMostUsed += settable
 				sentOfMostUsed += handled
 			}
-			c := measure(t, rec, r, typ)
-			inTable(t, r.Type, asked(t, rec, r, typ))
+			c := recordLifecycleCalls(t, rec, r, typ)
+			checkActionsListed(t, r.Type, observedIAMActions(t, rec, r, typ))
 			fmt.Fprintf(&table, "| %s | %s | %s | %s | %s | %s |\n", r.Type, ratio(handled, settable),
-				requestCount(c.create), requestCount(c.update[c.most()]), requestCount(c.remove), resentCell(resent(t, rec, r, typ)))
+				requestCount(c.create), requestCount(c.update[c.costliestUpdate()]), requestCount(c.remove), resentCell(resentProperties(t, rec, r, typ)))
 		})
 	}
-	for _, key := range slices.Sorted(maps.Keys(leftOut)) {
+	for _, key := range slices.Sorted(maps.Keys(cloudControlProperties)) {
 		if !used[key] {
 			t.Errorf("%s is listed as left out, and is sent", key)
 		}
 	}
-	if sentOfMostUsed*100 < (ofMostUsed-lately)*99 {
+	if sentOfMostUsed*100 < (ofMostUsed-recentlyAdded)*99 {
 		t.Errorf("of the most used types %d of %d properties are sent, want 99%%", sentOfMostUsed, ofMostUsed)
 	}
-	text := resourceTypesHead + fmt.Sprintf("Of the fifty types that CDK apps use most, %d of %d properties are sent. AWS added %d of the others recently.\n\n", sentOfMostUsed, ofMostUsed, lately) +
+	text := resourceTypesHead + fmt.Sprintf("Of the fifty types that CDK apps use most, %d of %d properties are sent. AWS added %d of the others recently.\n\n", sentOfMostUsed, ofMostUsed, recentlyAdded) +
 		"| Type | Sent | Create | Update | Delete | Resent |\n| --- | --- | --- | --- | --- | --- |\n" + table.String() +
 		"\n## Properties that route a resource to Cloud Control\n\nIf Cloud Control does not support the type, they are rejected.\n\n" + left.String()
 	golden(t, "../../../docs/resource-types.md", text)

@@ -26,7 +26,7 @@ func TestBucketWritesAreSerialized(t *testing.T) {
 	})
 }
 
-func TestRetriedUpdateAcceptsItsOwnChanges(t *testing.T) {
+func TestRetriedUpdateToleratesChangesMadeByFirstAttempt(t *testing.T) {
 	script := responses{
 		"DeleteDataProtectionPolicy": {"{}", "!ResourceNotFoundException: no policy"},
 		"TagResource":                failing(1, "ConcurrentOperationException: try again", "{}"),
@@ -101,19 +101,19 @@ func TestNotFoundAfterCreateIsRetried(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"in a waiter": {typ: "DynamoDB::Table", new: `{` + tableKeys + `}`,
 			responses: responses{"CreateTable": {activeTable}, "DescribeTable": failing(3, "ResourceNotFoundException", activeTable)}, calls: "CreateTable DescribeTable"},
-		"in a satellite": {typ: "Logs::LogGroup", new: `{"RetentionInDays": 7}`,
+		"in a follow-up call that sets a property": {typ: "Logs::LogGroup", new: `{"RetentionInDays": 7}`,
 			responses: responses{"PutRetentionPolicy": failing(3, "ResourceNotFoundException", "")}, calls: "CreateLogGroup PutRetentionPolicy"},
 		"in tagging": {typ: "S3::Bucket", new: `{"Tags": {"a": "1"}}`,
 			responses: responses{"GetBucketTagging": failing(3, "NoSuchBucket", "")}, calls: "CreateBucket GetBucketTagging PutBucketTagging"},
 		"in an attribute read": {typ: "ApiGateway::RestApi", new: `{"Name": "a"}`,
 			responses: responses{"CreateRestApi": {`{"id": "a"}`}, "GetRestApi": failing(3, "NotFoundException", `{"rootResourceId": "r"}`)}, calls: "CreateRestApi GetRestApi"},
-		"but not forever": {typ: "Logs::LogGroup", new: `{"RetentionInDays": 7}`,
+		"the retries eventually stop": {typ: "Logs::LogGroup", new: `{"RetentionInDays": 7}`,
 			responses: responses{"PutRetentionPolicy": failing(30, "ResourceNotFoundException: The specified log group does not exist.", "")},
 			calls:     "CreateLogGroup PutRetentionPolicy", err: "does not exist"},
 	})
 }
 
-func TestBusyDeleteIsRetried(t *testing.T) {
+func TestDeleteOfBusyResourceIsRetried(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"ECS cluster with instances": {typ: "ECS::Cluster", old: `{}`,
 			responses: responses{"DeleteCluster": failing(40, "ClusterContainsContainerInstancesException", "")}, calls: "DeleteCluster"},
@@ -121,7 +121,7 @@ func TestBusyDeleteIsRetried(t *testing.T) {
 			responses: responses{"DeleteCluster": failing(40, "UpdateInProgressException", "")}, calls: "DeleteCluster"},
 		"database cluster": {typ: "RDS::DBCluster", old: `{}`,
 			responses: responses{"DeleteDBCluster": failing(40, "InvalidDBClusterStateFault: is not currently in the available state", "!DBClusterNotFoundFault")}, calls: "DeleteDBCluster"},
-		"not if it is protected": {typ: "RDS::DBCluster", old: `{}`,
+		"a protected cluster is not retried": {typ: "RDS::DBCluster", old: `{}`,
 			responses: responses{"DeleteDBCluster": failing(1, "InvalidDBClusterStateFault: disable deletion protection", "")}, calls: "DeleteDBCluster", err: "protection"},
 	})
 }

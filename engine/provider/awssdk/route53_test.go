@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestHostedZone(t *testing.T) {
+func TestHostedZoneIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := route53.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, id string) (any, error) {
@@ -30,7 +30,7 @@ func TestHostedZone(t *testing.T) {
 		}
 		return m, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::Route53::HostedZone",
 		steps: []step{
 			{"create", `{"Name": "shop.example.com", "HostedZoneConfig": {"Comment": "a"}, "HostedZoneTags": [{"Key": "a", "Value": "1"}]}`, seen,
@@ -46,7 +46,7 @@ func TestHostedZone(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestPrivateHostedZone(t *testing.T) {
+func TestPrivateHostedZoneUpdateAddsAndRemovesVPCs(t *testing.T) {
 	s := emulated(t)
 	c := route53.NewFromConfig(s.Config)
 	a, b := newNetwork(t, s, "10.30.0.0/16").vpc, newNetwork(t, s, "10.31.0.0/16").vpc
@@ -74,7 +74,7 @@ func TestPrivateHostedZone(t *testing.T) {
 	}
 	both := []string{a, b}
 	slices.Sort(both)
-	life{
+	lifecycleTest{
 		typ: "AWS::Route53::HostedZone", owner: t.Name(),
 		steps: []step{
 			{"create", in(a), seen, []string{a}},
@@ -93,7 +93,7 @@ func newZone(t *testing.T, s *provider.Session, name string) string {
 	return zoneID(out.HostedZone)
 }
 
-func TestRecordSet(t *testing.T) {
+func TestRecordSetIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := route53.NewFromConfig(s.Config)
 	zone := newZone(t, s, "records.example.com")
@@ -119,7 +119,7 @@ func TestRecordSet(t *testing.T) {
 		return sets, nil
 	}
 	fixed := `"HostedZoneId": "` + zone + `", "Name": "www.records.example.com"`
-	life{
+	lifecycleTest{
 		typ: "AWS::Route53::RecordSet", id: zone + "|www.records.example.com|A",
 		steps: []step{
 			{"create", `{` + fixed + `, "Type": "A", "TTL": "300", "ResourceRecords": ["10.0.0.1", "10.0.0.2"], "Comment": "c"}`, seen,
@@ -140,10 +140,10 @@ func TestRecordSet(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestReadRecordSet(t *testing.T) {
+func TestRecordSetIsReadBackAsDeclared(t *testing.T) {
 	s := emulated(t)
 	newZone(t, s, "named.example.com")
-	life{
+	lifecycleTest{
 		typ: "AWS::Route53::RecordSet",
 		steps: []step{{name: "create", props: `{"HostedZoneName": "named.example.com.", "Name": "*.named.example.com", "Type": "CNAME", "TTL": "300",
 			"ResourceRecords": ["www.example.com"]}`}},
@@ -151,11 +151,11 @@ func TestReadRecordSet(t *testing.T) {
 }
 
 // Changing the type replaces the record in one change batch.
-func TestRecordSetTypeChange(t *testing.T) {
+func TestChangingRecordTypeReplacesTheRecord(t *testing.T) {
 	s := emulated(t)
 	c := route53.NewFromConfig(s.Config)
 	zone := newZone(t, s, "types.example.com")
-	d := provider.Drive(describe(t, "AWS::Route53::RecordSet"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::Route53::RecordSet"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: "AWS::Route53::RecordSet",
 		Properties: object(t, `{"HostedZoneId": "`+zone+`", "Name": "a.types.example.com", "Type": "CNAME", "TTL": "1", "ResourceRecords": ["b.example.com"]}`)}
 	made, err := d.Create(t.Context(), r)
@@ -180,9 +180,9 @@ func TestRecordSetTypeChange(t *testing.T) {
 	}
 }
 
-func TestRecordSetWithoutItsZone(t *testing.T) {
+func TestRecordSetCreateFailsIfHostedZoneIsMissing(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::Route53::RecordSet"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::Route53::RecordSet"), nil)
 	_, err := d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: "AWS::Route53::RecordSet",
 		Properties: object(t, `{"HostedZoneName": "nobody.example.com.", "Name": "a.nobody.example.com", "Type": "A", "ResourceRecords": ["10.0.0.1"]}`)})
 	if err == nil || err.Error() != "R (AWS::Route53::RecordSet): hosted zone nobody.example.com. does not exist" {

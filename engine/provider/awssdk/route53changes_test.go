@@ -103,7 +103,7 @@ func TestCancelledRecordChangeIsNotSent(t *testing.T) {
 
 // A request that carries several callers' changes is cancelled only after every one of those
 // callers has cancelled.
-func TestRecordBatchIsCancelledWithLastCaller(t *testing.T) {
+func TestRecordBatchIsCancelledOnlyWhenAllCallersCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := &recordChanges{send: func(ctx context.Context, _ string, _ []types.Change) error {
 			<-ctx.Done()

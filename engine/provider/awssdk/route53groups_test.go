@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestRecordSetGroupChanges(t *testing.T) {
+func TestRecordSetGroupChangesOnlyItsOwnRecordsInOneBatch(t *testing.T) {
 	const (
 		a = `{"Name": "a.example", "Type": "A", "TTL": "60"}`
 		b = `{"Name": "b.example", "Type": "A", "TTL": "60"}`
@@ -28,7 +28,7 @@ func TestRecordSetGroupChanges(t *testing.T) {
 			has:   []string{">CREATE<"},
 			lacks: []string{"UPSERT"},
 		},
-		"nor deleted by the rollback of the rejected batch": {
+		"a foreign record is not deleted by the rollback of the rejected batch": {
 			typ: "Route53::RecordSetGroup", before: `{"HostedZoneId": "Z", "RecordSets": [` + b + `, ` + c + `]}`,
 			after: `{"HostedZoneId": "Z", "RecordSets": [` + b + `]}`, rollback: true, unsure: true,
 			responses: zone,
@@ -49,7 +49,7 @@ func TestRecordSetGroupChanges(t *testing.T) {
 	})
 }
 
-func TestRecordSetGroupLifecycle(t *testing.T) {
+func TestRecordSetGroupIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	zone := newZone(t, s, "group.example.com")
 	group := func(name string) string {
@@ -58,5 +58,5 @@ func TestRecordSetGroupLifecycle(t *testing.T) {
 	exists := func(ctx context.Context, _ string) (any, error) {
 		return recordExists(ctx, groupRecords(&provider.Request{Session: s, Properties: object(t, group("a"))})[0], zone)
 	}
-	life{typ: "AWS::Route53::RecordSetGroup", steps: []step{{"create", group("a"), exists, true}, {"another name", group("b"), exists, false}}}.run(t, s)
+	lifecycleTest{typ: "AWS::Route53::RecordSetGroup", steps: []step{{"create", group("a"), exists, true}, {"another name", group("b"), exists, false}}}.run(t, s)
 }

@@ -12,14 +12,14 @@ func TestDNSRecordRepointedOutsideTheStackIsNotDeleted(t *testing.T) {
 		stored, live  string
 		unsure, stays bool
 	}{
-		"repointed":             {stored: address, live: successor, stays: true},
-		"repointed alias":       {stored: alias("old.example"), live: alias("new.example."), stays: true},
-		"turned into an alias":  {stored: address, live: alias("new.example."), stays: true},
-		"another TTL":           {stored: address, live: `"TTL": 5, "ResourceRecords": [{"Value": "10.0.0.1"}]`},
-		"respelled alias":       {stored: alias("LB.example"), live: alias("dualstack.lb.example.")},
-		"respelled address":     {stored: `"ResourceRecords": ["2001:db8:0::1"]`, live: `"ResourceRecords": [{"Value": "2001:db8::1"}]`},
-		"masked value":          {stored: `"ResourceRecords": ["***"]`, live: successor},
-		"own unanswered update": {stored: address, live: successor, unsure: true},
+		"repointed":            {stored: address, live: successor, stays: true},
+		"repointed alias":      {stored: alias("old.example"), live: alias("new.example."), stays: true},
+		"turned into an alias": {stored: address, live: alias("new.example."), stays: true},
+		"another TTL":          {stored: address, live: `"TTL": 5, "ResourceRecords": [{"Value": "10.0.0.1"}]`},
+		"respelled alias":      {stored: alias("LB.example"), live: alias("dualstack.lb.example.")},
+		"respelled address":    {stored: `"ResourceRecords": ["2001:db8:0::1"]`, live: `"ResourceRecords": [{"Value": "2001:db8::1"}]`},
+		"masked value":         {stored: `"ResourceRecords": ["***"]`, live: successor},
+		"changed by the stack's own interrupted update": {stored: address, live: successor, unsure: true},
 	} {
 		// Route 53 lists @ as an octal escape.
 		e := exchange{

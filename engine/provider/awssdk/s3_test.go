@@ -96,7 +96,7 @@ func lifecycleSeen(r types.LifecycleRule) string {
 	return b.String()
 }
 
-func TestBucket(t *testing.T) {
+func TestBucketIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := S3Client(s)
 	if _, err := sqs.NewFromConfig(s.Config).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("shop-bucket-events")}); err != nil {
@@ -119,8 +119,8 @@ func TestBucket(t *testing.T) {
 		"AccessControl": "Private",
 		"InventoryConfigurations": [{"Id": "i", "Enabled": true, "IncludedObjectVersions": "All", "ScheduleFrequency": "Weekly", "Destination": {"BucketArn": "arn:aws:s3:::x", "Format": "CSV"}}],
 		"Tags": [{"Key": "a", "Value": "1"}]}`
-	life{
-		typ: "AWS::S3::Bucket", physical: "shop-bucket", id: "shop-bucket",
+	lifecycleTest{
+		typ: "AWS::S3::Bucket", physicalName: "shop-bucket", id: "shop-bucket",
 		attributes: map[string]string{
 			"Arn": "arn:aws:s3:::shop-bucket", "DomainName": "shop-bucket.s3.amazonaws.com",
 			"RegionalDomainName":  "shop-bucket.s3.eu-west-1.amazonaws.com",
@@ -154,7 +154,7 @@ func TestBucket(t *testing.T) {
 func TestBucketIsEmptiedOnlyWithAutoDeleteTag(t *testing.T) {
 	s := emulated(t)
 	c := S3Client(s)
-	d := provider.Drive(describe(t, "AWS::S3::Bucket"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::S3::Bucket"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "B", Type: "AWS::S3::Bucket", Name: "shop-full",
 		Properties: object(t, `{"VersioningConfiguration": {"Status": "Enabled"}}`)}
 	made, err := d.Create(t.Context(), r)
@@ -183,9 +183,9 @@ func TestBucketIsEmptiedOnlyWithAutoDeleteTag(t *testing.T) {
 	}
 }
 
-func TestLookupBucket(t *testing.T) {
+func TestBucketIsFoundByName(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::S3::Bucket"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::S3::Bucket"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "B", Type: "AWS::S3::Bucket", Name: "shop-held"}
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
 		t.Fatalf("lookup of an unused name returned %+v, %v; want nil", h, err)
@@ -202,7 +202,7 @@ func TestLookupBucket(t *testing.T) {
 // A bucket has its ownership tag from creation, and keeps it alongside the template's tags.
 func TestBucketIsCreatedWithOwnerTag(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::S3::Bucket"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::S3::Bucket"), nil)
 	for name, properties := range map[string]string{
 		"shop-plain":  `{}`,
 		"shop-tagged": `{"Tags": [{"Key": "team", "Value": "shop"}]}`,
@@ -227,7 +227,7 @@ func TestBucketIsCreatedWithOwnerTag(t *testing.T) {
 	}
 }
 
-func TestBucketPolicy(t *testing.T) {
+func TestBucketPolicyIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := S3Client(s)
 	if _, err := c.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String("shop-policy"), CreateBucketConfiguration: &types.CreateBucketConfiguration{LocationConstraint: "eu-west-1"}}); err != nil {
@@ -243,14 +243,14 @@ func TestBucketPolicy(t *testing.T) {
 		}
 		return strings.Contains(*out.Policy, "s3:GetObject"), nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::S3::BucketPolicy", id: "shop-policy",
 		steps: []step{{"create", props("s3:GetObject"), seen, true}, {"change", props("s3:PutObject"), seen, false}},
 		gone:  func(ctx context.Context, _ string) error { _, err := seen(ctx, ""); return err },
 	}.run(t, s)
 }
 
-func TestCannedACL(t *testing.T) {
+func TestBucketAccessControlIsConvertedToCannedACL(t *testing.T) {
 	got := []types.BucketCannedACL{cannedACL("LogDeliveryWrite"), cannedACL("AwsExecRead"), cannedACL("Private"), cannedACL("")}
 	if diff := cmp.Diff([]types.BucketCannedACL{"log-delivery-write", "aws-exec-read", "private", "private"}, got); diff != "" {
 		t.Error(diff)

@@ -28,29 +28,30 @@ type leaf struct {
 	flip func() // gives the scalar another value
 }
 
-// A fixed replaces a generated property value where the provider needs a meaningful one, such as
-// "tcp" for a protocol. To verify that the value is sent, the test looks for mark in the requests.
-// If mark is "", it switches to the alternative value and checks that the requests change.
-type fixed struct {
+// A fixedValue replaces a generated property value where the provider needs a meaningful one, such
+// as "tcp" for a protocol. To verify that the value is sent, the test looks for mark in the
+// requests. If mark is "", it switches to the alternative value and checks that the requests
+// change.
+type fixedValue struct {
 	is, or any
 	mark   string
 }
 
 // exactly returns a sample value that must appear verbatim in a request.
-func exactly(text string) fixed { return fixed{is: text, mark: text} }
+func exactly(text string) fixedValue { return fixedValue{is: text, mark: text} }
 
 // marked returns a sample value that counts as sent if a request contains mark.
-func marked(is any, mark string) fixed { return fixed{is: is, mark: mark} }
+func marked(is any, mark string) fixedValue { return fixedValue{is: is, mark: mark} }
 
 // either returns a sample value that counts as sent if the requests change when the first argument
 // is replaced with the second.
-func either(is, or string) fixed { return fixed{is: is, or: or} }
+func either(is, or string) fixedValue { return fixedValue{is: is, or: or} }
 
 // A sampler generates test properties (a [sample]) from a resource type's schema.
 type sampler struct {
 	typ   *schema.Type
-	fixed map[string]fixed // values to use instead of generated ones, by path
-	leave map[string]bool  // property paths to omit
+	fixed map[string]fixedValue // values to use instead of generated ones, by path
+	omit  map[string]bool       // property paths to omit
 	// Properties that AWS added recently are omitted unless handled lists their paths.
 	handled []string
 	n       int
@@ -77,7 +78,7 @@ func sortedNames(shapes map[string]*schema.Property) []string {
 }
 
 func (s *sampler) member(o *value.Object, name, path string, shape *schema.Property, above []*schema.Property) {
-	if s.leave[path] || slices.Contains(above, shape) || s.readOnly(path) {
+	if s.omit[path] || slices.Contains(above, shape) || s.readOnly(path) {
 		return
 	}
 	if v, ok := s.fixed[path]; ok {
@@ -152,7 +153,7 @@ func (s *sampler) text(path string) string {
 
 // samples returns samplers that together set every property of a type. There are several if some
 // properties are mutually exclusive.
-func samples(r provider.Resource, t *schema.Type, special peculiar) []*sampler {
+func samples(r provider.Resource, t *schema.Type, special sampleRules) []*sampler {
 	lists := [][]string{nil}
 	if len(special.without) > 0 {
 		lists = special.without
@@ -168,9 +169,9 @@ func samples(r provider.Resource, t *schema.Type, special peculiar) []*sampler {
 	}
 	var out []*sampler
 	for _, leave := range lists {
-		s := &sampler{typ: t, fixed: special.fixed, handled: r.Handled, leave: map[string]bool{}}
+		s := &sampler{typ: t, fixed: special.fixed, handled: r.Handled, omit: map[string]bool{}}
 		for _, p := range leave {
-			s.leave[p] = true
+			s.omit[p] = true
 		}
 		out = append(out, s)
 	}

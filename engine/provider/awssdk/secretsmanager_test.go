@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestSecret(t *testing.T) {
+func TestSecretIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := secretsmanager.NewFromConfig(s.Config)
 	var generated string
@@ -38,8 +38,8 @@ func TestSecret(t *testing.T) {
 	}
 	const how = `"GenerateSecretString": {"SecretStringTemplate": "{\"user\":\"me\"}", "GenerateStringKey": "password", "PasswordLength": "20", "ExcludePunctuation": "true"}`
 	var first string
-	life{
-		typ: "AWS::SecretsManager::Secret", physical: "shop/secret", unread: []string{"GenerateSecretString", "SecretString"},
+	lifecycleTest{
+		typ: "AWS::SecretsManager::Secret", physicalName: "shop/secret", unread: []string{"GenerateSecretString", "SecretString"},
 		steps: []step{
 			{"create", `{"Description": "d", ` + how + `, "Tags": [{"Key": "a", "Value": "1"}]}`, seen, []string{"d", "a=1"}},
 			{"change metadata only", `{"Description": "e", ` + how + `, "Tags": [{"Key": "b", "Value": "2"}]}`,
@@ -60,7 +60,7 @@ func TestSecret(t *testing.T) {
 					got, err := seen(ctx, id)
 					return []any{got, len(generated)}, err
 				}, []any{[]string{"e"}, 30}},
-			{"give it", `{"SecretString": "given"}`, func(ctx context.Context, id string) (any, error) {
+			{"set an explicit value", `{"SecretString": "given"}`, func(ctx context.Context, id string) (any, error) {
 				_, err := seen(ctx, id)
 				return generated, err
 			}, "given"},
@@ -71,7 +71,7 @@ func TestSecret(t *testing.T) {
 
 func TestSecretIsFoundAfterLostCreateResponse(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::SecretsManager::Secret"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::SecretsManager::Secret"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "S", Type: "AWS::SecretsManager::Secret", Name: "shop/found",
 		Token: strings.Repeat("ab", 16), Properties: object(t, `{"SecretString": "x"}`)}
 	made, err := d.Create(t.Context(), r)
@@ -89,7 +89,7 @@ func TestSecretIsFoundAfterLostCreateResponse(t *testing.T) {
 
 func TestSecretTemplateStaysOutOfErrors(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::SecretsManager::Secret"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::SecretsManager::Secret"), nil)
 	_, err := d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "S", Type: "AWS::SecretsManager::Secret", Name: "shop/bad",
 		Properties: object(t, `{"GenerateSecretString": {"SecretStringTemplate": "hunter2", "GenerateStringKey": "p"}}`)})
 	if err == nil || strings.Contains(err.Error(), "hunter2") {

@@ -14,23 +14,23 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// peculiar holds the rules for generating a type's test properties that its schema does not
+// sampleRules holds the rules for generating a type's test properties that its schema does not
 // express.
-type peculiar struct {
+type sampleRules struct {
 	// fixed holds the values to use instead of generated ones, keyed by property path.
-	fixed map[string]fixed
+	fixed map[string]fixedValue
 	// needs lists the properties that a create needs although the schema does not require them.
 	needs []string
-	// stays lists the properties that cannot be updated although the schema allows it.
-	stays []string
+	// immutable lists the properties that cannot be updated although the schema allows it.
+	immutable []string
 	// without separates mutually exclusive properties. Each element produces one set of test
 	// properties, which omits the listed paths.
 	without [][]string
 }
 
-// live creates and then deletes a resource with the given properties, and returns the recorded
-// requests.
-func live(t *testing.T, rec *recorder, r provider.Resource, props *value.Object) ([]sentRequest, error) {
+// createAndDelete creates and then deletes a resource with the given properties, and returns the
+// recorded requests.
+func createAndDelete(t *testing.T, rec *recorder, r provider.Resource, props *value.Object) ([]sentRequest, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
@@ -57,16 +57,16 @@ func joined(sent []sentRequest) string {
 	return b.String()
 }
 
-// unsent sets every property of a type, and returns the paths of those whose values appear in no
-// request.
-func unsent(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) (missing []string) {
+// unsentProperties sets every property of a type, and returns the paths of those whose values
+// appear in no request.
+func unsentProperties(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) (missing []string) {
 	var all []string
 	found := map[string]bool{}
-	for _, s := range samples(r, typ, peculiarities[r.Type]) {
+	for _, s := range samples(r, typ, sampleRulesByType[r.Type]) {
 		sample := s.sample()
-		requests, err := live(t, rec, r, sample.props)
+		requests, err := createAndDelete(t, rec, r, sample.props)
 		if err != nil {
-			t.Errorf("sample without %v: %v", slices.Sorted(maps.Keys(s.leave)), err)
+			t.Errorf("sample without %v: %v", slices.Sorted(maps.Keys(s.omit)), err)
 			continue
 		}
 		sent := joined(requests)
@@ -83,10 +83,10 @@ func unsent(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) 
 		}
 		for _, l := range sample.leaves {
 			if l.mark == "" && !found[l.path] {
-				again := (&sampler{typ: s.typ, fixed: s.fixed, leave: s.leave, handled: s.handled}).sample()
+				again := (&sampler{typ: s.typ, fixed: s.fixed, omit: s.omit, handled: s.handled}).sample()
 				i := slices.IndexFunc(again.leaves, func(a leaf) bool { return a.path == l.path })
 				again.leaves[i].flip()
-				requests, err := live(t, rec, r, again.props)
+				requests, err := createAndDelete(t, rec, r, again.props)
 				if err != nil {
 					t.Errorf("sample with another %s: %v", l.path, err)
 				}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTagsOfImportedResources(t *testing.T) {
+func TestTagUpdatesKeepUndeclaredAndAWSReservedTags(t *testing.T) {
 	const live = `<Tagging><TagSet><Tag><Key>aws:cloudformation:stack-name</Key><Value>S</Value></Tag>
 		<Tag><Key>foreign</Key><Value>1</Value></Tag><Tag><Key>old</Key><Value>1</Value></Tag></TagSet></Tagging>`
 	runAPICases(t, map[string]apiCase{
@@ -22,7 +22,7 @@ func TestTagsOfImportedResources(t *testing.T) {
 	})
 }
 
-func TestCognitoRequests(t *testing.T) {
+func TestCognitoChangesSendExpectedRequests(t *testing.T) {
 	const group = `{"UserPoolId": "p", "GroupName": "g"%s}`
 	runAPICases(t, map[string]apiCase{
 		"passkeys without MFA": {typ: "Cognito::UserPool", new: `{"WebAuthnRelyingPartyID": "example.com"}`, responses: responses{"CreateUserPool": {`{"UserPool": {"Id": "p"}}`}},
@@ -41,7 +41,7 @@ func TestCognitoRequests(t *testing.T) {
 	})
 }
 
-func TestDynamoDBRequests(t *testing.T) {
+func TestDynamoDBChangesSendExpectedRequests(t *testing.T) {
 	const (
 		ttl         = `{"TimeToLiveSpecification": {"Enabled": true, "AttributeName": %q}, "TableClass": %q}`
 		capacity    = `"ProvisionedThroughput": {"ReadCapacityUnits": 1, "WriteCapacityUnits": 1}`
@@ -70,7 +70,7 @@ func TestDynamoDBRequests(t *testing.T) {
 	})
 }
 
-func TestDefinitionIsSubstitutedBeforeParsing(t *testing.T) {
+func TestStateMachineSubstitutionsAreAppliedBeforeParsing(t *testing.T) {
 	file := func(content, want string) apiCase {
 		return apiCase{typ: "StepFunctions::StateMachine", old: `{}`, new: `{"DefinitionS3Location": {"Bucket": "b", "Key": "k"}, "DefinitionSubstitutions": {"S": 5}}`,
 			responses: responses{"GetObject": {content}}, calls: "GetObject UpdateStateMachine", sent: []string{fmt.Sprintf("%q", want)}}
@@ -82,7 +82,7 @@ func TestDefinitionIsSubstitutedBeforeParsing(t *testing.T) {
 	})
 }
 
-func TestLambdaRequests(t *testing.T) {
+func TestLambdaChangesSendExpectedRequests(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"self-managed Kafka": {typ: "Lambda::EventSourceMapping", new: `{"FunctionName": "f", "SelfManagedEventSource": {"Endpoints": {"KafkaBootstrapServers": ["k:9092"]}}}`,
 			responses: responses{"CreateEventSourceMapping": {`{"UUID": "u"}`}}, calls: "CreateEventSourceMapping", sent: []string{`{"KAFKA_BOOTSTRAP_SERVERS":["k:9092"]}`}},
@@ -96,7 +96,7 @@ func TestLambdaRequests(t *testing.T) {
 	})
 }
 
-func TestOrderOfAddAndRemove(t *testing.T) {
+func TestListElementsAreAddedAndRemovedInRequiredOrder(t *testing.T) {
 	const targets = `{"Targets": [{"Id": %q, "Arn": "a"}]}`
 	runAPICases(t, map[string]apiCase{
 		"an authorizer's only pool": {typ: "ApiGateway::Authorizer", old: `{"RestApiId": "a", "ProviderARNs": ["old"]}`, new: `{"RestApiId": "a", "ProviderARNs": ["new"]}`,
@@ -108,7 +108,7 @@ func TestOrderOfAddAndRemove(t *testing.T) {
 	})
 }
 
-func TestLogGroupPolicyRevision(t *testing.T) {
+func TestLogGroupPolicyChangeSendsCurrentRevisionID(t *testing.T) {
 	change := func(new, call string) apiCase {
 		return apiCase{typ: "Logs::LogGroup", old: `{"ResourcePolicyDocument": {"Id": "a"}}`, new: new,
 			responses: responses{"DescribeResourcePolicies": {`{"resourcePolicies": [{"revisionId": "7"}]}`}},
@@ -120,7 +120,7 @@ func TestLogGroupPolicyRevision(t *testing.T) {
 	})
 }
 
-func TestEventBridgeRequests(t *testing.T) {
+func TestEventBridgeChangesSendExpectedRequests(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"a failed entry is retried": {typ: "Events::Rule", old: `{}`, new: `{"Targets": [{"Id": "t", "Arn": "a"}]}`,
 			responses: responses{"PutTargets": {`{"FailedEntries": [{"ErrorCode": "ConcurrentModificationException"}]}`, ""}}, calls: "PutTargets"},
@@ -128,7 +128,7 @@ func TestEventBridgeRequests(t *testing.T) {
 	})
 }
 
-func TestStreamRequests(t *testing.T) {
+func TestKinesisAndFirehoseChangesSendExpectedRequests(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"explicit defaults": {typ: "Kinesis::Stream", old: `{}`, new: `{"ShardCount": 1, "StreamModeDetails": {"StreamMode": "PROVISIONED"}}`,
 			responses: responses{"DescribeStreamSummary": {`{"StreamDescriptionSummary": {"StreamStatus": "ACTIVE", "OpenShardCount": 1}}`}}, calls: "DescribeStreamSummary"},
@@ -138,7 +138,7 @@ func TestStreamRequests(t *testing.T) {
 	})
 }
 
-func TestKMSRequests(t *testing.T) {
+func TestKMSCallsTolerateKeyStateTransitions(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"rotation of a key that was just enabled": {typ: "KMS::Key", old: `{"Enabled": false}`, new: `{"EnableKeyRotation": true}`,
 			responses: responses{"EnableKeyRotation": failing(2, "DisabledException", "")}, calls: "EnableKey EnableKeyRotation"},

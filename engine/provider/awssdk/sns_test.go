@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestTopic(t *testing.T) {
+func TestTopicIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := sns.NewFromConfig(s.Config)
 	const id = "arn:aws:sns:eu-west-1:123456789012:Shop-News"
@@ -48,8 +48,8 @@ func TestTopic(t *testing.T) {
 		return got, nil
 	}
 	const owner = "0123456789abcdef0123456789abcdef"
-	life{
-		typ: "AWS::SNS::Topic", physical: "Shop-News", id: id,
+	lifecycleTest{
+		typ: "AWS::SNS::Topic", physicalName: "Shop-News", id: id,
 		attributes: map[string]string{"TopicArn": id, "TopicName": "Shop-News"},
 		steps: []step{
 			{"create", `{"DisplayName": "News", "KmsMasterKeyId": "alias/aws/sns", "Tags": [{"Key": "a", "Value": "1"}],
@@ -70,7 +70,7 @@ func TestTopic(t *testing.T) {
 }
 
 // Checks the computed topic attributes directly, because the emulator does not return them.
-func TestDeliveryStatusLogging(t *testing.T) {
+func TestDeliveryStatusLoggingIsConvertedToTopicAttributes(t *testing.T) {
 	logs := func(protocol string) string {
 		return `{"DeliveryStatusLogging": [{"Protocol": "` + protocol + `", "SuccessFeedbackRoleArn": "role", "SuccessFeedbackSampleRate": "10"}]}`
 	}
@@ -100,9 +100,9 @@ func TestDeliveryStatusLogging(t *testing.T) {
 	}
 }
 
-func TestLookupTopic(t *testing.T) {
+func TestTopicIsFoundByName(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::SNS::Topic"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::SNS::Topic"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "T", Type: "AWS::SNS::Topic", Name: "Shop-HeldTopic"}
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
 		t.Fatalf("lookup of an unused name returned %+v, %v; want nil", h, err)
@@ -116,7 +116,7 @@ func TestLookupTopic(t *testing.T) {
 	}
 }
 
-func TestSubscriptionAndTopicPolicy(t *testing.T) {
+func TestSubscriptionAndTopicPolicyAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := sns.NewFromConfig(s.Config)
 	topic, err := c.CreateTopic(t.Context(), &sns.CreateTopicInput{Name: aws.String("Shop-Subscribed")})
@@ -134,7 +134,7 @@ func TestSubscriptionAndTopicPolicy(t *testing.T) {
 		}
 		return []string{out.Attributes["RawMessageDelivery"], out.Attributes["FilterPolicy"], out.Attributes["RedrivePolicy"]}, nil
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::SNS::Subscription",
 		steps: []step{
 			{"create", `{` + to + `, "RawMessageDelivery": true, "FilterPolicy": {"kind": ["a"]}, "RedrivePolicy": {"deadLetterTargetArn": "arn:aws:sqs:eu-west-1:123456789012:Shop-Subscriber"}}`,
@@ -167,7 +167,7 @@ func TestSubscriptionAndTopicPolicy(t *testing.T) {
 		return `{"Topics": ["` + *topic.TopicArn + `"], "PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Sid": "` + sid + `",
 			"Effect": "Allow", "Principal": {"Service": "s3.amazonaws.com"}, "Action": "sns:Publish", "Resource": "` + *topic.TopicArn + `"}]}}`
 	}
-	life{
+	lifecycleTest{
 		typ: "AWS::SNS::TopicPolicy", id: *topic.TopicArn,
 		steps: []step{
 			{"create", policy("one"), sids, []string{"one"}},

@@ -36,13 +36,13 @@ func attributesSeen(c *sqs.Client, names ...string) func(context.Context, string
 	}
 }
 
-func TestQueue(t *testing.T) {
+func TestQueueIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := sqs.NewFromConfig(s.Config)
 	const owner = "0123456789abcdef0123456789abcdef"
 	seen := attributesSeen(c, "DelaySeconds", "VisibilityTimeout", "RedrivePolicy", "MessageRetentionPeriod")
-	life{
-		typ: "AWS::SQS::Queue", physical: "Shop-Orders", id: moto.URL + "/123456789012/Shop-Orders",
+	lifecycleTest{
+		typ: "AWS::SQS::Queue", physicalName: "Shop-Orders", id: moto.URL + "/123456789012/Shop-Orders",
 		attributes: map[string]string{
 			"Arn": "arn:aws:sqs:eu-west-1:123456789012:Shop-Orders", "QueueName": "Shop-Orders",
 			"QueueUrl": moto.URL + "/123456789012/Shop-Orders",
@@ -63,24 +63,24 @@ func TestQueue(t *testing.T) {
 			_, err := c.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &id})
 			return err
 		},
-		// The string "5" is read back as the number 5, which fails the comparison. TestReadQueue
-		// covers reads.
+		// The string "5" is read back as the number 5, which fails the comparison.
+		// TestQueueIsReadBackAsDeclared covers reads.
 		noRead: true,
 	}.run(t, s)
 }
 
-func TestReadQueue(t *testing.T) {
+func TestQueueIsReadBackAsDeclared(t *testing.T) {
 	s := emulated(t)
-	life{
-		typ: "AWS::SQS::Queue", physical: "Shop-Jobs.fifo",
+	lifecycleTest{
+		typ: "AWS::SQS::Queue", physicalName: "Shop-Jobs.fifo",
 		steps: []step{{name: "create", props: `{"QueueName": "Shop-Jobs.fifo", "FifoQueue": true, "ContentBasedDeduplication": true,
 			"DelaySeconds": 3, "Tags": [{"Key": "a", "Value": "1"}]}`}},
 	}.run(t, s)
 }
 
-func TestLookupQueue(t *testing.T) {
+func TestQueueIsFoundByNameWithCreationTimeAndTags(t *testing.T) {
 	s := emulated(t)
-	d := provider.Drive(describe(t, "AWS::SQS::Queue"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::SQS::Queue"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "Q", Type: "AWS::SQS::Queue", Name: "Shop-Held"}
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
 		t.Fatalf("lookup of an unused name returned %+v, %v; want nil", h, err)
@@ -100,7 +100,7 @@ func TestLookupQueue(t *testing.T) {
 	}
 }
 
-func TestQueueEncryption(t *testing.T) {
+func TestQueueSwitchesBetweenKMSAndSQSManagedEncryption(t *testing.T) {
 	for name, test := range map[string]struct {
 		old, new string
 		want     map[string]string
@@ -135,7 +135,7 @@ func TestCreateQueueSendsRedriveAllowPolicy(t *testing.T) {
 	}
 }
 
-func TestQueuePolicy(t *testing.T) {
+func TestQueuePolicyIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := sqs.NewFromConfig(s.Config)
 	url := func(name string) string {
@@ -158,7 +158,7 @@ func TestQueuePolicy(t *testing.T) {
 		return has, nil
 	}
 	document := `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "sqs:SendMessage", "Resource": "*"}]}`
-	life{
+	lifecycleTest{
 		typ: "AWS::SQS::QueuePolicy", id: a,
 		steps: []step{
 			{"create", `{"Queues": ["` + a + `", "` + b + `"], "PolicyDocument": ` + document + `}`, policies, []bool{true, true}},
@@ -179,7 +179,7 @@ func TestQueuePolicy(t *testing.T) {
 func TestRetainedQueueIsReused(t *testing.T) {
 	s := emulated(t)
 	c := sqs.NewFromConfig(s.Config)
-	d := provider.Drive(describe(t, "AWS::SQS::Queue"), nil)
+	d := provider.Drive(resourceDefinition(t, "AWS::SQS::Queue"), nil)
 	create := func(name, props string) (provider.Created, error) {
 		return d.Create(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "Q", Type: "AWS::SQS::Queue", Name: name,
 			OwnerTag: "of this create", Properties: object(t, props)})

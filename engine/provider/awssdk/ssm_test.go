@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestParameter(t *testing.T) {
+func TestParameterIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := ssm.NewFromConfig(s.Config)
 	seen := func(ctx context.Context, name string) (any, error) {
@@ -42,8 +42,8 @@ func TestParameter(t *testing.T) {
 		return []any{*out.Parameter.Value, out.Parameter.Type, description, keys}, nil
 	}
 	const arn = "arn:aws:ssm:eu-west-1:123456789012:parameter/shop/p"
-	life{
-		typ: "AWS::SSM::Parameter", physical: "/shop/p", id: "/shop/p", attributes: map[string]string{"Arn": arn, "Type": "String"},
+	lifecycleTest{
+		typ: "AWS::SSM::Parameter", physicalName: "/shop/p", id: "/shop/p", attributes: map[string]string{"Arn": arn, "Type": "String"},
 		steps: []step{
 			{"create", `{"Name": "/shop/p", "Type": "String", "Value": "v1", "Description": "d", "Tags": {"a": "1"}}`, seen,
 				[]any{"v1", ssmtypes.ParameterType("String"), "d", []string{"a=1"}}},

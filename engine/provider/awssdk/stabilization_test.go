@@ -16,7 +16,7 @@ func statusReads(operation, format string, values ...string) responses {
 	return responses{operation: script}
 }
 
-func TestInfrastructureStabilization(t *testing.T) {
+func TestOperationsWaitUntilResourceIsStableOrFails(t *testing.T) {
 	const (
 		instance = `{"Reservations": [{"Instances": [{"State": {"Name": %q}}]}]}`
 		cache    = `{"CacheClusters": [{"CacheClusterStatus": "available", "EngineVersion": "7.1.0", "PendingModifiedValues": {"CacheNodeType": %s}}]}`

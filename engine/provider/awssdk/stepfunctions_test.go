@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestStateMachine(t *testing.T) {
+func TestStateMachineIsCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := sfn.NewFromConfig(s.Config)
 	role := aRole(t, s, "Shop-MachineRole")
@@ -48,8 +48,8 @@ func TestStateMachine(t *testing.T) {
 		return got, nil
 	}
 	const id = "arn:aws:states:eu-west-1:123456789012:stateMachine:Shop-Machine"
-	life{
-		typ: "AWS::StepFunctions::StateMachine", physical: "Shop-Machine", id: id,
+	lifecycleTest{
+		typ: "AWS::StepFunctions::StateMachine", physicalName: "Shop-Machine", id: id,
 		attributes: map[string]string{"Arn": id, "Name": "Shop-Machine"},
 		steps: []step{
 			{"create from text", `{"RoleArn": "` + role + `", "StateMachineType": "EXPRESS", "Tags": [{"Key": "a", "Value": "1"}],
@@ -68,7 +68,7 @@ func TestStateMachine(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestStateMachineInput(t *testing.T) {
+func TestStateMachinePropertiesAreConvertedToAPIFormat(t *testing.T) {
 	in, err := createMachineInput.Input(&provider.Request{Properties: object(t, `{"StateMachineName": "m", "StateMachineType": "EXPRESS", "Definition": {"StartAt": "A"},
 		"LoggingConfiguration": {"Level": "ALL", "IncludeExecutionData": "true", "Destinations": [{"CloudWatchLogsLogGroup": {"LogGroupArn": "arn"}}]}}`)})
 	if err != nil {

@@ -15,7 +15,7 @@ func TestFindWithoutOwnerTagReturnsErrUntagged(t *testing.T) {
 		"AWS::CertificateManager::Certificate", "AWS::Cognito::UserPool", "AWS::DynamoDB::Table", "AWS::EC2::EIP", "AWS::EC2::Instance",
 		"AWS::EC2::Subnet", "AWS::EC2::VPC", "AWS::ECS::TaskDefinition", "AWS::IAM::Role", "AWS::KMS::Key", "AWS::RDS::DBInstance", "AWS::SSM::Parameter",
 	} {
-		if id, err := provider.Drive(describe(t, typ), nil).Resource().Find(t.Context(), &provider.Request{Type: typ}); id != "" || !errors.Is(err, provider.ErrUntagged) {
+		if id, err := provider.Drive(resourceDefinition(t, typ), nil).Resource().Find(t.Context(), &provider.Request{Type: typ}); id != "" || !errors.Is(err, provider.ErrUntagged) {
 			t.Errorf("%s: %q, %v; want ErrUntagged", typ, id, err)
 		}
 	}

@@ -54,15 +54,15 @@ func TestOnlyListedTypesDependOnWaitMode(t *testing.T) {
 
 // A deploy never waits for a Lambda function's VPC network interface, whatever the wait mode.
 func TestFunctionCreateDoesNotWait(t *testing.T) {
-	if w := describe(t, "AWS::Lambda::Function").Wait; w != nil {
+	if w := resourceDefinition(t, "AWS::Lambda::Function").Wait; w != nil {
 		t.Errorf("a function is waited for: %s; want no waiter", w.What)
 	}
 }
 
 // A NAT gateway blocks the deletion of its subnet and Elastic IP until it is gone, so its delete is
 // awaited even if waits are disabled.
-func TestDeletesAreWaitedFor(t *testing.T) {
-	if w := describe(t, "AWS::EC2::NatGateway").DeleteWait; !w.Applies(provider.WaitNone) || w.Timeout != 15*time.Minute {
+func TestNATGatewayDeleteIsAwaitedEvenIfWaitsAreDisabled(t *testing.T) {
+	if w := resourceDefinition(t, "AWS::EC2::NatGateway").DeleteWait; !w.Applies(provider.WaitNone) || w.Timeout != 15*time.Minute {
 		t.Errorf("a NAT gateway is waited for: %t, for %s; want true, for 15m", w.Applies(provider.WaitNone), w.Timeout)
 	}
 }

@@ -24,13 +24,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// walk tests each property that can be updated in place. It sets the property to a generated value
-// and reads it back, checks that drift detection reports only that property and can revert it, and
-// then restores the original properties.
+// updateEachProperty tests each property that can be updated in place. It sets the property to a
+// generated value and reads it back, checks that drift detection reports only that property and can
+// revert it, and then restores the original properties.
 //
 // The emulator rejects or mishandles some of these updates. Such deviations are compared with a
 // golden file in testdata/lives, which is named after the type and the test.
-func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) {
+func (l lifecycleTest) updateEachProperty(t *testing.T, s *provider.Session, living *provider.Request) {
 	t.Helper()
 	typ, ok := schema.Lookup(l.typ)
 	if !ok {
@@ -40,7 +40,7 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 	// Disable retries, because a request that the emulator fails once fails every time.
 	cfg.Retryer = func() aws.Retryer { return aws.NopRetryer{} }
 	session := &provider.Session{Config: cfg}
-	res := describe(t, l.typ)
+	res := resourceDefinition(t, l.typ)
 	// Cloud Control reads the types that have no Read function of their own.
 	d := provider.Drive(res, cloudcontrol.New(cloudcontrol.Options{}))
 	base := living.Properties
@@ -70,7 +70,7 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		return do(15*time.Second, func(ctx context.Context) error {
 			_, err := d.Update(ctx, request(previous, wanted))
 			if err == nil {
-				again(ctx, t, request(previous, wanted))
+				repeatUpdate(ctx, t, request(previous, wanted))
 			}
 			return err
 		})
@@ -84,19 +84,19 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 	observe()
 	readable := !gone
 	// Compare the declared and actual properties of a type that is read through Cloud Control.
-	// [life.run] has already done so for types with their own Read.
+	// [lifecycleTest.run] has already done so for types with their own Read.
 	if readable && res.Read == nil {
 		for _, d := range drift.Compare(&state.Resource{ResourceType: l.typ, Properties: base}, recorded.Observed).Differences {
-			remark("%s is declared as %.60s and read as %.60s", d.Path, chosen.ReplaceAllString(value.JSON(d.Expected), "…"), chosen.ReplaceAllString(value.JSON(d.Actual), "…"))
+			remark("%s is declared as %.60s and read as %.60s", d.Path, randomParts.ReplaceAllString(value.JSON(d.Expected), "…"), randomParts.ReplaceAllString(value.JSON(d.Actual), "…"))
 		}
 	}
 	for _, name := range sortedNames(typ.Properties) {
 		known := base.Has(name) || name == res.Tags.Property
 		if !typ.Settable(name) || typ.Replaces(name) != schema.InPlace || name == res.Name || known && !readable ||
-			slices.Contains(peculiarities[l.typ].stays, name) || leftOut[l.typ+" "+name] != "" || elsewhere[l.typ+" "+name] != "" {
+			slices.Contains(sampleRulesByType[l.typ].immutable, name) || cloudControlProperties[l.typ+" "+name] != "" || notSentOnCreate[l.typ+" "+name] != "" {
 			continue
 		}
-		sampler := &sampler{typ: typ, fixed: peculiarities[l.typ].fixed, leave: allBut(typ, name)}
+		sampler := &sampler{typ: typ, fixed: sampleRulesByType[l.typ].fixed, omit: allBut(typ, name)}
 		sample := sampler.sample()
 		if !sample.props.Has(name) {
 			continue
@@ -118,7 +118,7 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 			t.Errorf("%s has no call that changes it", name)
 		}
 		if err != nil {
-			remark("%s is refused: %s", name, emulatorsWords(err))
+			remark("%s is refused: %s", name, stableErrorText(err))
 			observe()
 			continue
 		}
@@ -148,12 +148,12 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 			}
 			if from, to := drift.Revert(base, recorded.Observed, found, c); drifts && !(value.Equal(from, with) && value.Equal(to, base)) {
 				if err := change(from, to); err != nil {
-					remark("%s cannot be put back: %s", name, emulatorsWords(err))
+					remark("%s cannot be put back: %s", name, stableErrorText(err))
 				} else if left := drift.Compare(recorded, read(request(nil, base))).Properties(); len(left) > 0 {
 					remark("%s stays when it is put back", strings.Join(left, ", "))
 				}
 				if err := change(base, with); err != nil {
-					remark("%s is refused the second time: %s", name, emulatorsWords(err))
+					remark("%s is refused the second time: %s", name, stableErrorText(err))
 				}
 			}
 		}
@@ -162,7 +162,7 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		undoing = catalog.Of(l.typ).Removals.For(name).Effect == catalog.Keep
 		err = change(with, base)
 		if undoing = false; err != nil {
-			remark("%s cannot be taken away: %s", name, emulatorsWords(err))
+			remark("%s cannot be taken away: %s", name, stableErrorText(err))
 			observe()
 			continue
 		}
@@ -186,11 +186,11 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		compared[l.typ] = true
 	}
 	t.Logf("%s: %d properties walked, with %d remarks", l.typ, walked, len(lines))
-	life := strings.TrimPrefix(t.Name(), "Test")
-	if walks[l.typ+life]++; walks[l.typ+life] > 1 {
-		life = fmt.Sprint(life, " ", walks[l.typ+life])
+	testName := strings.TrimPrefix(t.Name(), "Test")
+	if goldenFileCounts[l.typ+testName]++; goldenFileCounts[l.typ+testName] > 1 {
+		testName = fmt.Sprint(testName, " ", goldenFileCounts[l.typ+testName])
 	}
-	file := filepath.Join("testdata", "lives", strings.ReplaceAll(strings.TrimPrefix(l.typ, "AWS::"), "::", "-")+"."+notInFiles.ReplaceAllString(life, "-")+".txt")
+	file := filepath.Join("testdata", "lives", strings.ReplaceAll(strings.TrimPrefix(l.typ, "AWS::"), "::", "-")+"."+unsafeInFileName.ReplaceAllString(testName, "-")+".txt")
 	if len(lines) == 0 {
 		if _, err := os.Stat(file); err == nil {
 			t.Errorf("delete %s: the emulator has no limits to record", file)
@@ -205,13 +205,13 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 	golden(t, file, strings.Join(lines, "\n")+"\n")
 }
 
-// walks counts the calls of [life.walk] by type and test, so that each call gets its own golden
-// file. compared holds the types that were checked for drift.
-var walks, compared = map[string]int{}, map[string]bool{}
+// goldenFileCounts counts the calls of [lifecycleTest.updateEachProperty] by type and test, so that
+// each call gets its own golden file. compared holds the types that were checked for drift.
+var goldenFileCounts, compared = map[string]int{}, map[string]bool{}
 
-// notCompared lists the types that are not checked for drift because the emulator cannot create or
-// update them, with the emulator's error.
-var notCompared = map[string]string{
+// driftCheckExemptions lists the types that are not checked for drift because the emulator cannot
+// create or update them, with the emulator's error.
+var driftCheckExemptions = map[string]string{
 	"AWS::AppSync::DataSource":                        "status 404",
 	"AWS::AppSync::FunctionConfiguration":             "status 404",
 	"AWS::AppSync::GraphQLSchema":                     "a schema is told with the directives that all have",
@@ -222,15 +222,15 @@ var notCompared = map[string]string{
 	"AWS::CloudWatch::CompositeAlarm":                 "status 502",
 	"AWS::CodeBuild::Project":                         "UpdateProject: status 500",
 	"AWS::DocDB::DBCluster":                           "InvalidParameterValue: Engine 'docdb' is not supported to satisfy constraint",
-	"AWS::DocDB::DBInstance":                          "of a cluster, which see",
+	"AWS::DocDB::DBInstance":                          "it needs a DocumentDB cluster, which the emulator cannot create",
 	"AWS::Logs::MetricFilter":                         "the emulator keeps the first of two puts",
 }
 
-// uncompared returns the types for which [notCompared] is wrong: those that were not checked for
-// drift and are not listed, and those that were checked but are listed.
-func uncompared() (left []string) {
+// wrongDriftExemptions returns the types for which [driftCheckExemptions] is wrong: those that were
+// not checked for drift and are not listed, and those that were checked but are listed.
+func wrongDriftExemptions() (left []string) {
 	for _, r := range Resources() {
-		if compared[r.Type] == (notCompared[r.Type] != "") {
+		if compared[r.Type] == (driftCheckExemptions[r.Type] != "") {
 			left = append(left, r.Type)
 		}
 	}
@@ -246,13 +246,13 @@ func allBut(typ *schema.Type, name string) map[string]bool {
 }
 
 var (
-	notInFiles = regexp.MustCompile(`[^A-Za-z0-9]+`)
-	// chosen matches the random parts of an emulator message.
-	chosen = regexp.MustCompile(`RequestID: [^,]+, |[0-9a-f]{8,}(-[0-9a-f]{4,})*|\b[A-Z0-9]{12,}\b|[a-z]{3}:\d\d:\d\d`)
+	unsafeInFileName = regexp.MustCompile(`[^A-Za-z0-9]+`)
+	// randomParts matches the random parts of an emulator message.
+	randomParts = regexp.MustCompile(`RequestID: [^,]+, |[0-9a-f]{8,}(-[0-9a-f]{4,})*|\b[A-Z0-9]{12,}\b|[a-z]{3}:\d\d:\d\d`)
 )
 
-// emulatorsWords returns an emulator's error without its random parts.
-func emulatorsWords(err error) string {
+// stableErrorText returns an emulator's error without its random parts.
+func stableErrorText(err error) string {
 	if answer, ok := errors.AsType[interface {
 		error
 		HTTPStatusCode() int
@@ -264,8 +264,8 @@ func emulatorsWords(err error) string {
 	}
 	if answer, ok := errors.AsType[smithy.APIError](err); ok {
 		first, _, _ := strings.Cut(answer.ErrorMessage(), "\n")
-		return strings.TrimSpace(chosen.ReplaceAllString(answer.ErrorCode()+": "+first, "…"))
+		return strings.TrimSpace(randomParts.ReplaceAllString(answer.ErrorCode()+": "+first, "…"))
 	}
 	first, _, _ := strings.Cut(err.Error(), "\n")
-	return strings.TrimSpace(chosen.ReplaceAllString(first, "…"))
+	return strings.TrimSpace(randomParts.ReplaceAllString(first, "…"))
 }

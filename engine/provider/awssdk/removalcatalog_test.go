@@ -24,14 +24,14 @@ func removable(r provider.Resource, typ *schema.Type) []string {
 			return true
 		}
 		current := state.NewRecord(stack.Name, stack.Region)
-		sampler := &sampler{typ: typ, fixed: peculiarities[r.Type].fixed, leave: allBut(typ, name)}
+		sampler := &sampler{typ: typ, fixed: sampleRulesByType[r.Type].fixed, omit: allBut(typ, name)}
 		current.Set("Res", &state.Resource{ResourceType: r.Type, Properties: sampler.sample().props})
 		p, _ := plan.Compute(plan.Input{Current: current, Desired: []plan.Resource{{LogicalID: "Res", Type: r.Type}}})
 		return p.Changes[0].Action == plan.Replace || p.Changes[0].Refused != ""
 	})
 }
 
-func TestEveryRemovalHasARow(t *testing.T) {
+func TestCatalogListsEveryRemovableProperty(t *testing.T) {
 	var total, sourced int
 	for _, r := range Resources() {
 		typ, _ := schema.Lookup(r.Type)
@@ -56,11 +56,11 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 	reading := regexp.MustCompile(` (Get|List|Describe|Head|BatchGet)`)
 	for _, r := range Resources() {
 		typ, _ := schema.Lookup(r.Type)
-		special, d := peculiarities[r.Type], provider.Drive(r, nil)
+		special, d := sampleRulesByType[r.Type], provider.Drive(r, nil)
 		sampleOf := func(names ...string) *value.Object {
 			s := samples(r, typ, special)[0]
 			for name := range typ.Properties {
-				s.leave[name] = !slices.Contains(names, name)
+				s.omit[name] = !slices.Contains(names, name)
 			}
 			return s.sample().props
 		}
@@ -174,13 +174,13 @@ func TestRemovedSettingsAreResetAsInCloudFormation(t *testing.T) {
 	}
 }
 
-func TestRemovingPropertiesWhoseResetHasSideEffects(t *testing.T) {
+func TestResettingAPropertyTakesRelatedSettingsIntoAccount(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"a database leaves its self-managed directory": {
 			typ: "RDS::DBInstance", before: `{"DomainFqdn": "f", "DomainOu": "o"}`, after: `{}`, wait: provider.WaitNone,
 			responses: responses{"DescribeDBInstances": {`{"DBInstances": [{}]}`}}, has: []string{"DisableDomain=true"}, lacks: []string{"unchanged"},
 		},
-		"unless it joins another": {
+		"a database that joins another directory is not sent DisableDomain": {
 			typ: "RDS::DBInstance", before: `{"DomainFqdn": "f"}`, after: `{"Domain": "d"}`, wait: provider.WaitNone,
 			responses: responses{"DescribeDBInstances": {`{"DBInstances": [{}]}`}}, lacks: []string{"DisableDomain"},
 		},
@@ -188,7 +188,7 @@ func TestRemovingPropertiesWhoseResetHasSideEffects(t *testing.T) {
 			typ: "SQS::Queue", before: `{"KmsMasterKeyId": "k"}`, after: `{}`,
 			has: []string{`"KmsMasterKeyId":""`, `"SqsManagedSseEnabled":"true"`},
 		},
-		"unless the template says otherwise": {
+		"a queue without its key is unencrypted if the template says so": {
 			typ: "SQS::Queue", before: `{"KmsMasterKeyId": "k"}`, after: `{"SqsManagedSseEnabled": false}`,
 			has: []string{`"SqsManagedSseEnabled":"false"`},
 		},
@@ -212,7 +212,7 @@ func TestRemovingPropertiesWhoseResetHasSideEffects(t *testing.T) {
 	})
 }
 
-func TestProtectionsInListsAreKept(t *testing.T) {
+func TestRemovedNestedDeletionProtectionStaysOnExceptInRollback(t *testing.T) {
 	const (
 		protectedTable    = `{"Replicas": [{"Region": "r", "DeletionProtectionEnabled": true, "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": true}}]}`
 		plainTable        = `{"Replicas": [{"Region": "r"}]}`

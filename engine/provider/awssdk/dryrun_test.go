@@ -23,7 +23,7 @@ func TestDryRunAcceptsValidPropertiesOfEveryType(t *testing.T) {
 	h := provider.NewRehearsal(stack.Region)
 	for _, r := range Resources() {
 		typ, _ := schema.Lookup(r.Type)
-		for _, s := range samples(r, typ, peculiarities[r.Type]) {
+		for _, s := range samples(r, typ, sampleRulesByType[r.Type]) {
 			if err := h.Create(provider.Drive(r, nil), sampleRequest(r, s.sample().props)); err != nil {
 				t.Errorf("%s: %v", r.Type, err)
 			}
@@ -31,9 +31,9 @@ func TestDryRunAcceptsValidPropertiesOfEveryType(t *testing.T) {
 	}
 }
 
-// damage replaces each field of o in turn, to the given depth, with a possibly invalid value of the
-// same JSON type, and calls visit each time.
-func damage(o *value.Object, path string, depth int, visit func(path string)) {
+// corruptEachField replaces each field of o in turn, to the given depth, with a possibly invalid
+// value of the same JSON type, and calls visit each time.
+func corruptEachField(o *value.Object, path string, depth int, visit func(path string)) {
 	for _, name := range slices.Clone(o.Keys()) {
 		original := o.Value(name)
 		inner, _ := original.(*value.Object)
@@ -54,7 +54,7 @@ func damage(o *value.Object, path string, depth int, visit func(path string)) {
 		visit(path + name)
 		o.Set(name, original)
 		if depth > 1 {
-			damage(inner, path+name+".", depth-1, visit)
+			corruptEachField(inner, path+name+".", depth-1, visit)
 		}
 	}
 }
@@ -86,14 +86,14 @@ func TestDryRunRejectsTheSameValuesAsDeploy(t *testing.T) {
 	}
 	for _, r := range Resources() {
 		typ, _ := schema.Lookup(r.Type)
-		d, valid := provider.Drive(r, nil), samples(r, typ, peculiarities[r.Type])[0].sample().props
+		d, valid := provider.Drive(r, nil), samples(r, typ, sampleRulesByType[r.Type])[0].sample().props
 		create := sampleRequest(r, valid.Clone())
 		create.Session, create.Draining, create.Wait = session, draining, provider.WaitNone
 		rec.gone = r.Gone[0]
 		made, _ := d.Create(t.Context(), create)
 		update := *create
 		update.PhysicalID, update.Attributes, update.Previous = made.PhysicalID, made.Attributes, valid
-		damage(create.Properties, "", 2, func(path string) {
+		corruptEachField(create.Properties, "", 2, func(path string) {
 			_, err := d.Create(t.Context(), create)
 			compare(fmt.Sprint("create ", r.Type, " ", path), h.Create(d, create), err)
 			if typ.Replaces(path) == schema.Replaces {

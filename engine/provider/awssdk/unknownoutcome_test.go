@@ -9,10 +9,10 @@ import (
 
 // If an earlier update's outcome is unknown (Request.Unsure), AWS may not match the previous
 // properties in state. The next update must still reach the desired properties.
-func TestUpdateAfterUnknownOutcomeConverges(t *testing.T) {
+func TestUpdateAfterInterruptedUpdateReachesDesiredProperties(t *testing.T) {
 	s := emulated(t)
 	const document = `"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`
-	made(t, s, "AWS::IAM::User", "unsure-a", `{}`)
+	createPrerequisite(t, s, "AWS::IAM::User", "unsure-a", `{}`)
 	group := func(rules string) string {
 		return `{"GroupDescription": "d", "SecurityGroupIngress": [{"IpProtocol": "tcp", "FromPort": 80, "ToPort": 80, "CidrIp": "10.0.0.0/8"}` + rules + `]}`
 	}
@@ -25,8 +25,8 @@ func TestUpdateAfterUnknownOutcomeConverges(t *testing.T) {
 		"AWS::EC2::SecurityGroup": {group(""), group(told("old")), group(told("new")), "SecurityGroupIngress"},
 	} {
 		t.Run(typ, func(t *testing.T) {
-			d := provider.Drive(describe(t, typ), nil)
-			r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: typ, PhysicalID: made(t, s, typ, "unsure", tt.has),
+			d := provider.Drive(resourceDefinition(t, typ), nil)
+			r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: typ, PhysicalID: createPrerequisite(t, s, typ, "unsure", tt.has),
 				Previous: object(t, tt.told), Properties: object(t, tt.want), Unsure: true}
 			if _, err := d.Update(t.Context(), r); err != nil {
 				t.Fatal(err)
@@ -42,10 +42,10 @@ func TestUpdateAfterUnknownOutcomeConverges(t *testing.T) {
 		named := func(name string) string {
 			return `{"PolicyName": "` + name + `", "Users": ["unsure-a"], ` + document + `}`
 		}
-		d := provider.Drive(describe(t, typ), nil)
-		r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: typ, PhysicalID: made(t, s, typ, "", named("kept")),
+		d := provider.Drive(resourceDefinition(t, typ), nil)
+		r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: typ, PhysicalID: createPrerequisite(t, s, typ, "", named("kept")),
 			Previous: object(t, named("half")), Properties: object(t, named("kept")), Unsure: true}
-		half := made(t, s, typ, "", named("half"))
+		half := createPrerequisite(t, s, typ, "", named("half"))
 		if _, err := d.Update(t.Context(), r); err != nil {
 			t.Fatal(err)
 		}

@@ -168,5 +168,5 @@ func (k *Stack) tryWriteLock(ctx context.Context, opt LockOptions) (*Lock, *lock
 			return nil, met, nil
 		}
 	}
-	return &Lock{stack: k, opt: opt, record: r, etag: etag, lost: make(chan struct{}), renewNow: make(chan struct{}), announcements: make(chan chan error)}, nil, nil
+	return &Lock{stack: k, opt: opt, record: r, etag: etag, lost: make(chan struct{}), renewNow: make(chan struct{}), announcements: make(chan announcement)}, nil, nil
 }

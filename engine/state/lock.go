@@ -105,7 +105,7 @@ type Lock struct {
 	renewNow chan struct{} // requests an immediate renewal
 	// Announce sends here to have the lock rewritten with a new Operation, and receives the
 	// result on the channel that it sent.
-	announcements chan chan error
+	announcements chan announcement
 	stop          context.CancelFunc // prevents further renewals
 	abort         context.CancelFunc // cancels the renewal in progress
 	stopped       chan struct{}      // closed when the renewal goroutine exits

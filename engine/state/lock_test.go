@@ -927,3 +927,33 @@ func TestRunCancelledWhileLockingLearnsWhetherItHoldsTheLock(t *testing.T) {
 		})
 	}
 }
+
+func TestAnnouncedOperationSurvivesAnOverlappingRenewal(t *testing.T) {
+	for name, renewal := range map[string]func(http.ResponseWriter, *http.Request, http.Handler){
+		"in progress": beforeRequest(func() { time.Sleep(2 * time.Second) }),
+		"response lost": func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			next.ServeHTTP(httptest.NewRecorder(), r)
+			failWith(http.StatusBadRequest, "Injected")(w, r, next)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, k := inProcessShop(t)
+				n := new(warningLog)
+				l, err := k.Lock(t.Context(), lockOptions(n))
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer l.Leave()
+				c.on("PutObject", lockName, 0, 1, renewal)
+				time.Sleep(LockInterval + time.Second)
+				if err := l.Announce(t.Context(), Withdrawing); err != nil {
+					t.Fatal(err)
+				}
+				if r, err := k.Peek(t.Context()); err != nil || !r.Withdraws() {
+					t.Errorf("got %+v, %v; want the lock to show Withdrawing", r, err)
+				}
+			})
+		})
+	}
+}

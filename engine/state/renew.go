@@ -53,12 +53,9 @@ func (l *Lock) Assure(ctx context.Context) error {
 // Announce changes the operation stored in the lock, and returns once other runs can read it. On an
 // endpoint without ETags, the lock keeps its original operation.
 func (l *Lock) Announce(ctx context.Context, operation string) error {
-	l.mu.Lock()
-	l.record.Operation = operation
-	l.mu.Unlock()
 	answer := make(chan error, 1)
 	select {
-	case l.announcements <- answer:
+	case l.announcements <- announcement{operation, answer}:
 	case <-l.stopped:
 		return l.announceResult(errStopRenewing)
 	case <-ctx.Done():
@@ -70,6 +67,12 @@ func (l *Lock) Announce(ctx context.Context, operation string) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// An announcement asks the goroutine that renews the lock to store another operation in it.
+type announcement struct {
+	operation string
+	answer    chan error
 }
 
 // ErrLost means that this run no longer holds the lock.
@@ -87,20 +90,28 @@ func (l *Lock) renew(ctx context.Context) {
 		}
 		tick := time.NewTicker(renewalInterval(LockTTL))
 		defer tick.Stop()
-		warned := false
+		warned, operation := false, l.Record().Operation
 		for {
 			hurried, answer := false, chan error(nil)
 			select {
 			case <-stopping.Done():
 				return
 			case <-tick.C:
-			case answer = <-l.announcements:
+			case a := <-l.announcements:
+				operation, answer = a.operation, a.answer
 			case <-l.renewNow:
 				if hurried = true; !l.Record().Expired(time.Now()) {
 					continue // another call to Assure has just had the lock renewed
 				}
 			}
-			err := routine.Try(func() error { return l.renewOnce(ctx) })
+			err := routine.Try(func() error {
+				err := l.renewOnce(ctx, operation)
+				if err == nil && l.Record().Operation != operation {
+					// The write conflicted with an earlier renewal whose response was lost.
+					return l.renewOnce(ctx, operation)
+				}
+				return err
+			})
 			if answer != nil {
 				answer <- l.announceResult(err)
 			}
@@ -146,13 +157,13 @@ func (l *Lock) warn(format string, more ...any) {
 
 var errStopRenewing = errors.New("the lock is no longer being renewed")
 
-// renewOnce writes the lock again with a later expiry.
-func (l *Lock) renewOnce(ctx context.Context) error {
+// renewOnce writes the lock again with a later expiry and the given operation.
+func (l *Lock) renewOnce(ctx context.Context, operation string) error {
 	ctx, cancel := context.WithTimeout(ctx, renewalTimeout)
 	defer cancel()
 	k := l.stack
 	next := l.Record()
-	next.Expires = time.Now().Add(LockTTL)
+	next.Operation, next.Expires = operation, time.Now().Add(LockTTL)
 	body := next.marshal()
 	next, _ = parseLock(body)
 	l.sent = append(l.sent, next)

@@ -171,18 +171,16 @@ func (r *Resolver) SSMParameters(ctx context.Context, names []string) (map[strin
 			if p.Type == ssmtypes.ParameterTypeSecureString {
 				return nil, &Error{"read SSM parameter " + aws.ToString(p.Name), errors.New("template parameters do not support SecureString; use a dynamic reference")}
 			}
-			values[aws.ToString(p.Name)] = aws.ToString(p.Value)
 			// Include the modification time, because a recreated parameter restarts at version 1.
 			revision := fmt.Sprint(p.Version, aws.ToTime(p.LastModifiedDate).UnixMilli())
-			r.revisions.Store(aws.ToString(p.Name)+aws.ToString(p.Selector), revision)
-			r.revisions.Store(aws.ToString(p.ARN)+aws.ToString(p.Selector), revision)
-			// SSM returns the plain name even if the request used a version, label or ARN, so store
-			// the value under those forms too.
-			if p.Selector != nil {
-				values[aws.ToString(p.Name)+*p.Selector] = aws.ToString(p.Value)
-			}
-			if p.ARN != nil {
-				values[*p.ARN] = aws.ToString(p.Value)
+			// The request may have used the name or the ARN. SSM returns a requested version or
+			// label separately, as the selector.
+			for _, id := range []*string{p.Name, p.ARN} {
+				if id != nil {
+					key := *id + aws.ToString(p.Selector)
+					values[key] = aws.ToString(p.Value)
+					r.revisions.Store(key, revision)
+				}
 			}
 		}
 		var missing []string

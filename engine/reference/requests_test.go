@@ -107,3 +107,15 @@ func TestPlanningDoesNotDecryptSSMParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionsOfOneSSMParameterKeepTheirOwnValues(t *testing.T) {
+	const arn = "arn:aws:ssm:eu-west-1:123456789012:parameter/p"
+	a := &answerer{contentType: "application/x-amz-json-1.1", body: `{"Parameters": [
+		{"Name": "/p", "ARN": "` + arn + `", "Type": "String", "Value": "latest"},
+		{"Name": "/p", "ARN": "` + arn + `", "Type": "String", "Value": "first", "Selector": ":1"}]}`}
+	got, err := a.resolver().SSMParameters(t.Context(), []string{"/p", "/p:1", arn, arn + ":1"})
+	want := map[string]string{"/p": "latest", "/p:1": "first", arn: "latest", arn + ":1": "first"}
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Errorf("error %v, values (-want +got):\n%s", err, diff)
+	}
+}

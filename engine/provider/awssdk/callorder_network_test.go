@@ -146,6 +146,12 @@ func TestELBAndAutoScalingCallsAreSentInRequiredOrder(t *testing.T) {
 			typ: "ElasticLoadBalancingV2::ListenerRule", before: `{"Priority": 1, "Transforms": [{"Type": "url-rewrite"}]}`, after: `{"Priority": 2}`,
 			calls: "SetRulePriorities ModifyRule", has: []string{"ResetTransforms=true"},
 		},
+		"elbv2/listener_rule.go: changing the actions keeps the transforms": {
+			typ:    "ElasticLoadBalancingV2::ListenerRule",
+			before: `{"Actions": [{"Type": "forward", "TargetGroupArn": "a"}], "Transforms": [{"Type": "url-rewrite"}]}`,
+			after:  `{"Actions": [{"Type": "forward", "TargetGroupArn": "b"}], "Transforms": [{"Type": "url-rewrite"}]}`,
+			calls:  "ModifyRule", lacks: []string{"ResetTransforms"},
+		},
 		"elbv2/load_balancer.go: the address type does not precede its subnets": {
 			typ: "ElasticLoadBalancingV2::LoadBalancer", before: `{"Subnets": ["a"]}`, after: `{"Subnets": ["b"], "IpAddressType": "dualstack"}`, wait: provider.WaitNone,
 			responses: responses{"DescribeLoadBalancers": {`{"LoadBalancers": [{}]}`}}, calls: "SetSubnets", has: []string{"IpAddressType=dualstack"},

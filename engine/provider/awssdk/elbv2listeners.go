@@ -86,7 +86,7 @@ var (
 		provider.Together("Conditions", "Transforms"),
 		provider.ID("RuleArn"),
 		provider.Finish(func(r *provider.Request, in *elbv2.ModifyRuleInput) error {
-			if r.Previous.Has("Transforms") && len(in.Transforms) == 0 {
+			if r.Previous.Has("Transforms") && len(r.Properties.List("Transforms")) == 0 {
 				in.Transforms, in.ResetTransforms = nil, aws.Bool(true)
 			}
 			return nil

@@ -187,7 +187,7 @@ func TestDependentBucketConfigurationsAreUpdatedInOrder(t *testing.T) {
 	} {
 		r := &provider.Request{Session: rec.session(), Stack: stack, Type: "AWS::S3::Bucket", PhysicalID: "made", Previous: object(t, test.before), Properties: object(t, test.after)}
 		_, err := provider.Drive(resourceDefinition(t, r.Type), nil).Update(t.Context(), r)
-		if sent := rec.take(); err != nil || len(sent) < 2 || !strings.HasSuffix(sent[0].operation, test.first) {
+		if sent := rec.takeInOrder(); err != nil || len(sent) < 2 || !strings.HasSuffix(sent[0].operation, test.first) {
 			t.Errorf("%v; want %s first: %v", err, test.first, sent)
 		}
 	}
@@ -198,7 +198,7 @@ func TestNestedFilterPolicyIsRemovedBeforeScope(t *testing.T) {
 	r := &provider.Request{Session: rec.session(), Stack: stack, Type: "AWS::SNS::Subscription", PhysicalID: "made",
 		Previous: object(t, `{"FilterPolicyScope": "MessageBody", "FilterPolicy": {"a": {"b": [1]}}}`), Properties: object(t, `{}`)}
 	_, err := provider.Drive(resourceDefinition(t, r.Type), nil).Update(t.Context(), r)
-	if sent := rec.take(); err != nil || len(sent) != 2 || !strings.Contains(sent[1].text, "FilterPolicyScope") {
+	if sent := rec.takeInOrder(); err != nil || len(sent) != 2 || !strings.Contains(sent[1].text, "FilterPolicyScope") {
 		t.Errorf("%v: %v; want two calls, FilterPolicyScope last", sent, err)
 	}
 }

@@ -65,12 +65,18 @@ func (rec *recorder) session() *provider.Session {
 	}}
 }
 
-// take returns and clears the recorded requests, sorted.
-func (rec *recorder) take() []sentRequest {
+// takeInOrder returns and clears the recorded requests, in the order of their arrival.
+func (rec *recorder) takeInOrder() []sentRequest {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 	sent := rec.sent
 	rec.sent, rec.deleted = nil, false
+	return sent
+}
+
+// take returns and clears the recorded requests, sorted by operation and content.
+func (rec *recorder) take() []sentRequest {
+	sent := rec.takeInOrder()
 	slices.SortFunc(sent, func(a, b sentRequest) int {
 		return strings.Compare(a.operation+a.text, b.operation+b.text)
 	})

@@ -71,7 +71,8 @@ func waitForOperation(ctx context.Context, r *provider.Request, operation *strin
 			return string(out.Operation.Status), aws.ToString(out.Operation.ErrorMessage), nil
 		},
 	}
-	return target, w.Wait(ctx, r)
+	err = w.Wait(ctx, r)
+	return target, err
 }
 
 // operationID returns a create's operation ID. For a duplicate request, that is the ID of the

@@ -414,3 +414,18 @@ type statusError struct{ code int }
 
 func (e *statusError) Error() string       { return fmt.Sprint("status ", e.code) }
 func (e *statusError) HTTPStatusCode() int { return e.code }
+
+func TestDeniedCreateIsNotMistakenForDeniedTagging(t *testing.T) {
+	for message, want := range map[string]bool{
+		"not authorized to perform: sqs:createqueue on resource: Staging-Jobs": false,
+		"CreateStage: not authorized to perform: apigateway:POST":              false,
+		"not authorized to perform: sqs:tagqueue on resource: Staging-Jobs":    true,
+		"not authorized to perform: ec2:CreateTags":                            true,
+		"not authorized to perform: s3:PutBucketTagging":                       true,
+		"not authorized to perform: apigateway:PUT on resource: /tags/arn":     true,
+	} {
+		if got := tagDenied(fmt.Errorf("%s: %w", message, refusedWith("AccessDenied"))); got != want {
+			t.Errorf("%s: tagDenied is %t, want %t", message, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -115,5 +116,9 @@ func AccessDenied(err error) bool {
 
 // tagDenied reports whether access was denied for tagging rather than for the call itself.
 func tagDenied(err error) bool {
-	return AccessDenied(err) && strings.Contains(strings.ToLower(err.Error()), "tag")
+	return AccessDenied(err) && tagWord.MatchString(err.Error())
 }
+
+// tagWord matches "tag" at the start of a word, as in sqs:tagqueue and ec2:CreateTags, but not
+// inside one, as in Staging.
+var tagWord = regexp.MustCompile(`\btag|Tag`)

@@ -2,6 +2,7 @@ package drifts
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -54,10 +55,11 @@ type baselineRead struct {
 	err      error
 }
 
-// conclusive reports whether retrying the read is pointless, because it succeeded, is unsupported
-// or was denied. "Not found" is not conclusive, because a new resource may not be visible yet.
+// conclusive reports whether retrying the read is pointless, because it succeeded, is unsupported,
+// was denied or found declared properties missing. "Not found" is not conclusive, because a new
+// resource may not be visible yet.
 func (r baselineRead) conclusive() bool {
-	return r.err == nil || run.Is[*cloud.NotReadableError](r.err) || provider.AccessDenied(r.err)
+	return r.err == nil || run.Is[*cloud.NotReadableError](r.err) || provider.AccessDenied(r.err) || errors.Is(r.err, errMissingProperties)
 }
 
 // appliesTo reports whether the state entry row still has the physical ID and properties that it

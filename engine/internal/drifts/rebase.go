@@ -2,6 +2,7 @@ package drifts
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -16,6 +17,20 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
+var errMissingProperties = errors.New("a resource lacks a declared property; run drift to inspect it")
+
+// MissingProperties returns the declared properties that a resource does not have in AWS, such as
+// the indexes of an imported table. A drift baseline would hide them: drift detection assumes that
+// AWS never returns a property that is absent from both the baseline and the current read.
+func MissingProperties(router *provider.Router, row *state.Resource, actual *value.Object) (names []string) {
+	for _, name := range differences(router, staterow.New(row.ResourceType, row.PhysicalID, row.Properties), actual).Properties() {
+		if !actual.Has(name) && !staterow.HasSecret(row.Properties.Value(name)) { // properties with secrets may have been removed from actual
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // readBaseline reads the drift baseline of a resource after a deploy.
 func readBaseline(ctx context.Context, client *cloud.Client, id string, row *state.Resource) (*value.Object, error) {
 	stack := client.Stack()
@@ -28,7 +43,11 @@ func readBaseline(ctx context.Context, client *cloud.Client, id string, row *sta
 	if err != nil {
 		return nil, err
 	}
-	baseline, notices := rebase(stack.Inventory.Rows(), stack.AsRead().Row(id), row, actual)
+	previous := stack.AsRead().Row(id)
+	if previous.Is(row) && previous.Observed == nil && MissingProperties(client.Router(), row, actual) != nil {
+		return nil, errMissingProperties
+	}
+	baseline, notices := rebase(stack.Inventory.Rows(), previous, row, actual)
 	for _, text := range notices {
 		stack.Report.Observe(run.Event{Kind: run.Notice, LogicalID: id, Type: row.ResourceType, Text: text})
 	}

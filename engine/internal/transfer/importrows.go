@@ -96,13 +96,17 @@ func (i *importer) trimBaseline(row *state.Resource) (differs, untold []string) 
 	declared := staterow.New(row.ResourceType, row.PhysicalID, row.Properties)
 	row.Observed = drifts.WithoutAttachedByAny(i.otherStacks, declared, drifts.WithoutAttached(i.next.Resources, declared, row.Observed))
 	c := drifts.AgainstTemplate(i.next.Resources, row, row.Observed)
+	missing := drifts.MissingProperties(i.client.Router(), row, row.Observed)
 	for _, g := range c.Gaps {
-		if g.Why == drift.Untold {
+		if g.Why == drift.Untold && !slices.Contains(missing, g.Path.Property()) {
 			untold = append(untold, g.Path.Property())
 		}
 	}
 	row.Observed = provider.Without(row.Observed, c.Properties())
-	return c.Properties(), untold
+	if missing != nil {
+		row.Observed = nil // without a baseline, drift detection compares every property with the template
+	}
+	return run.AppendUnique(c.Properties(), missing...), untold
 }
 
 // find looks up one resource and records the outcome in i.found. A failed lookup is such an

@@ -156,7 +156,8 @@ func (u *user) follow(c commit, output string, refused bool) bool {
 	if !maps.Equal(moves, u.moves) || deletions != len(u.deletions) {
 		return true
 	}
-	if m := commandAdvice.FindStringSubmatch(output); m != nil && u.importRetained(c, m[1]) {
+	if m := commandAdvice.FindStringSubmatch(output); m != nil {
+		u.importRetained(c, m[1])
 		return true
 	}
 	if m := destroyAdvice.FindStringSubmatch(output); m != nil {
@@ -177,19 +178,18 @@ func (u *user) follow(c commit, output string, refused bool) bool {
 	return len(u.consented) > consents
 }
 
-// importRetained runs a suggested import of a retained data store, unless its dry run finds that the
-// store differs from the template.
-func (u *user) importRetained(c commit, command string) bool {
-	for _, flag := range []string{"--dry-run", "--yes"} {
-		output, code := u.execute(u.env.app.assembly(dev, c.edits), append(strings.Fields(strings.ReplaceAll(command, "'", "")), flag))
-		if code != 0 {
-			u.t.Fatalf("the advised command exited with %d", code)
-		} else if strings.Contains(output, "differs from the template") {
-			return false
-		}
+// importRetained runs a suggested import of a retained data store, and reverts any drift that the
+// import reports.
+func (u *user) importRetained(c commit, command string) {
+	assembly, args := u.env.app.assembly(dev, c.edits), strings.Fields(strings.ReplaceAll(command, "'", ""))
+	output, code := u.execute(assembly, append(args, "--yes"))
+	if code == 0 && strings.Contains(output, "Run drift") {
+		_, code = u.execute(assembly, []string{"drift", args[1], "--revert", "--yes"})
+	}
+	if code != 0 {
+		u.t.Fatalf("the advised command exited with %d", code)
 	}
 	u.imported = true
-	return true
 }
 
 // remove removes entries from the mapping file.

@@ -153,7 +153,7 @@ func (l *Loop) orphan(ctx context.Context, logicalID string, row *state.Resource
 	if earlier == nil {
 		return
 	}
-	kept := state.Kept{LogicalID: earlier.LogicalID, ResourceType: earlier.State.ResourceType, PhysicalID: earlier.State.PhysicalID, KeptAt: earlier.OrphanedAt}
+	kept := state.Kept{LogicalID: earlier.LogicalID, ResourceType: earlier.State.ResourceType, PhysicalID: earlier.State.PhysicalID, OwnerTag: earlier.State.OwnerTag, KeptAt: earlier.OrphanedAt}
 	l.report.Warn("%s (%s, %s), left by an earlier rollback, is now listed as retained; delete it or import it", kept.LogicalID, kept.ResourceType, kept.PhysicalID)
 	l.stack.Retained.Add(ctx, kept)
 }

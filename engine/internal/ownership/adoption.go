@@ -114,6 +114,9 @@ func (p *Prover) CheckAdoption(ctx context.Context, c *plan.Change, properties *
 	if ours || ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if errors.Is(unread, errOwnerUnknown) { // a rerun can succeed, so do not advise a rename or an import
+		return unread
+	}
 	text := fmt.Sprintf("a resource with %s %s already exists", req.NameProperty, req.Name)
 	if unread != nil {
 		text += fmt.Sprintf(" (not checked: %v)", unread)
@@ -159,6 +162,8 @@ func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provide
 	return nil
 }
 
+var errOwnerUnknown = errors.New("could not verify the owner of the existing resource")
+
 // MayAdopt reports whether the stack may adopt held, the existing resource that has a declared
 // name. It may if the stack's files in the state bucket list the resource, if another stack is
 // giving it up, or if it is the default log group of one of the stack's functions. unread reports
@@ -185,9 +190,14 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 	case manager != plan.Location{}:
 		return p.Claims.checkWanted(ctx, wanted) == nil, nil
 	case retained || p.ownsFunction(ctx, functionOfLogGroup(req)):
-		// A CloudFormation stack may have imported or created the resource in the meantime. An
-		// error is ignored, because the permission to ask CloudFormation is optional.
-		owner, _ := p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
+		// A CloudFormation stack may have imported or created the resource in the meantime.
+		owner, err := p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
+		if err != nil && p.RejectsAdoption() {
+			if !provider.AccessDenied(err) {
+				return false, fmt.Errorf("%w: %w", errOwnerUnknown, err)
+			}
+			p.Stack.Report.WarnOnce("CloudFormation owner", "could not check whether a CloudFormation stack manages %s before reusing it; allow cloudformation:DescribeStackResources", req.Name)
+		}
 		return owner == nil, nil
 	}
 	return false, errors.Join(verdict.Unread...)

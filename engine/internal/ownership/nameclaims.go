@@ -97,14 +97,14 @@ func (w wantedName) heldBy(row *state.Resource) bool {
 }
 
 // declaredBy reports whether another stack's template still declares logicalID with the wanted
-// name. The template is not evaluated, so a conditional resource does not count and a computed name
-// is assumed to match.
-func (w wantedName) declaredBy(t *template.Template, logicalID string) bool {
+// name. The template is not evaluated, so a computed name is assumed to match, and a resource's
+// Condition is assumed to have the value assumeCondition.
+func (w wantedName) declaredBy(t *template.Template, logicalID string, assumeCondition bool) bool {
 	if t == nil {
 		return false
 	}
 	r := t.Resource(logicalID)
-	if r == nil || r.Type != w.typ || r.Condition != "" {
+	if r == nil || r.Type != w.typ || r.Condition != "" && !assumeCondition {
 		return false
 	}
 	declared, literal := r.Properties.Value(w.name.Property).(string)
@@ -188,7 +188,8 @@ func generateSameNames(a, b string) bool {
 func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live map[state.Ref]member) (err error) {
 	targets := c.peers.selected
 	var all []state.Surveyed
-	if staterow.IsUpsert(c.cloud.Router(), &state.Resource{ResourceType: wanted.typ, ProvisionedBy: c.desired.provisionedBy(wanted.logicalID)}) {
+	upsert := staterow.IsUpsert(c.cloud.Router(), &state.Resource{ResourceType: wanted.typ, ProvisionedBy: c.desired.provisionedBy(wanted.logicalID)})
+	if upsert {
 		if all, _, err = c.peers.records.survey(ctx, c.stack); err != nil {
 			return err
 		}
@@ -205,7 +206,7 @@ func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live m
 			continue
 		}
 		for _, id := range s.record.LogicalIDs() {
-			if wanted.heldBy(s.record.Row(id)) && wanted.declaredBy(s.template, id) {
+			if wanted.heldBy(s.record.Row(id)) && wanted.declaredBy(s.template, id, upsert && c.stack.Top().Target.Features.RejectAdoption) {
 				return c.takenBy(wanted, s.ref, id, true)
 			}
 		}

@@ -296,3 +296,49 @@ func TestNameConflictInALaterStackStopsEarlierStacksToo(t *testing.T) {
 		t.Errorf("got %q and %q, want the owner and no advice to import", f.Message, f.Remedy)
 	}
 }
+
+func TestRetainedResourceIsNotReusedIfCloudFormationIsUnavailable(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		code                  string
+		status, version, exit int
+		warns                 bool
+	}{
+		{"InternalFailure", 500, 4, 1, false},
+		{"InternalFailure", 500, 3, 0, false},
+		{"AccessDenied", 403, 4, 0, true},
+	} {
+		u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
+		u.version = tt.version
+		app := enginetest.Stacks{"Shop": retainAll(declareUpsert("Topic"))}
+		u.deploy(0, app)
+		u.destroy()
+		u.AWS.AddFault(sandbox.Fault{ID: "owner", Action: "DescribeStackResources", Status: tt.status, Code: tt.code})
+		run := u.deploy(tt.exit, app)
+		if warnings := fmt.Sprint(run.Stacks[0].Warnings); strings.Contains(warnings, "cloudformation:DescribeStackResources") != tt.warns {
+			t.Errorf("%+v: the warnings are %s", tt, warnings)
+		}
+		if tt.exit != 0 {
+			u.wantNoWrites()
+			if f := run.Stacks[0].Failures[0]; strings.Contains(f.Remedy, "rename") {
+				t.Errorf("the remedy is %q, want no rename for a temporary failure", f.Remedy)
+			}
+			u.AWS.RemoveFault("owner")
+			u.deploy(0, app)
+		}
+	}
+}
+
+func TestConditionalResourceOfAnotherStackIsNotAdopted(t *testing.T) {
+	t.Parallel()
+	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
+	conditional := `"Topic": {"Condition": "Always", ` + upserts["Topic"].resource + `}}, "Conditions": {"Always": {"Fn::Equals": [1, 1]}`
+	u.deploy(0, enginetest.Stacks{"Prod": conditional})
+	u.deploy(1, enginetest.Stacks{"Prod<Shop": conditional, "Shop": declareUpsert("Topic")})
+	u.wantNoWrites()
+
+	// To move the name, first deploy the stack whose condition has become false.
+	disabled := strings.Replace(conditional, "[1, 1]", "[1, 2]", 1)
+	u.deploy(0, enginetest.Stacks{"Prod": disabled})
+	u.deploy(0, enginetest.Stacks{"Prod<Shop": disabled, "Shop": declareUpsert("Topic")})
+}

@@ -131,7 +131,7 @@ func (s Update) send(ctx context.Context, x *Executor, call permit, req *provide
 		return updated, refusal
 	}
 	plain := *req
-	plain.Previous = x.cloud.PreviousProperties(s.Row, s.Resolved, s.Change.Properties)
+	plain.Previous = provider.Without(x.cloud.PreviousProperties(s.Row, s.Resolved, s.Change.Properties), cloud.OmittedCredentials(s.Resolved))
 	if value.Equal(req.Previous, plain.Previous) || provider.Ambiguous(refusal) || provider.AccessDenied(refusal) || run.Cancelled(refusal) || ctx.Err() != nil {
 		return provider.Updated{}, refusal
 	}

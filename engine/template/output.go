@@ -67,7 +67,7 @@ func (e *evaluation) exportName(o *Output, at *place) (string, error) {
 	case name == "":
 		return "", at.errorf("the name is empty")
 	case name != o.Name && e.s.output(name) != nil:
-		return "", &ExportError{o.Name, fmt.Sprintf("another output already exports the name %s", name)}
+		return "", &ExportError{o.Name, fmt.Sprintf("another output has the logical ID %s", name)}
 	}
 	return name, nil
 }

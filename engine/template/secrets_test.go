@@ -198,7 +198,7 @@ func TestOutputsAreEvaluatedAndInvalidExportNamesRejected(t *testing.T) {
 		{"Plain", `"id"`, "", ""},
 		{"Exported", `"id"`, "S-x", ""},
 		{"Secret", `"` + token + `"`, "", "its name contains a secret"},
-		{"Shadow", `1`, "", "another output already exports the name Plain"},
+		{"Shadow", `1`, "", "another output has the logical ID Plain"},
 		{"Own", `1`, "Own", ""},
 		{"Reuse", `1`, "Off", ""},
 	} {

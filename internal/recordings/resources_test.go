@@ -40,7 +40,7 @@ func (r resource) row() *state.Resource {
 	return &state.Resource{ResourceType: r.Type, PhysicalID: cmp.Or(r.Identifier, r.PhysicalID), Properties: r.Declared, ProvisionedBy: state.ByCloudControl}
 }
 
-func TestDriftWithoutBaseline(t *testing.T) {
+func TestDriftAgainstTemplateMatchesAWSRecordings(t *testing.T) {
 	resources, aws := models(t), start(t, sandbox.None)
 	var clean, falseDrift, drifted, missed int
 	for _, r := range resources {

@@ -49,7 +49,8 @@ func (e *UsedError) Error() string {
 func (e *UsedError) Remedy() string { return "destroy those stacks first" }
 
 // Dismantle deletes the region's asset storage, then the marker object that names that storage,
-// then the state bucket if requested. Storage shared with another state bucket is kept.
+// then the state bucket if requested. Unless opt.Force is set, storage shared with another state
+// bucket is kept.
 func Dismantle(ctx context.Context, env *run.Env, opt DismantleOptions) (d Dismantled, err error) {
 	region := env.Region()
 	store, err := env.Store(ctx)

@@ -7,7 +7,7 @@ import (
 
 // Template fragments that the tests of several packages use.
 const (
-	NestedGlueTable = `"Child": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "child.json"},
+	ChildStack = `"Child": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "child.json"},
 		"Properties": {"TemplateURL": "https://example.com/child.json", "Parameters": {"It": {"Ref": "It"}}}}`
 	Role        = `"Role": {"Type": "AWS::IAM::Role", "Properties": {%s"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}]}}}`
 	NamedPolicy = `"PolicyName": "p", "PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`

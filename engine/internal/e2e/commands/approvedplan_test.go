@@ -26,7 +26,7 @@ func TestApprovalShowsDeletesOfNestedStackThatCannotBePlanned(t *testing.T) {
 			"Resources": {"Maybe": {"Type": "AWS::SQS::Queue", "Condition": "Is"}`+more+`}}`)
 	}
 	child(`, "Dropped": {"Type": "AWS::SQS::Queue"}`)
-	s.Declare(enginetest.OldTopic, enginetest.NestedGlueTable)
+	s.Declare(enginetest.OldTopic, enginetest.ChildStack)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Edit(`"old"`, `"new"`)
 	child(`, "Other": {"Type": "AWS::SNS::Topic"}`)

@@ -13,8 +13,7 @@ import (
 )
 
 // A drift baseline is a resource's properties as read back from AWS after a deploy. Each baseline
-// is read while other resources are still being created, and is saved with the final state, so the
-// stack need not be locked again.
+// is read while other resources are still being created, and is saved with the final state.
 func TestDriftBaselinesAreReadDuringDeploy(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)

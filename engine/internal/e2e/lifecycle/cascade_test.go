@@ -407,7 +407,7 @@ func TestNestedStacksTableDeletedWithItsDatabaseIsReported(t *testing.T) {
 			t.Parallel()
 			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 			s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+itsTable+`}}`)
-			s.Declare(aDatabase, enginetest.NestedGlueTable)
+			s.Declare(aDatabase, enginetest.ChildStack)
 			s.Want(s.Process().Deploy(), result.Success)
 			if st := lose(s); len(st.Unaddressed) != 1 || !strings.HasSuffix(st.Unaddressed[0].Remedy, "recreate: Slow~Child:Table") {
 				t.Fatalf("%s: %v; want advice to recreate Slow~Child:Table\n%s", st.Outcome, st.Unaddressed, &s.Output)

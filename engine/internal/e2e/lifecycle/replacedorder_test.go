@@ -77,7 +77,7 @@ func TestReplacedResourcesAreDeletedAfterTheirDependents(t *testing.T) {
 					}
 				}
 				if len(deletes) != 3*len(places) || t.Failed() {
-					t.Errorf("got %d were deleted; want three per topic\n%s", len(deletes), &s.Output)
+					t.Errorf("got %d deletes; want three per topic\n%s", len(deletes), &s.Output)
 				}
 			})
 		}

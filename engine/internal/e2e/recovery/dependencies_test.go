@@ -63,7 +63,7 @@ func TestHandlerIsKeptUntilFailedCustomResourceIsDeleted(t *testing.T) {
 
 func TestRollbackKeepsDependenciesOfResourceThatItOrphans(t *testing.T) {
 	t.Parallel()
-	below := strings.Replace(enginetest.NestedGlueTable, `"Child"`, `"User"`, 1)
+	below := strings.Replace(enginetest.ChildStack, `"Child"`, `"User"`, 1)
 	for name, tt := range map[string]struct {
 		user   string
 		orphan []string

@@ -41,7 +41,7 @@ func TestNestedStackResumesAfterAKill(t *testing.T) {
 // The diff shows the nested stack's pending work, although the app matches state.
 func TestDiffShowsPendingUpdateOfNestedStackAfterKill(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStack(t, `{"Resources": {`+strings.Replace(enginetest.NestedGlueTable, `, "Parameters": {"It": {"Ref": "It"}}`, "", 1)+`}}`)
+	s := enginetest.StartStack(t, `{"Resources": {`+strings.Replace(enginetest.ChildStack, `, "Parameters": {"It": {"Ref": "It"}}`, "", 1)+`}}`)
 	app := func(v string) {
 		s.Write("child.json", `{"Resources": {"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "`+v+`"}}}}`)
 	}

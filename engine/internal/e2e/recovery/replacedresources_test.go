@@ -273,7 +273,7 @@ func TestFailedDeleteInNestedStackKeepsItsDependenciesInParent(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "It"}`)+`}}`)
-	s.Declare(enginetest.OldTopic, enginetest.NestedGlueTable)
+	s.Declare(enginetest.OldTopic, enginetest.ChildStack)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Write("child.json", `{"Resources": {`+enginetest.NoResource+`}}`)
 	s.Declare(enginetest.ThenQueue(enginetest.NestedStack("Child", "child.json"))...)
@@ -319,7 +319,7 @@ func TestReplacedResourceIsDeletedAfterDependentThatStillUsesIt(t *testing.T) {
 		next []string
 	}{
 		"both are dropped":           {enginetest.UserOf(`{"Ref": "It"}`), []string{enginetest.NoResource}},
-		"the nested user is dropped": {enginetest.NestedGlueTable, []string{topic("third"), enginetest.NestedGlueTable}},
+		"the nested user is dropped": {enginetest.ChildStack, []string{topic("third"), enginetest.ChildStack}},
 	} {
 		s := enginetest.StartStack(t, "{}")
 		const child = `{"Parameters": {"It": {"Type": "String"}}, "Resources": {%s}}`

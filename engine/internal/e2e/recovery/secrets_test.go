@@ -66,7 +66,7 @@ func TestRollbackKeepsDependenciesOfResourceWithNoEchoValue(t *testing.T) {
 	newTopic := strings.NewReplacer("old", "new", `"Type"`, `"DependsOn": "Base", "Type"`).Replace(enginetest.OldTopic) + `, "Base": {"Type": "AWS::SNS::Topic"}`
 	below := func(s *enginetest.Stack, v string) string {
 		s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}, "Hidden": {"Type": "String", "NoEcho": true}}, "Resources": {`+fmt.Sprintf(parameterWithNoEcho, `{"Ref": "It"}`)+`}}`)
-		return strings.NewReplacer(`"Child"`, `"User"`, `{"Ref": "It"}`, v+`, "Hidden": {"Ref": "Hidden"}`).Replace(enginetest.NestedGlueTable)
+		return strings.NewReplacer(`"Child"`, `"User"`, `{"Ref": "It"}`, v+`, "Hidden": {"Ref": "Hidden"}`).Replace(enginetest.ChildStack)
 	}
 	here := func(_ *enginetest.Stack, v string) string { return fmt.Sprintf(parameterWithNoEcho, v) }
 	for name, tt := range map[string]struct {
@@ -141,7 +141,7 @@ func checkSiblingRoleIsKept(t *testing.T, failsWithin bool) {
 		s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}, "Hidden": {"Type": "String", "NoEcho": true}}, "Resources": {`+within+`}}`)
 		s.Write("maker.json", `{"Resources": {`+enginetest.OldTopic+made+`}, "Outputs": {"It": {"Value": `+output+`}}}`)
 		s.DeclareNoEcho(append(more, enginetest.NestedStack("It", "maker.json"),
-			strings.NewReplacer(`"Child"`, `"User"`, `{"Ref": "It"}`, `{"Fn::GetAtt": ["It", "Outputs.It"]}, "Hidden": {"Ref": "Hidden"}`).Replace(enginetest.NestedGlueTable))...)
+			strings.NewReplacer(`"Child"`, `"User"`, `{"Ref": "It"}`, `{"Fn::GetAtt": ["It", "Outputs.It"]}, "Hidden": {"Ref": "Hidden"}`).Replace(enginetest.ChildStack))...)
 		return s.Process().DeployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}})
 	}
 	s.Want(deploy("", `"none"`), result.Success)

@@ -22,9 +22,9 @@ func CacheAttribute(attributes *value.Object, name string, v any) *value.Object 
 }
 
 // validAttributes returns the attributes in state that are still correct after an update. It drops
-// the attributes that [CacheAttribute] added. State from older releases does not mark those
-// attributes, so it also drops an attribute that is named after a changed property and lacks the
-// new value.
+// the attributes that [CacheAttribute] added. State from older releases does not list those, so as
+// a precaution it also drops an attribute that has the same name as a changed property, unless it
+// already has the property's new value.
 func validAttributes(r *Request) *value.Object {
 	diff, valid := Compare(r.Previous, r.Properties), &value.Object{}
 	for name, v := range r.Attributes.All() {

@@ -193,7 +193,7 @@ func (d *Driver) PutApart(properties *value.Object) (names []string) {
 	return names
 }
 
-// Settle finishes a create that an earlier run stopped waiting for: it waits for the resource to
+// Settle finishes a create that an earlier run left incomplete. It waits for the resource to
 // stabilize and returns its attributes.
 //
 // unput names the properties that need a separate API call and have not been set yet. Settle sets

@@ -17,7 +17,7 @@ import (
 type Effect struct {
 	had atomic.Bool
 	// lost is the error of the latest attempt whose outcome is unknown, such as a timeout. A
-	// successful call clears it.
+	// successful mutating call clears it.
 	lost atomic.Pointer[error]
 }
 
@@ -25,8 +25,8 @@ type Effect struct {
 func (e *Effect) Had() bool { return e.had.Load() }
 
 // Unsure takes the final error of an operation. If an earlier attempt had an unknown outcome and no
-// call has succeeded since, it wraps the error so that [Ambiguous] reports true. Otherwise it
-// returns err unchanged.
+// mutating call has succeeded since, it wraps the error so that [Ambiguous] reports true. Otherwise
+// it returns err unchanged.
 func (e *Effect) Unsure(err error) error {
 	if lost := e.lost.Load(); lost != nil {
 		return After(*lost, err)

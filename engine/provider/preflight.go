@@ -128,7 +128,7 @@ type migratingToSDK struct {
 
 func (p *migratingToSDK) Update(ctx context.Context, r *Request) (Updated, error) {
 	read := p.cloud.Read
-	// Cloud Control must not manage this type, and may be unable to read it.
+	// For an SDKOnly type, Cloud Control may be unable to read the resource.
 	if p.res.SDKOnly != "" {
 		read = p.Driver.Read
 	}

@@ -85,7 +85,7 @@ type Request struct {
 	Fresh func(physicalID string) bool
 	// Tracked, if set, returns a Request for each resource of the given type in the state of this
 	// stack or its parent stacks. It includes resources that have been removed from state since the
-	// run began.
+	// run began, and those that earlier runs left awaiting deletion.
 	Tracked func(typ string) []*Request
 	// Foreign, if set, identifies an existing resource that does not belong to the stack. If the
 	// create call returns that resource, Create fails with this error before any further call.
@@ -135,7 +135,8 @@ type Request struct {
 	// ErrDraining.
 	Draining <-chan struct{}
 	// Aborted, if set, reports whether a rollback trigger (a CloudWatch alarm) has stopped the
-	// deploy. A wait for an ECS rollout then fails at once, so that the rollback can start.
+	// deploy. A wait for a rollout (see [Waiter.Abortable]) then fails at its next poll, so that
+	// the rollback can start.
 	Aborted func() bool
 	// Notice, if set, receives log lines, such as warnings and the progress of long waits.
 	Notice func(text string)

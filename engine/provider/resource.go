@@ -103,9 +103,10 @@ type Resource struct {
 	// and may omit those created before since.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
 	// Parent is the property that identifies the containing resource, such as the FunctionName of a
-	// Lambda permission. Set it only if it is safe to assume that a matching resource in that
-	// parent came from this stack's create. Together with Find, it lets the engine delete a
-	// resource that a killed run created and that the app no longer declares.
+	// Lambda permission. It is used after a create whose outcome is unknown. Set it only if a
+	// matching resource in a parent that the stack owns can safely be taken as that create's
+	// result. Together with Find, it lets the engine delete a resource that a killed run created
+	// and that the app no longer declares.
 	Parent string
 	// Idempotent means that repeating the create call returns the same resource, so a create can be
 	// retried without calling Find first.

@@ -94,9 +94,9 @@ func (w *retrying) do(ctx context.Context, p retry.Policy, r *Request, op func(c
 		p.NewDependency = func() bool { return w.NewDependency(r.LogicalID) }
 	}
 	if w.NewRole != nil {
-		// If an earlier run already sent this create's token, AWS may replay that run's failures.
-		// The role may have been new in that run, so treat it as new, in order to retry the same
-		// errors.
+		// If an earlier run already sent this create's token, AWS may replay that run's failures,
+		// and this run must repeat its retries to reach its result. The resource's IAM role may
+		// have been new in that run, so retry role errors as if it still were.
 		p.NewRole = func() bool { return r.Resent || w.NewRole(r.LogicalID) }
 	}
 	t := w.task(r)

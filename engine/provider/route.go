@@ -77,8 +77,8 @@ type Want struct {
 	// state.
 	Recorded string
 	Exists   bool
-	// Mutating means that the deploy makes changes. An optional move from Cloud Control to the SDK
-	// provider happens only in such a deploy.
+	// Mutating allows an optional move from Cloud Control to the SDK provider. Set it when routing
+	// for an operation that may change the resource.
 	Mutating bool
 	// Layer is state.BySDK or state.ByCloudControl if the user asked to recreate the resource with
 	// that provider, and "" otherwise.

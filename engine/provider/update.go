@@ -109,9 +109,9 @@ func withoutIgnoredRemovals(r *Request) *Request {
 	return &update
 }
 
-// removedInPlace lists the changed properties that cannot normally be updated, but can be removed
-// without replacing the resource. A property is listed only if the update removes it or is a
-// rollback, which may restore it.
+// removedInPlace lists the changed create-only properties that can be removed without replacing the
+// resource, such as the snapshot that a database was restored from. A property is listed only if
+// the update removes it, or if the update is a rollback, which may put it back.
 func removedInPlace(r *Request, diff Diff) []string {
 	return diff.where(func(p string) bool {
 		return plan.RemovableInPlace(r.Type, p) && (r.Rollback || plan.Unset(diff.New.Value(p)))

@@ -30,7 +30,7 @@ func Outage(err error) bool {
 // A Waiter polls until a resource stabilizes.
 type Waiter struct {
 	// From is the lowest wait mode that performs this wait, in the order WaitNone, WaitDefault,
-	// WaitRollouts, WaitFull. With WaitNone, the wait is never skipped.
+	// WaitRollouts, WaitFull. If From is WaitNone, the wait is never skipped.
 	From WaitMode
 	// What describes the awaited condition in messages, such as "table ACTIVE".
 	What string
@@ -159,8 +159,8 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 }
 
 // extendedToDeadline returns the waiter with its timeout extended to just before the context's
-// deadline. A waiter whose timeout is only a warning keeps its own timeout, unless it is one that
-// the user must ask for with WaitFull.
+// deadline. A waiter whose timeout is only a warning keeps its own timeout, unless it runs only in
+// WaitFull mode, where the user has asked to wait.
 func (w *Waiter) extendedToDeadline(ctx context.Context) *Waiter {
 	deadline, ok := ctx.Deadline()
 	if !ok || w.TimeoutWarns && w.From != WaitFull {

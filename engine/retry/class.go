@@ -1,14 +1,15 @@
-// Package retry classifies AWS errors and retries them with backoff.
+// Package retry classifies AWS errors and retries them with backoff. Delays between attempts belong
+// here, not in the functions that call AWS.
 //
 // Tables map an error to a [Class], and each class has a [Schedule]. An unlisted error is not
 // retried. Patterns are matched only against text from AWS, never against the engine's own
 // messages, which can contain names that the user chose. The schedules guarantee about 47 seconds
 // of retries for a transient error, and a first retry within 250 ms for IAM propagation.
 //
-// [Do] retries a whole operation, with one count of attempts for all classes. [Step], [Call.Do],
-// [UntilVisible] and [WhileBlocked] retry one part of an operation, each within its own limit. Once
-// one of them gives up, the enclosing loops give up too, so that nested retries cannot multiply the
-// delay.
+// [Do] retries a whole operation, with one count of attempts for all classes. [Step] retries one
+// part of an operation only while it is throttled, with its own count. [Call.Do], [UntilVisible]
+// and [WhileBlocked] retry one part for a limited time. Once any of these four gives up, the
+// enclosing loops give up too, so that nested retries cannot multiply the delay.
 package retry
 
 import (
@@ -66,7 +67,8 @@ type Classifier struct {
 	// Unprotected is set if deletion protection was just disabled, which a delete may not see yet.
 	Unprotected bool
 	// Caller is the ARN of the identity that makes the calls, or "" if unknown. An error that
-	// denies access to this identity is not retried.
+	// denies access to this identity is not retried, except for iam:PassRole on a new role (see
+	// Made).
 	Caller string
 	// Made, if set, reports whether this run created a role. iam:PassRole for a new role can be
 	// denied temporarily.
@@ -76,8 +78,8 @@ type Classifier struct {
 	// yet.
 	NewDependency func() bool
 	// NewRole, if set, reports whether this run created or changed a role or policy that the
-	// resource depends on. If so, an unlisted error that mentions a role is retried as IAM
-	// propagation.
+	// resource depends on. If so, an unlisted error of a create or update that mentions a role is
+	// retried as IAM propagation.
 	NewRole func() bool
 }
 

@@ -153,8 +153,8 @@ var handlerCodes = map[string]Class{
 	"ServiceInternalError": Transient,
 	"NetworkFailure":       Transient,
 	"ServiceTimeout":       Transient,
-	// Only a delete is retried after NotStabilized. For a create or update, package cloudcontrol
-	// marks the error as terminal.
+	// A delete is retried after NotStabilized. For a create or update, package cloudcontrol marks
+	// the error as terminal, unless it may be a replay of an earlier run's failure.
 	"NotStabilized":        Transient,
 	"ResourceConflict":     Transient,
 	"AlreadyExists":        Collision,

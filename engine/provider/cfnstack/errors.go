@@ -48,9 +48,10 @@ func isValidation(err error, message string) bool {
 	return provider.HasCode(err, "ValidationError") && strings.Contains(err.Error(), message)
 }
 
-// unfinished wraps the error of a create that left a CloudFormation stack behind. The cause is
-// included only as text. If errors.As found a definite failure, the engine would conclude that
-// nothing was created, and discard the token that is needed to find the stack.
+// unfinished wraps the error of a create that left a CloudFormation stack behind. A definite
+// failure, such as a rejected request, is included only as text. If errors.As could find it, the
+// engine would conclude that nothing was created, and discard the token that is needed to find the
+// stack.
 func unfinished(stack string, err error) error {
 	if err == nil || errors.Is(err, provider.ErrDraining) || provider.Ambiguous(err) {
 		return err

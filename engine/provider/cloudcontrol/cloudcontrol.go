@@ -109,9 +109,9 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	if f.Left() == "" || p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier) {
 		return
 	}
-	// If the create failed because tagging was denied, it is retried without the ownership tag. The
-	// resource from the first attempt must then be deleted, even if its deletion policy says to
-	// keep it (KeepRemnant).
+	// If this run's create failed because tagging was denied, it is retried without the ownership
+	// tag. The resource from the first attempt must then be deleted, even if its deletion policy
+	// says to keep it (KeepRemnant).
 	startsOver := f.Code == types.HandlerErrorCodeUnauthorizedTaggingOperation && r.OwnerTag != "" && !r.Resent
 	if r.KeepRemnant && !startsOver {
 		_, err := p.Owner(ctx, r, f.Identifier)

@@ -79,9 +79,10 @@ func (e *FailedError) ErrorFault() smithy.ErrorFault { return smithy.FaultUnknow
 // HandlerErrorCode lets package retry distinguish handler codes from service codes.
 func (e *FailedError) HandlerErrorCode() string { return string(e.Code) }
 
-// Terminal reports whether the operation must not be retried. That is the case for a create or
-// update that did not stabilize, and for a create that left a resource behind, because its retry
-// would fail or create a duplicate.
+// Terminal reports whether the operation must not be retried. That is the case for a create that
+// left a resource behind, because a retry would fail or create a duplicate. It is also the case for
+// a create or update that did not stabilize, unless AWS may only be replaying an earlier run's
+// failure.
 func (e *FailedError) Terminal() bool {
 	return e.Remnant != "" || e.retained || e.Code == types.HandlerErrorCodeNotStabilized && e.Operation != types.OperationDelete && !e.replayed
 }

@@ -96,10 +96,10 @@ func requests(ctx context.Context, r *provider.Request, op types.Operation, stat
 	return slices.DeleteFunc(all, func(e types.ProgressEvent) bool { return aws.ToString(e.TypeName) != r.Type }), nil
 }
 
-// FailedSince reports whether a create that was sent at the given time has certainly failed and
-// left no resource. Cloud Control's list of requests does not say who sent each request, so it
-// examines all creates of the type since then. At least one must have failed, and every resource
-// that they created must be gone or provably belong to another create.
+// FailedSince reports whether a create that reached AWS at or after the time sent has certainly
+// failed and left no resource. Cloud Control's list of requests does not say who sent each request,
+// so it examines all creates of the type since then. At least one must have failed, and every
+// resource that they created must be gone or provably belong to another create.
 func (p *Provider) FailedSince(ctx context.Context, r *provider.Request, sent time.Time) (failed bool, _ error) {
 	if _, err := p.awaitRequests(ctx, r, types.OperationCreate, ""); err != nil {
 		return false, err

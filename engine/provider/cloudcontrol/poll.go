@@ -88,8 +88,8 @@ func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *ty
 }
 
 // Settle determines the outcome of an operation that an earlier run started at the time since, by
-// polling its request token. It waits for the rest of the type's timeout, but at least two minutes.
-// It polls at least once, even if the run is shutting down.
+// polling its request token. It waits for the rest of the type's timeout, but at least two minutes,
+// and then cancels the operation. It polls at least once, even if the run is shutting down.
 //
 // It returns the same result as Create, or a *FailedError. It does not delete the resource of a
 // failed create, because the identifier may belong to someone else's resource by now.

@@ -57,9 +57,9 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (out provide
 		out.Attributes, _ = p.readAttributes(ctx, r, typ, r.PhysicalID, attributes(typ, model(u.done), r.PhysicalID, r))
 	case u.diff.removed != nil:
 		out.Partial, out.Effective = strings.Join(u.diff.removed, ", ")+" is write-only and cannot be removed through Cloud Control", recorded
-	// An earlier update may still be running. The only ways to rule that out are to list the
-	// requests in progress, which was denied, or to have a patch accepted, and there was none to
-	// send.
+	// An earlier update with an unknown outcome may still be running. Listing the requests in
+	// progress was denied. An accepted patch would also have ruled it out, but this update had no
+	// patch to send.
 	case unlisted != nil:
 		out.Partial = fmt.Sprintf("an earlier update may still change it; run drift to check: %v", unlisted)
 	}

@@ -142,9 +142,9 @@ var ErrUnreadable = errors.New("a custom resource cannot be read")
 var authzWaits = []time.Duration{5 * time.Second, 10 * time.Second}
 
 // logStreamName matches a Lambda log stream name, which AwsCustomResource and cfn-response report
-// as the physical ID when a Create made nothing. Such a Create must not be cleaned up before a
-// retry, because these handlers ignore the ID in a Delete event and could delete a resource that
-// existed before.
+// as the physical ID when a Create made nothing. A failed Create normally gets a Delete event
+// before it is retried, but not with such an ID. These handlers ignore the ID in a Delete event,
+// and could delete a resource that existed before.
 var logStreamName = regexp.MustCompile(`^\d{4}/\d\d/\d\d/.*\[.+\]`)
 
 // sendEvent sends an event and returns the response, retrying if the handler was denied access.

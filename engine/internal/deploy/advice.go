@@ -107,8 +107,8 @@ func (a *adviser) possibleSourceStacks(p *proposal) (names []string) {
 	return names
 }
 
-// storesIn returns the sorted logical IDs of a stack's data stores, the resources whose removal the
-// user must confirm.
+// storesIn returns the sorted logical IDs of the data stores in a stack whose removal the user must
+// confirm.
 func storesIn(record *state.Record) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(record.LogicalIDs())), func(id string) bool { return !plan.RemovalNeedsConsent(record.Row(id).ResourceType) })
 }

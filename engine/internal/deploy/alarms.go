@@ -100,8 +100,8 @@ func (g monitoredGoal) Apply(ctx context.Context) error {
 // liveSince returns the start time of the unfinished run whose changes this deploy resumes. It
 // returns zero if there is no such run, or if this deploy makes new changes.
 func (d *deployer) liveSince() time.Time {
-	// Deletes do not count as new changes, because the unfinished run left its own deletes undone,
-	// including those in nested stacks.
+	// Deletes do not count as new changes, even in nested stacks. The unfinished run stopped before
+	// its deletes, so they are still in the plan.
 	if d.unmonitored == nil || createsOrUpdates(d.plan.Plan) {
 		return time.Time{}
 	}

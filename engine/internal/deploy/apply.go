@@ -53,7 +53,7 @@ func (d *deployer) apply(ctx context.Context) error {
 }
 
 // hasUnplannedWork reports whether earlier runs left work that the plan does not list, such as a
-// create whose response was never received, or changes that still need alarm monitoring.
+// create whose result was never saved, or changes that still need alarm monitoring.
 func (d *deployer) hasUnplannedWork() bool {
 	return len(d.stack.settler.Unconfirmed.Keys()) > 0 || d.stack.loop.HasUnfinishedWork() || d.unmonitored != nil
 }

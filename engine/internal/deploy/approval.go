@@ -99,9 +99,10 @@ func approve(ctx context.Context, stacks *app.Stacks, opt DeployOptions, g *gate
 // check fails if the plan computed under the stack's lock goes beyond p, the approved plan. p is
 // nil if no approval is required.
 //
-// The state must be unchanged since the approval. The plans may still differ, because other stacks
-// of the run have been deployed in between. Such a difference is accepted unless it deletes or
-// replaces a resource, loses data or broadens access.
+// The state, and the SSM parameters and exports from outside the run, must be unchanged since the
+// approval. The plans may still differ, because other stacks of the run have been deployed in
+// between. Such a difference is accepted unless it deletes or replaces a resource, loses data or
+// broadens access.
 func (p *proposal) check(locked *planner.Plan, etag state.ETag) error {
 	t := locked.Stack().Target
 	switch {

@@ -203,7 +203,7 @@ func (d *deployer) planUnderLock(ctx context.Context) (err error) {
 }
 
 // resumes reports whether earlier runs may have left work that the plan does not list, such as a
-// create whose response was never received.
+// create whose result was never saved.
 func (d *deployer) resumes() bool {
 	return d.stack.settler.Unconfirmed.Possible(d.before) || d.stack.loop.HasUnfinishedWork() || d.unmonitored != nil
 }
@@ -237,7 +237,8 @@ func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 	}
 	wg.Go(func() { exportErr = checkNewExports(ctx, d.plan) })
 	wg.Wait()
-	// The plan may be based on outdated state, so the results of the other checks do not count.
+	// The state could not be confirmed as current, so the other checks may have run on an outdated
+	// plan. Ignore their results.
 	if stateErr != nil {
 		prover.Intents.Wait()
 		return stateErr

@@ -160,7 +160,7 @@ func destroyAll(ctx context.Context, stacks *app.Stacks, opt DestroyOptions, res
 		s := newStack(sessions[account], t, nil)
 		s.checkpoint.SetCause(checkpoint.Destroy)
 		// A destroy needs a planner only to evaluate the template, which helps to find the resource
-		// of a create whose response was never received.
+		// of a create whose result was never saved.
 		s.prover.SetPlanner(planner.New(s.repairer, nil, planner.Options{}))
 		d := &destroyer{stack: s, stateDeleted: func() {
 			yield()

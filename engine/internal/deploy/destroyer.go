@@ -151,7 +151,8 @@ func (d *destroyer) cleanUpAbsent(ctx context.Context, present state.Presence) e
 
 func (d *destroyer) mayHaveImporters(record *state.Record) bool {
 	nested := d.stack.parent != nil
-	// In a destroy, the check of the top-level stack's importers also covers its nested stacks.
+	// A nested stack needs its own check only if a deploy removes it. In a destroy, the check of
+	// the top-level stack's importers covers it.
 	if record == nil || nested && d.stack.session.selected == nil {
 		return false
 	}

@@ -42,8 +42,8 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 			if d.hold.awaited != nil {
 				results[i] = d.stack.finish(d.finishHold(ctx, awaited, released), stackRefs(stacks))
 			}
-			// This stack still has old resources, which may use the old resources of other stacks.
-			// It must therefore still count as a consumer.
+			// This stack's own deletes are still postponed. Its old resources may use those of
+			// other stacks, so it must continue to count as their consumer.
 			if d.hold.consumers != nil {
 				released = where(released, func(other refgraph.Stack) bool { return other != node })
 			}

@@ -22,9 +22,9 @@ import (
 // A hold postpones the deletion of a stack's replaced and removed resources while other stacks
 // (consumers) still use their IDs, names or ARNs.
 //
-// If the run must wait for a consumer to be deployed, all of the stack's deletes are postponed. Any
-// other consumer may not be deployed for a long time. For such a consumer, only the resources that
-// it uses are kept, along with those connected to them, such as a bucket's policy, key and content.
+// If the run must wait for a consumer to be deployed, all of the stack's deletes are postponed. For
+// any other consumer the wait may be long, so only the resources that it uses are kept, along with
+// those connected to them, such as a bucket's policy, key and content.
 //
 // The kept resources stay recorded just as after an interrupted cleanup. The list of consumers is
 // saved to state in the same write as the new outputs.
@@ -169,7 +169,8 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 
 // withoutConflicts removes from kept each old resource whose name another stack needs for a new
 // resource, so that it is deleted now. Its dependents are removed too, because they must be deleted
-// first. A dependent stays if a consumer uses it or the resource that it is attached to.
+// first. A dependent is kept if a consumer uses it, or if it is attached to another resource that a
+// consumer uses.
 func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []refgraph.Stack) []*converge.Leaving {
 	s := d.stack
 	for _, in := range deletesAmong(kept) {

@@ -164,8 +164,8 @@ func (s *stack) closeJournal(ctx context.Context) error {
 	}
 	cp.State.Open(ctx, r.ETag, record)
 	var wg routine.Group
-	// Clear the create-token ledger too. Its entries were kept in case the parent stack rolled
-	// back.
+	// Remove the finished creates from the create-token ledger. They were kept in case the parent
+	// stack rolled back.
 	if r.Presence.OpenCreates {
 		wg.Go(func() { cp.Ledger.SettleAgainst(ctx, record) })
 	}

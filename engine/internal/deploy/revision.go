@@ -40,8 +40,9 @@ func CheckStacks(ctx context.Context, env *run.Env, selection app.Selection) err
 }
 
 // checkEarly runs Revision.MayFollow and Config.CheckStack on all stacks, before any macro, asset
-// build or move. Both run again under each stack's lock. If MayFollow is unset, as it is outside a
-// workflow, that later check is enough, unless one stack's refusal has to stop the others.
+// build or move. Both run again under each stack's lock. The early check is therefore skipped if
+// MayFollow is unset, as it is outside a workflow, unless one stack's refusal has to stop the
+// others.
 func checkEarly(ctx context.Context, env *run.Env, stacks *app.Stacks, opt DeployOptions) error {
 	stopsOthers := env.Config.CheckStack != nil && opt.StopAllOnRefusal && len(stacks.Targets()) > 1
 	if opt.DryRun || opt.Revision.MayFollow == nil && !stopsOthers {
@@ -107,8 +108,8 @@ func (d *deployer) openDeployment(ctx context.Context) (*deployment, error) {
 // start records the deploy before its first change.
 func (d *deployment) start(ctx context.Context, changes bool) error {
 	if d == nil || !changes && d.entry.Commit == "" {
-		// A deploy with no commit and no changes needs no entry, because the stack still matches
-		// the recorded commit.
+		// The deploy has no changes and its commit is unknown. It needs no entry, because the stack
+		// still matches the recorded commit.
 		return nil
 	}
 	d.entry.Outcome, d.entry.Unchanged = state.DeploymentStarted, !changes

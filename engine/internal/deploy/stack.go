@@ -163,7 +163,8 @@ func (s *stack) outcome(err error) *result.Stack {
 	return res
 }
 
-// finish completes and reports the result. among lists all stacks of a deploy.
+// finish completes the stack's result and emits it in a StackFinished event. among lists all stacks
+// that the run deploys, and is nil for other commands.
 func (s *stack) finish(err error, among []run.Locked) *result.Stack {
 	res := s.outcome(err)
 	s.report.Observe(run.Event{Kind: run.StackFinished, Result: res, Among: among, Elapsed: res.Duration})

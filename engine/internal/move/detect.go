@@ -167,8 +167,9 @@ func (d *detector) pairUnique(tests []test) (paired bool) {
 	return paired
 }
 
-// ambiguous returns the data stores that could not be paired uniquely. Each result groups removed
-// and created stores that are candidates for each other, so that the user can choose.
+// ambiguous returns the data stores that could not be paired uniquely and whose removal the user
+// must confirm. Each result groups removed and created stores that are candidates for each other,
+// so that the user can choose.
 func (d *detector) ambiguous() (groups []plan.PossibleMove) {
 	links := d.candidates(func(from, _ *resource) bool { return plan.RemovalNeedsConsent(from.typ) })
 	for _, first := range d.created {

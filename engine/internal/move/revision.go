@@ -110,7 +110,7 @@ func (e *Edit) warnIfStale(app App, entry Entry) {
 
 // moveOldRevisions adds a move for each outdated Lambda version or API deployment whose function or
 // API moves to another stack. The revision keeps its logical ID. It has to move because it can be
-// deleted only after the switch to its successor, which the new stack makes.
+// deleted only after its successor is in use, and the new stack deploys that successor.
 func (e *Edit) moveOldRevisions(app App) {
 	for _, source := range e.started {
 		if source.From.Stack == source.To.Stack {

@@ -23,7 +23,8 @@ import (
 
 // compareSources splits the masked properties of a state entry by whether the inputs that they are
 // built from (their sources) have changed. If state has no sources for a property that contains a
-// dynamic reference, the property counts as changed, unless a change would replace the resource.
+// dynamic reference and no parameter, the property counts as changed, unless a change would replace
+// the resource.
 func compareSources(ctx context.Context, scope *template.Scope, logicalID string, row *state.Resource) (same, changed []string) {
 	if row == nil || len(row.NoEchoLeaves) == 0 {
 		return nil, nil
@@ -32,8 +33,8 @@ func compareSources(ctx context.Context, scope *template.Scope, logicalID string
 	for name, source := range scope.Sources(ctx, logicalID, row.Properties).All() {
 		written := scope.Resource(logicalID).Properties.Value(name)
 		fromReference := strings.Contains(value.JSON(written), "{{resolve:") && scope.Parameters(written) == nil
-		// The part after the space identifies the versions of secret attributes (see
-		// [Evaluator.Origin]). Older state does not have it.
+		// If the property reads secret attributes, its source ends with a space and a hash that
+		// changes when those secrets do (see [Evaluator.Origin]). Older state lacks that part.
 		withoutOrigin, _, _ := strings.Cut(source.(string), " ")
 		switch previous, stored := row.Sources.Get(name); {
 		case stored && (previous == source || previous == withoutOrigin):

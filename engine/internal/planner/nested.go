@@ -41,7 +41,7 @@ type preview struct {
 // unfinished.
 type unfinishedStacks struct {
 	unsettled   []string // stacks with pending operations or a lock
-	unconfirmed []string // stacks with a create whose response was never received
+	unconfirmed []string // stacks with a create whose result was never saved
 }
 
 // listUnfinished returns a function that lists the nested stacks with unfinished operations and
@@ -107,9 +107,9 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 	}
 	unfinished, _ := p.unfinished()
 	for _, c := range p.Plan.Changes {
-		// If a nested stack has creates whose response was never received, deploy it even though it
-		// is unchanged, to look for those resources. A stack with secret parameters waits for its
-		// next change instead, because state has only their masks and they cannot be passed again.
+		// If a nested stack has creates whose result was never saved, deploy it even though it is
+		// unchanged, to look for those resources. A stack with secret parameters waits for its next
+		// change instead, because state has only their masks and they cannot be passed again.
 		inside := func(stack string) bool { return isWithin(stack, p.target.Name+"~"+c.LogicalID) }
 		if c.Action == plan.NoChange && deployed(c) && slices.ContainsFunc(unfinished.unconfirmed, inside) && !staterow.HasMasks(record.Row(c.LogicalID)) {
 			p.Revisit = append(p.Revisit, c.LogicalID)

@@ -66,8 +66,8 @@ func (p *Plan) Compared() *state.Record { return p.compared }
 // retained. State must then be saved even if the plan has no changes.
 func (p *Plan) Readopted() bool { return p.readopted }
 
-// MayDelete reports whether the plan deletes a resource or deploys a nested stack, which may delete
-// one.
+// MayDelete reports whether the plan may delete or replace a resource. Any change to a nested stack
+// counts, because deploying that stack may delete resources in it.
 func (p *Plan) MayDelete() bool {
 	return p.Plan.Destructive() || slices.ContainsFunc(p.Plan.Changes, func(c *plan.Change) bool {
 		return c.Type == restype.NestedStack && c.Action != plan.NoChange

@@ -20,7 +20,8 @@ func (p *Plan) Refuse(c *plan.Change, reason string, err error) { p.refuse(c, re
 
 // MayHaveLeft reports whether an unfinished run of this stack may have left a resource that is not
 // in state, and that a deploy will resume or clean up. That is the case if matches accepts a
-// resource that awaits deletion, or if any create of type typ is unfinished.
+// resource that awaits deletion, or if any operation on a resource of type typ is pending or any
+// create of that type is unfinished.
 func (p *Plan) MayHaveLeft(ctx context.Context, typ string, matches func(*state.Resource) bool) (bool, error) {
 	if slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return matches(in.Row) }) {
 		return true, nil

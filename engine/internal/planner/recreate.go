@@ -29,8 +29,8 @@ func (pl *Planner) recreations(ctx context.Context, scope *template.Scope, recor
 		switch {
 		case how == "":
 		case (row == nil || row.ProvisionedBy != "" && row.ProvisionedBy == t.RecreationLayer(r.LogicalID)) && pl.previousRunUnfinished(ctx):
-			// An unfinished earlier run of the same command has already deleted or recreated the
-			// resource.
+			// Assume that the unfinished earlier run was an attempt of the same command, and has
+			// already deleted or recreated the resource.
 		case row == nil:
 			problems = append(problems, r.LogicalID+" is not deployed, so it cannot be recreated")
 		// A resource whose type changes is skipped, because it is replaced anyway.

@@ -39,8 +39,8 @@ func (p *Plan) findRefusals() {
 		} else if c.Action == plan.Update {
 			p.checkUpdate(c, row)
 		} else if c.Restores != "" {
-			// Show the policy that applies to the current resource when an earlier one is restored.
-			// Replan resets the field to the template's policy.
+			// A previously replaced resource goes back into use. Show the policy that then applies
+			// to the current resource. Replan resets the field to the template's policy.
 			c.UpdateReplacePolicy = p.DisplacedPolicy(c, row)
 		} else if staterow.CertainReplacement(c) && !p.usesRestored(c, row) {
 			p.checkPlannedReplacement(c, row)

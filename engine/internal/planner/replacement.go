@@ -94,8 +94,8 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 		next += "; or list it in recreate to delete the old resource first"
 	case sameName, sameID:
 		next += "; or set replace to delete the old resource first"
-	// The resource is an attachment. Its unique value names the resources that it attaches, so do
-	// not suggest changing that value.
+	// The resource is an attachment, whose unique key the user does not choose, so do not suggest
+	// changing the key.
 	default:
 		next = "set replace to delete the old resource first, which leaves a gap until the new one exists"
 	}
@@ -117,8 +117,8 @@ func declarableIdentifier(router *provider.Router, c *plan.Change) []string {
 // whether the replacement is refused.
 func (p *Plan) decideReplaced(c *plan.Change, old *state.Resource) inventory.Verdict {
 	in := inventory.Depose(c.LogicalID, old, c.UpdateReplacePolicy)
-	// The nested stack is being handed to CloudFormation, which recreates all of its resources, so
-	// apply the data-loss rules of the new type.
+	// The nested stack will be deployed through CloudFormation from now on, which recreates all of
+	// its resources. Use the new type, which counts as a data store.
 	if old.ResourceType == restype.NestedStack && remote.Is(c.Type) {
 		in.Row.ResourceType = c.Type
 	}
@@ -218,8 +218,8 @@ func (p *Plan) reusesName(c *plan.Change, name plan.Name, old *state.Resource) b
 }
 
 // deposedDependencyAdvice returns advice for a resource that still refers to a dependency which an
-// unfinished run has replaced but not yet deleted, or "". The next successful deploy deletes that
-// old dependency, so the advice explains how to keep it.
+// unfinished run has replaced but not yet deleted, or "". Continuing would create the dependency a
+// third time and delete the original, so the advice explains how to keep the original.
 func deposedDependencyAdvice(stack *checkpoint.Stack, logicalID string, row *state.Resource) string {
 	for _, in := range stack.Inventory.Inherited() {
 		current := stack.AsRead().Row(in.LogicalID)

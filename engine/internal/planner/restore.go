@@ -45,11 +45,11 @@ func (p *Plan) RevertsInPlace(c *plan.Change) bool {
 	return slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return p.canRestore(c, in) && p.revertAvoidsReplacement(c, in) })
 }
 
-// revertAvoidsReplacement reports whether a data store was replaced for a change whose reverse may
-// need no replacement. For example, removing a user pool attribute replaces the pool, but adding it
-// back is an update. That update would apply to the empty new pool, so the old pool is restored
-// instead. After that restore, revertAvoidsReplacement is false for the empty pool, so the two are
-// not swapped again.
+// revertAvoidsReplacement reports whether a data store was replaced for a change that c may be able
+// to undo with an update in place. For example, removing a user pool attribute replaces the pool,
+// but adding it back is an update. That update would apply to the empty new pool, so the old pool
+// is restored instead. After that restore, revertAvoidsReplacement is false for the empty pool, so
+// the two are not swapped again.
 func (p *Plan) revertAvoidsReplacement(c *plan.Change, in inventory.Instance) bool {
 	current := p.stack.Inventory.Row(c.LogicalID)
 	if c.Action != plan.Update && c.Action != plan.MayReplace || current == nil || !plan.HoldsData(c.Type) {
@@ -99,9 +99,9 @@ func (p *Plan) expectsRestore(in inventory.Instance) bool {
 	return p.updatable(c, in.Row, properties)
 }
 
-// restoreMayFail reports whether the prediction of [Plan.expectsRestore] may prove wrong. That
-// needs a property which can force a replacement and is not known yet. In addition, the resource
-// must depend on a new resource, or have several replaced predecessors to choose from.
+// restoreMayFail reports whether the prediction of [Plan.expectsRestore] may prove wrong. That can
+// happen if a property that can force a replacement is not known yet, and the resource either
+// depends on a new resource or has several replaced predecessors to choose from.
 func (p *Plan) restoreMayFail(logicalID string) bool {
 	return (p.dependsOnNew(logicalID) || p.severalDeposed(logicalID)) && slices.ContainsFunc(p.Plan.Change(logicalID).Properties, func(property plan.PropertyChange) bool {
 		return Provisional(property) && (property.Replaces || property.MayReplace)

@@ -18,8 +18,8 @@ import (
 // reverted, because that removes the mapping entry instead of reversing it.
 type RevertedMoveError struct {
 	back plan.Move // the move from the current location to the earlier one
-	// all lists every move needed to undo the earlier moves. It omits back if another resource now
-	// has that destination.
+	// all lists every move needed to undo the earlier moves. The move in the field back is missing
+	// from it if another resource has taken that move's destination.
 	all []plan.Move
 	// refused is the action that was refused: the removal at the current location, or the create at
 	// the earlier one.
@@ -153,7 +153,8 @@ func (pl *Planner) refuseRevertedMoves(ctx context.Context, p *Plan) error {
 
 // revertedMoves returns the moves that would take resources back to earlier locations which the app
 // declares again. It reads the state of all the app's stacks. Denied access to a stack is ignored,
-// unless a resource in creates was earlier moved to that stack.
+// unless a resource was moved to that stack from a location in creates, and the app no longer
+// declares it there.
 func (pl *Planner) revertedMoves(ctx context.Context, p *Plan, creates []movedChange) (back, blocked []plan.Move, _ error) {
 	app, records := p.options.Stacks.MoveApp(p.target.Region), move.Records{}
 	for _, owner := range p.Tree() {

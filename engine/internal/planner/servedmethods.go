@@ -9,8 +9,8 @@ import (
 )
 
 // stillServedMethodWarnings warns of deleted API Gateway methods whose REST API is in another
-// stack. The API's stages keep serving such a method until the API is deployed again. The other
-// stack does not do that: if it deploys the API at all, it does so before the method is deleted.
+// stack. The API's stages keep serving such a method until the API is deployed again. If the other
+// stack deploys the API in this run at all, it does so before the method is deleted.
 func (p *Plan) stillServedMethodWarnings() (warnings []string) {
 	for _, c := range p.Plan.Changes {
 		row := p.compared.Row(c.LogicalID)

@@ -83,8 +83,9 @@ func (p *Plan) followsReplacement(c *plan.Change, property string) bool {
 	return false
 }
 
-// differs reports whether a value changes, or may change because it reads an output of a stack that
-// is deployed earlier. A secret cannot be compared, so it counts as changed only if it is removed.
+// differs reports whether a value changes, or may change because it reads a changing output of a
+// stack that is deployed earlier. A secret cannot be compared, so it counts as changed only if it
+// is removed.
 func (p *Plan) differs(before, after any) bool {
 	if o, ok := after.(*value.Object); ok && !plan.Intrinsic(o) {
 		old, _ := before.(*value.Object)

@@ -19,15 +19,15 @@ import (
 // or if the deploy rolls back.
 const resultMayBeDeleted = "; its result may be deleted"
 
-// An unconfirmedCreate is a create whose response was never received. It may have produced a
-// resource that is not in state.
+// An unconfirmedCreate is a create whose result was never saved, for example because the run was
+// killed. It may have produced a resource that is not in state.
 type unconfirmedCreate struct {
 	typ, name string // name is empty if it is unknown
 	retained  bool
 }
 
-// PlanUnconfirmed adds to a dry run's plan the resources that earlier runs may have created without
-// receiving a response. A deploy that finds such a resource either takes it over or deletes it.
+// PlanUnconfirmed adds to a dry run's plan the resources that earlier runs may have created but did
+// not save to state. A deploy that finds such a resource either takes it over or deletes it.
 // pending may be nil. openLedger says that the create-token ledger may list such creates and must
 // be read.
 func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, openLedger bool) {
@@ -40,9 +40,9 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 		}
 	}
 	for _, in := range p.stack.Inventory.Inherited() {
-		// An earlier run replaced this resource. If a pending delete removes the replacement, the
-		// deploy creates a new resource instead of putting this one back into use, so this one may
-		// be deleted after all.
+		// An earlier run replaced this resource, and the plan may put it back into use. But if a
+		// pending delete removes its replacement, the deploy plans a create instead, so this
+		// resource may be deleted after all.
 		deleting := slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool {
 			return op.ChangeType == state.OpDelete && op.LogicalID == in.LogicalID && op.PhysicalID != in.PhysicalID
 		})

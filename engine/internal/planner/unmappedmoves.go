@@ -52,10 +52,9 @@ func (p *Plan) refuseUnmappedMoves() {
 	}
 }
 
-// findCreateWithSameName looks for a resource that the run may create with the same physical name
-// as the resource in row, while that resource still exists. earlier lists the locations that the
-// resource was moved from. A name generated at one of those locations gets a suffix, so it does not
-// collide.
+// findCreateWithSameName looks for a resource that the run may create before row's resource is
+// deleted, and that has the same physical name. earlier lists the locations that row's resource was
+// moved from. A name generated at one of those locations gets a suffix, so it does not collide.
 func (p *Plan) findCreateWithSameName(row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
 	typ, stacks := row.ResourceType, p.options.Stacks
 	collides := func(l plan.Location, properties *value.Object) bool {

@@ -24,9 +24,9 @@ func (r *resource) newKey() (probe.Key, bool) {
 	if !ok || planner.Unknown(key.Values(r.new)) {
 		return key, false
 	}
-	// A replacement needs its unique value a second time while the old resource exists, even if the
-	// value is unchanged. Names are excluded, because the planner checks replacements that keep
-	// their name.
+	// A replacement that is created before the old resource is deleted conflicts with it if the
+	// unique value is unchanged. Names are excluded, because the planner checks replacements that
+	// keep their name.
 	asksAgain := r.created() && !key.IsName && !key.Adopts && !r.plan.Stack().Target.MayDeleteFirst(r.cloud.Router(), r.Change)
 	return key, asksAgain || r.OldType() != r.Type || !plan.Equal(nil, key.Values(r.old), key.Values(r.new))
 }

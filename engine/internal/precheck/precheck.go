@@ -1,9 +1,9 @@
 // Package precheck predicts which planned changes AWS will reject.
 //
 // It makes only read calls, and only for changed resources and known values, so a plan without
-// changes sends no request. A false alarm is worse than a missed problem, so it reports nothing if
-// the run itself may remove the cause. A check whose read fails is listed as not checked, and does
-// not fail the run.
+// changes sends no request. A false alarm is worse than a missed problem, so if the run itself may
+// remove the cause, a check reports nothing or qualifies its warning. A check whose read fails is
+// listed as not checked, and does not fail the run.
 //
 // Most findings are warnings. A change is refused only if its name is certainly taken, or if it
 // would overwrite a resource with another owner, such as a bucket policy.

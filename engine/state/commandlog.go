@@ -15,9 +15,10 @@ const (
 	commandsKept      = 100
 )
 
-// A LoggedCommand records who changed a stack with a command other than deploy, destroy or
-// rollback. Such commands have their own log, because the index of runs is shared with the cdkd
-// CLI, which knows only those three.
+// A LoggedCommand records who changed a stack without writing an event history, for example by an
+// import or by a rollback that only drops failed operations. These changes have their own log,
+// because the index of runs is shared with the cdkd CLI, which knows only deploy, destroy and
+// rollback runs.
 type LoggedCommand struct {
 	RunID     string   `json:"runId"` // begins with the run's start time; see NewRunID
 	Command   string   `json:"command"`

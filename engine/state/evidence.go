@@ -22,7 +22,7 @@ type Holder struct {
 	Created    time.Time // zero if the service does not report it, or access is denied
 	OwnerTag   string    // the value of its ownership tag, "" when it has none
 	// CompareTag makes the match with the stack's retained resources stricter: OwnerTag must equal
-	// the ownership tag that the resource had when the stack retained it.
+	// the ownership tag that the resource had when the stack retained it, if that tag was recorded.
 	CompareTag bool
 }
 

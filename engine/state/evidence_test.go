@@ -34,8 +34,8 @@ type ownershipCase struct {
 
 func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	created := time.UnixMilli(1_000_000_000_000)
-	// A resource that was retained at this time cannot be the existing queue, which was created
-	// over a minute later.
+	// late is just over a minute (Skew) before the queue was created, so a resource that was
+	// retained at that time cannot be this queue.
 	late := created.Add(-time.Minute - time.Millisecond).UnixMilli()
 	queue := Holder{LogicalID: "Q", Type: typeQueue, Name: heldName, PhysicalID: heldURL, Created: created}
 	untimed := queue

@@ -150,9 +150,9 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	var known *exportIndex
-	// The cached index is good enough unless the stack was destroyed (r is nil). Another run may
-	// have added that stack's exports since the cache was filled, and they must all be removed. The
-	// cache is then used only if a concurrent call refreshed it after this call began.
+	// Reuse the cached index. A destroyed stack (r is nil) is the exception: all of its exports
+	// must be removed, including any that another run added after the cache was filled. It needs a
+	// read that started after this call did, and concurrent calls can share that read.
 	if x.loaded != nil && (r != nil || x.loaded.serial > earlier) {
 		index := *x.loaded
 		index.entries = index.entries.Clone() // leave the cached copy unchanged until the write succeeds

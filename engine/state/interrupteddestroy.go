@@ -19,7 +19,8 @@ const Destroying = "destroy"
 
 // recordInterruptedDestroy records a pending delete for each resource that an interrupted destroy
 // left in state. It includes nested stacks, so that the next run visits them and finds their locks.
-// It excludes custom resources, whose requests are recorded when they are sent.
+// It excludes resources whose DeletionPolicy is Retain, and custom resources, whose requests are
+// recorded when they are sent.
 //
 // Nothing is recorded if the lock file no longer has the given ETag. Pass Absent to skip that
 // check, for example if the caller holds the lock.
@@ -47,7 +48,7 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, still ET
 	nonce := ""
 	if ledger, _, err := k.readLedger(ctx); err == nil && ledger != nil {
 		nonce = ledger.nonce
-	} // an empty nonce is fine: Pending.Live then relies on the state's LastModified
+	} // without a nonce, Pending.Live ties the entries to the stack by the state's LastModified
 	open := file.Current()
 	if !open.Live(nonce, record) {
 		open.Avoid()

@@ -97,8 +97,8 @@ func (k *Stack) readLedger(ctx context.Context) (*ledgerDoc, ETag, error) {
 // Err returns the error that made the ledger unusable, or nil.
 func (l *Ledger) Err() error { return l.unusable }
 
-// Nonce returns the ledger's random ID, which changes when the ledger is deleted or reset. It
-// returns "" if the ledger is unreadable.
+// Nonce returns the ledger's random ID, which changes when the ledger is deleted or reset, and in
+// [Ledger.Renew]. It returns "" if the ledger is unreadable.
 func (l *Ledger) Nonce() string {
 	if l.unusable != nil {
 		return ""
@@ -180,8 +180,9 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 		kept := old
 		kept.settings, kept.Repeated = old.withSettings(i.Settings), i.Repeated
 		kept.OwnStack = old.OwnStack || i.OwnStack
-		// An empty old.members can mean that the list elements of the earlier attempt are unknown.
-		// It then stays empty, because adding this attempt's elements would make it look complete.
+		// Add this attempt's list elements, such as tags, only if the earlier attempt recorded
+		// some. If it recorded none, its elements may be unknown, and a partial list would look
+		// complete.
 		if old.members != "" {
 			kept.members = union(old.members, i.Members)
 		}
@@ -314,7 +315,8 @@ func (l *Ledger) Drop(ctx context.Context, logicalIDs ...string) error {
 }
 
 // Renew is like Drop for resources that the stack gives up on purpose, for example by orphaning
-// them. It also changes the ledger's nonce, so that a later create does not reuse a token.
+// them. It also changes the ledger's nonce, so that a later create does not reuse a token, unless a
+// remaining entry's ownership tag depends on the nonce.
 func (l *Ledger) Renew(ctx context.Context, logicalIDs ...string) error {
 	return l.amend(ctx, func(d *ledgerDoc) bool {
 		d.drop(logicalIDs)

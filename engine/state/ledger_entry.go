@@ -48,8 +48,9 @@ type Intent struct {
 	// Settings holds the create's properties as the template writes them. Their hashes tell a run
 	// that resumes the create which properties the app has since changed or removed.
 	Settings *value.Object
-	// Members has a PROPERTY=ID string, without spaces, for each element of the resource's list
-	// properties. It tells a run that resumes the create which elements the app has since removed.
+	// Members has a PROPERTY=ID string, without spaces, for each element of the resource's mutable
+	// list properties. It tells a run that resumes the create which elements the app has since
+	// removed.
 	Members []string
 	// Parent is the logical ID of the resource whose delete also deletes this one, or "".
 	Parent string
@@ -192,9 +193,9 @@ func (e Entry) done(row *Resource) bool {
 	return true
 }
 
-// matchesCreationTime reports whether the entry's create can have made an existing resource of the same name.
-// The resource must have been created after the request was recorded, and before the request failed
-// or its run ended (abandonedAt).
+// matchesCreationTime reports whether the entry's create can have made an existing resource of the
+// same name. The resource must have been created after the request was recorded, and before the
+// request failed or its run ended (abandonedAt), allowing for clock skew.
 //
 // created is zero if the service does not report it or access is denied. The result is then true
 // only if neither end time is recorded, because they cannot be checked.

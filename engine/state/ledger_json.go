@@ -50,7 +50,7 @@ type Entry struct {
 	Properties   string // the properties sent, as JSON; "" if unknown or not needed to find the resource
 	older        string // hashes of the IDs of similar resources that predate the create
 	clears       string // hash of the ID of the old resource that is deleted first
-	planned      string // hashes of Intent.Planned; cleared when the create is sent
+	planned      string // hashes of Intent.Planned; cleared by Ledger.Sending
 	settings     string // hashes of Intent.Settings
 	members      string // Intent.Members, separated by spaces
 	Parent       string // the logical ID of the resource whose delete also deletes this one
@@ -201,9 +201,10 @@ func (e Entry) object() *value.Object {
 	return w.o
 }
 
-// These prefixes mark an entry's list elements and parent among the words of its extra "@settings"
-// entry. They cannot have extra entries of their own, because older releases read an unknown key as
-// a create. Those releases read the prefixed words as immutable properties that no resource has.
+// These prefixes store Entry.members and Entry.Parent in the extra "@settings" entry, which is
+// otherwise a list of PROPERTY=HASH words. A new key suffix is not possible, because older releases
+// would read the unknown key as a create. To those releases, the "!" makes each word an immutable
+// property that no resource has.
 const (
 	memberPrefix = "member!="
 	parentPrefix = "parent!="

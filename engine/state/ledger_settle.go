@@ -168,9 +168,9 @@ func (l *Ledger) wasInState(logicalID string, e Entry) bool {
 	return !ok || open.Token != e.Token
 }
 
-// settle removes the entries of creates whose outcome is known, and records an end time for this
-// run's other creates. An earlier run's create counts as known if its resource is in state, or was
-// in state and has since been removed.
+// settle removes the entries of creates whose outcome is known, and records when this run's other
+// creates failed or the run stopped waiting for them. An earlier run's create counts as known if
+// its resource is in state, or was in state and has since been removed.
 func (d *ledgerDoc) settle(s Settlement, answered func(string, Entry) bool, now time.Time) (changed bool) {
 	before := d.clone()
 	maps.DeleteFunc(d.sent, func(id string, e Entry) bool {

@@ -103,8 +103,7 @@ type Lock struct {
 
 	lost     chan struct{}
 	renewNow chan struct{} // requests an immediate renewal
-	// Announce sends here to have the lock rewritten with a new Operation, and receives the
-	// result on the channel that it sent.
+	// announcements carries the requests of Announce to the goroutine that renews the lock.
 	announcements chan announcement
 	stop          context.CancelFunc // prevents further renewals
 	abort         context.CancelFunc // cancels the renewal in progress

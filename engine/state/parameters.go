@@ -11,8 +11,8 @@ import (
 const parametersVersion = 1
 
 // Parameters holds the template parameter values of a top-level stack, except NoEcho ones. It is
-// stored as parameters.json. The cdkd CLI leaves that object behind when it destroys a stack, so
-// ignore it if the stack has no state file.
+// stored as parameters.json. The cdkd CLI does not read that object, and leaves it behind when it
+// destroys a stack, so ignore it if the stack has no state file.
 type Parameters struct {
 	Values map[string]string `json:"values,omitempty"`
 	// Unfinished names the parameters that a deploy began to change. Until a

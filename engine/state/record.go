@@ -26,7 +26,7 @@ type Record struct {
 
 	Imports     []Import     // other stacks' exports that this stack imports
 	OutputReads []OutputRead // other stacks' outputs that this stack reads
-	ExportNames []string     // the keys of Outputs that are exports; nil if an old state file lacks them
+	ExportNames []string     // the keys of Outputs that are exports; nil if the state file predates this list
 	Orphans     []Orphan     // resources that a rollback kept
 
 	ParentStack, ParentLogicalID, ParentRegion string

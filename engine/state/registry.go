@@ -16,10 +16,9 @@ import (
 // that owns the stack. The folder is outside all state prefixes.
 const registryFolder = "_cdkd-registry/"
 
-// A Registry manages one stack's entry in the stack registry, a marker object under
-// _cdkd-registry/. The entry records the prefix under which a stack name and region are stored, so
-// that two prefixes of a bucket cannot own the same stack. Nested stacks have no entry of their
-// own.
+// A Registry manages one stack's entry in the stack registry. The entry is an object under
+// _cdkd-registry/ that records the prefix under which a stack name and region are stored, so that
+// two prefixes of a bucket cannot own the same stack. Nested stacks have no entry of their own.
 //
 // If access to the entry is denied, the other prefixes are searched for the stack instead. If that
 // is also denied, a warning is issued. A Registry is not safe for concurrent use.

@@ -16,8 +16,9 @@ import (
 
 // Sharers lists the state buckets whose stacks publish to the same asset storage.
 //
-// Checking each bucket in the account finds them all. An account uses only its own state buckets,
-// and a deploy publishes to the storage only if an object in its state bucket names that storage.
+// A deploy publishes to the storage only if an object in its state bucket names that storage, and
+// an account uses only its own state buckets. Looking for that object in each of the account's
+// buckets therefore finds all such state buckets.
 type Sharers struct {
 	Stores []*Store // the store that Sharing was called on comes first
 	// Unseen describes the buckets that could not be checked, or is nil.
@@ -99,8 +100,8 @@ func (s *Store) Sharing(ctx context.Context, cfg aws.Config, account string, a A
 	return found, nil
 }
 
-// hasMarkerFor reports whether the state bucket is configured, for any region, to use the asset
-// bucket or container repository of a.
+// hasMarkerFor reports whether the state bucket is configured to use the asset bucket of a in any
+// region, or the container repository of a in a's region.
 func (s *Store) hasMarkerFor(ctx context.Context, a AssetStorage) (bool, error) {
 	all, err := s.AssetStorages(ctx)
 	return slices.ContainsFunc(all, func(o AssetStorage) bool {

@@ -20,7 +20,7 @@ type Stack struct {
 	Name   string
 	Region string
 
-	appended atomic.Pointer[appended] // the journal that AppendSegment last wrote; any other write clears it
+	appended atomic.Pointer[appended] // the journal that AppendSegment last wrote; other journal writes clear it
 }
 
 // Stack returns a handle for a stack's objects. It sends no request.

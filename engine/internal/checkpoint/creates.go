@@ -80,8 +80,10 @@ func (l *Ledger) setFate(logicalID string, fate state.Fate) {
 }
 
 // Sending adds the properties of a create that is about to be sent to its ledger entry, without
-// waiting for the write. The entry may list similar resources that existed at planning time, so
-// that they are not mistaken for the new resource; vacant means that they have since been deleted.
+// waiting for the write.
+//
+// The entry may list similar resources that existed at planning time, so that they are not mistaken
+// for the new resource. Set vacant if they no longer exist, which clears that list.
 func (l *Ledger) Sending(ctx context.Context, logicalID, properties string, vacant bool) {
 	l.file(ctx).Sending(logicalID, properties, vacant)
 }
@@ -126,16 +128,17 @@ func definiteFailure(err error) bool {
 		run.Is[*customresource.FailedError](err) || run.Is[*cfnstack.FailedError](err) || run.Is[*provider.ForeignError](err)
 }
 
-// ReplacementUnconfirmed reports whether the deploy being rolled back sent the create of a
-// replacement and never learned its physical ID. If so, the rollback must not overwrite that
-// create's ledger entry, which is needed to find the replacement.
+// ReplacementUnconfirmed reports whether the deploy being rolled back may have created a
+// replacement whose physical ID is unknown. If so, the rollback must not overwrite that create's
+// ledger entry, which is needed to find the replacement.
 func (l *Ledger) ReplacementUnconfirmed(ctx context.Context, logicalID string) bool {
 	if entry, _ := l.Sent(ctx, logicalID); entry.Base == "" || entry.Undo {
 		return false
 	}
 	if !l.Tracking() {
-		// This is the rollback command. It has already protected the entries that have no pending
-		// operation by moving them to other keys (see [Ledger.SetAside]).
+		// The rollback command does not call Track. Only entries with a pending create are at risk
+		// here, because the command has already moved the others to separate keys (see
+		// [Ledger.SetAside]).
 		return l.stack.Pending.UnansweredCreates()[logicalID]
 	}
 	v := l.stack.Inventory

@@ -78,7 +78,7 @@ func (p *Pending) Begin(req *provider.Request, entry state.OpenOperation) *Opera
 // Request returns the request given to Begin.
 func (op *Operation) Request() *provider.Request { return op.request }
 
-// Entry returns the operation as it would be stored in the pending file.
+// Entry returns the operation's pending entry from memory. It may not have been stored yet.
 func (op *Operation) Entry() state.OpenOperation {
 	op.pending.mu.Lock()
 	defer op.pending.mu.Unlock()
@@ -110,8 +110,8 @@ func (op *Operation) End(err error) {
 		p.writtenAhead = append(p.writtenAhead, op)
 	case entry.ChangeType == state.OpUpdate:
 		for _, ahead := range p.writtenAhead {
-			// An operation without a request was stored in advance, together with other planned
-			// operations.
+			// This update may have been stored in advance by Pending.WriteAhead or writePlanned.
+			// Their entries have no request.
 			if ahead.request == nil && keyOf(ahead.entry) == keyOf(*entry) {
 				ahead.inDoubt = inDoubt
 			}

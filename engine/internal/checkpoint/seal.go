@@ -111,8 +111,9 @@ func (s pendingChanges) addUnfinished(doc *state.Pending) {
 		op.SealedAt = time.Now().UnixMilli()
 		doc.Enter(op)
 		if op.Sent != nil {
-			// This entry already includes the properties of any partly applied update of the resource.
-			// It must not be overwritten below, because it has the token for querying the outcome.
+			// Sent is set if this entry also has the values that an earlier, partly applied update
+			// may have left in AWS. The loop below must not overwrite the entry, because it has the
+			// token for querying the outcome.
 			covered[op.LogicalID] = true
 		}
 	}

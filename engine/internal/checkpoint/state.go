@@ -17,7 +17,7 @@ const (
 	// change would be sent alone and the rest would wait for its response.
 	batchWindow = 10 * time.Millisecond
 	// createWindow is how long a save that directly follows another waits for creates that are
-	// about to finish (see [State.Expect]). A create that misses the save needs another, which
+	// about to finish (see [State.Expect]). A create that finishes later needs an extra save, which
 	// delays the final write of the create-token ledger by one round trip.
 	createWindow = 50 * time.Millisecond
 	// saveTimeout limits the wait for a state save. It is generous, because saving state matters

@@ -107,10 +107,11 @@ func (s *Stack) CheckLock(ctx context.Context) error {
 	return nil
 }
 
-// VerifyLock asks S3 whether this run still holds the lock. Call it before a change that cannot be
-// undone, because CheckLock notices a force-unlock only at the next lock renewal. For a nested
-// stack it also checks the top-level stack's lock, because another run can deploy the top-level
-// stack without locking this nested stack.
+// VerifyLock asks S3 whether this run still holds the lock, and returns an error wrapping
+// run.ErrNotStarted if it does not. Call it before a change that cannot be undone, because
+// CheckLock notices a force-unlock only at the next lock renewal. For a nested stack it also checks
+// the top-level stack's lock, because another run can deploy the top-level stack without locking
+// this nested stack.
 func (s *Stack) VerifyLock(ctx context.Context) error {
 	for _, stack := range slices.Compact([]*Stack{s, s.Top()}) {
 		if held := stack.Lock.held.Load(); held != nil && (run.IsClosed(held.Lost()) || held.Verify(ctx) != nil) {

@@ -40,8 +40,8 @@ func (c *Client) Read(ctx context.Context, logicalID string, row *state.Resource
 		return nil, &NotReadableError{logicalID, row.ResourceType, "it does not correspond to a single AWS resource"}
 	}
 	req := c.RowRequest(logicalID, row)
-	// The provider may consult other stacks' state only outside a deploy, when there is no
-	// template.
+	// Only commands without a template, such as drift, let the provider consult other stacks'
+	// state.
 	if c.stack.Target.Template == nil {
 		req.Recorded = func(typ string) ([]*value.Object, error) { return c.RecordedOfType(ctx, typ) }
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// adopt adds to state a resource from a create whose response was never received, and updates the
+// adopt adds to state a resource from a create whose result was never saved, and updates the
 // resource to match the template.
 func (g *Template) adopt(ctx context.Context, s step.Adopt) error {
 	// If an earlier run created the resource, the app may have changed since. Compare the resource

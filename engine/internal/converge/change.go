@@ -115,8 +115,8 @@ func (g *Template) applyChange(ctx context.Context, c *plan.Change) error {
 	def.Existing, def.Foreign = occupancy.Existing, occupancy.Foreign
 	err = g.perform(ctx, def, g.conditionOf(c))
 	if in, ok := g.inv.Current(c.LogicalID); ok && occupancy.Vacant && row == nil {
-		// Nothing was in this attachment's place before (for example, the bucket had no policy), so
-		// this run created it. A rollback may therefore delete it, even if someone else owns the
+		// The resource is an attachment, such as a bucket policy, and it overwrote nothing. This
+		// run therefore created it, and a rollback may delete it even if someone else owns the
 		// bucket.
 		g.inv.Apply(inventory.Proven(in.Key))
 	}

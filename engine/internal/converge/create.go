@@ -84,8 +84,8 @@ func (g *Template) created(ctx context.Context, c *plan.Change, out step.Outcome
 	return g.loop.repairer.ReattachCreated(ctx, c.LogicalID)
 }
 
-// findEarlier looks for a resource to adopt from an earlier create whose response was never
-// received. It returns the physical ID, or "".
+// findEarlier looks for a resource to adopt from an earlier create whose result was never saved. It
+// returns the physical ID, or "".
 func (g *Template) findEarlier(ctx context.Context, s step.Create) (string, error) {
 	prover := g.loop.prover
 	id, err := prover.FindEarlier(ctx, s.Change, s.Request, s.Resolved, func(id string) bool { return g.mismatchedRow(ctx, s.Definition, id) != nil })
@@ -99,8 +99,10 @@ func (g *Template) findEarlier(ctx context.Context, s step.Create) (string, erro
 }
 
 // removeConflicts removes the resources and settings that earlier runs left behind and that would
-// conflict with a create. attachment, if not nil, is a gateway attachment that an earlier run
-// created but never saved, and that attaches the same gateway elsewhere.
+// conflict with a create.
+//
+// attachment is set only if the create attaches a gateway to a VPC, and an earlier run attached
+// that gateway to another VPC without saving the result. A gateway can have only one attachment.
 func (g *Template) removeConflicts(ctx context.Context, s *step.Create, attachment *state.Resource) (err error) {
 	l, c := g.loop, s.Change
 	unsent := func(err error) error {

@@ -68,8 +68,8 @@ func (g *empty) partition(deposed []inventory.Instance) (unused, used []Removal)
 		dependencies = run.AppendUnique(dependencies, in.Row.Dependencies...)
 	}
 	dependencies = l.inv.WithDependencies(dependencies)
-	// The second result lists resources that a remaining logical ID shares. In a destroy no logical
-	// ID remains.
+	// Removable also returns the resources to keep because a remaining logical ID manages them too.
+	// A destroy has none, because no logical ID remains.
 	current, _ := l.inv.Removable(l.cloud.Router(), inventory.CurrentsOf(ids, l.inv.Rows()))
 	for _, r := range removalsOf(current, currentPolicy{l, step.Destroy}) {
 		if slices.Contains(dependencies, r.LogicalID) {

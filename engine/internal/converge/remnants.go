@@ -26,8 +26,8 @@ import (
 // rollback journal, not in state.
 //
 // For a custom resource, only the handler knows what a failed Create left. As in CloudFormation, it
-// is sent a Delete request. That happens before the next Create, or before the handler's own
-// dependencies are deleted. No Delete is sent after a later Create has succeeded, because many
+// is sent a Delete request. That happens before the next Create, or before the handler or anything
+// that it needs is deleted. No Delete is sent after a later Create has succeeded, because many
 // handlers delete by properties and would delete the new resource.
 //
 // A resource left by a failed Cloud Control create is also deleted before the next create, because

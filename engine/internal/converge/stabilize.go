@@ -79,8 +79,9 @@ func (g *Template) recreateFailed(ctx context.Context, c *plan.Change, resolved 
 	return g.create(ctx, g.loop.executor.Define(&again, resolved), nil)
 }
 
-// verifications returns a task that checks the status of each new resource that the deploy did not
-// wait for. The wait was skipped so that the resource's dependents could start.
+// verifications returns one task for each new resource that the deploy did not wait for, if its
+// provider can check its status. The wait was skipped so that the resource's dependents could
+// start.
 func (g *Template) verifications() (tasks []graph.Task) {
 	l := g.loop
 	if l.stack.Run.Options.Wait == provider.WaitNone {

@@ -161,8 +161,8 @@ func (g *Template) visit(ctx context.Context, c *plan.Change) error {
 }
 
 // revisit deploys an unchanged nested stack, so that it looks for the resources of earlier creates
-// whose responses were never received. There may be none, so the nested stack itself is not counted
-// as updated.
+// whose results were never saved. There may be none, so the nested stack itself is not counted as
+// updated.
 func (g *Template) revisit(ctx context.Context, c plan.Change) error {
 	c.Action, c.ChildChanged = plan.Update, true
 	err := g.applyChange(ctx, &c)

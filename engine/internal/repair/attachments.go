@@ -29,8 +29,9 @@ func (r *Repairer) Reattach(ctx context.Context, logicalID string, onFailure OnF
 	r.reattachIf(ctx, logicalID, func(*state.Resource) bool { return true }, onFailure)
 }
 
-// ReattachCreated calls Reattach for a resource that a deploy has just created or adopted. An
-// attachment that cannot be restored fails the stack. The returned error has already been reported.
+// ReattachCreated is the form of Reattach that a deploy must call after it creates or adopts a
+// resource. An attachment that cannot be restored fails the stack. The returned error has already
+// been reported.
 func (r *Repairer) ReattachCreated(ctx context.Context, logicalID string) (first error) {
 	// If the new resource is itself an attachment, such as a policy, its create has already
 	// attached it to all its targets. Record that, so that it is not attached again.

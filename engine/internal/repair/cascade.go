@@ -36,7 +36,8 @@ func (r *Repairer) MayCascade(row *state.Resource, typ string) bool {
 	}
 	// The SDK provider has no Read, so the resource would be read through Cloud Control, which did
 	// not create it. A "not found" from that read alone is too unreliable to justify a new create,
-	// so also require an immutable property that is named after the deleted type.
+	// so also require an immutable property that is named after the deleted type, such as
+	// FunctionName for a function.
 	return slices.ContainsFunc(restype.FixedProperties(r.router, row.ResourceType, row.Properties).Keys(), func(property string) bool {
 		return strings.Contains(property, restype.Noun(typ))
 	})

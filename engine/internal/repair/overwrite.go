@@ -119,8 +119,8 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 // write an AWS resource that it shares with another logical ID. That cannot be known for sure,
 // because an interrupted run does not record which create came last.
 //
-// NoEcho values cannot be sent again. Outside a rollback, a resource that has them therefore counts
-// only if no deploy that contains it has succeeded.
+// NoEcho values cannot be sent again. For a resource that has them, the result is therefore true
+// only in a rollback, or if no deploy that contains the resource has succeeded.
 func (r *Repairer) mayHaveOverwritten(ctx context.Context, logicalID string, row *state.Resource) bool {
 	if !staterow.IsUpsert(r.router, row) || row.DeleteSent != 0 || r.stack.Top().Inventory.Emptying() {
 		return false

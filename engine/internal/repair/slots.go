@@ -105,7 +105,7 @@ func (r *Repairer) SlotHolder(typ string, sent *value.Object, leaving map[string
 }
 
 // nameHolder returns the logical ID of the stack's resource that has the physical name requested in
-// entry, or "". entry describes another logical ID's create, whose response was never received.
+// entry, or "". entry describes another logical ID's create, whose result was never saved.
 func nameHolder(p *ownership.Prover, key string, entry state.Entry) string {
 	for _, c := range p.Desired().Plan.Changes {
 		if c.Type != entry.Type() || c.Gone() || p.Intents.MayCreate(c) || c.LogicalID == state.Subject(key) {
@@ -118,9 +118,9 @@ func nameHolder(p *ownership.Prover, key string, entry state.Entry) string {
 	return ""
 }
 
-// ReclaimSlot handles a create whose response was never received, and that may have overwritten
-// another of the stack's resources, such as the policy of the same bucket. It reapplies that
-// resource's properties from state, and reports whether there is such a resource.
+// ReclaimSlot handles a create whose result was never saved, and that may have overwritten another
+// of the stack's resources, such as the policy of the same bucket. It reapplies that resource's
+// properties from state, and reports whether there is such a resource.
 func (r *Repairer) ReclaimSlot(ctx context.Context, key string, entry state.Entry, leaving map[string]*state.Resource) bool {
 	sent := ownership.SentProperties(entry)
 	holder := cmp.Or(r.SlotHolder(entry.Type(), sent, leaving), nameHolder(r.prover, key, entry))

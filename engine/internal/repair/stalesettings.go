@@ -133,8 +133,8 @@ func (w staleSettings) resetAttachment(ctx context.Context, created provider.Cre
 
 // reset sends an update that removes the settings which the app no longer declares. It runs before
 // the resource is saved in state, so if it returns an error, the next run resumes the create and
-// tries again. If AWS rejects the update itself, a retry would not help, so that error is reported
-// instead of returned.
+// tries again. A definite rejection other than throttling or denied access would only recur, so it
+// is reported instead of returned.
 func (w staleSettings) reset(ctx context.Context, resource provider.Created) error {
 	if len(w.settings) == 0 {
 		return nil

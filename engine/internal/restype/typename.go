@@ -22,7 +22,8 @@ func Service(typ string) string {
 // Noun returns the last segment of a type name, such as Queue.
 func Noun(typ string) string { return typ[strings.LastIndex(typ, ":")+1:] }
 
-// IsGlobal reports whether the type's physical ids are shared by all regions.
+// IsGlobal reports whether a physical ID of the type identifies the same resource in every region,
+// as an IAM role's name does.
 func IsGlobal(typ string) bool {
 	switch Service(typ) {
 	case "AWS::IAM", "AWS::CloudFront", "AWS::Route53":

@@ -1,6 +1,6 @@
 // Package rollback undoes failed and cancelled deploys. It works from the rollback journal, without
-// a template. The journal has one segment per deploy, which lists that deploy's operations. Each
-// segment becomes a [converge.Goal] that restores the resources which the stack had before the
+// a template. The journal has one segment per such deploy, which lists that deploy's operations.
+// Each segment becomes a [converge.Goal] that restores the resources which the stack had before the
 // deploy.
 //
 // Rules:

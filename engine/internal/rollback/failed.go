@@ -111,8 +111,8 @@ func (g *goal) undoFailures(ctx context.Context, segment *state.Segment) (remain
 				g.progress.keepResourcesUsedBy(op, false)
 			}
 		case update && (err != nil || g.progress.isPermanent(id)):
-			// isPermanent covers a nested stack, which returns no error even if some of its resources
-			// can never be restored.
+			// The update cannot be fully reverted. For a nested stack only isPermanent shows that,
+			// because its rollback returns no error for resources that can never be restored.
 			g.progress.keepResourcesUsedBy(op, true)
 		case err != nil && op.PhysicalID != "":
 			g.progress.markPermanent(id)

@@ -84,10 +84,11 @@ func (g *goal) usedBy(child *Stack, dependencies, previous []string) (used []str
 // prepareNestedDelete reports whether a nested stack that the deploy created can be deleted as a
 // whole.
 //
-// It can if the deploy created all its resources and none is retained. Otherwise the deploy's
-// operations in it are first undone one by one. If resources from other runs remain, the nested
-// stack stays in state. If only retained resources remain, it is recorded as an orphan and keeps
-// its state file, so that a later deploy can adopt them again.
+// It can be deleted right away only if the deploy certainly created all its resources, none is
+// retained or listed in the orphan option, and the deploy has not served traffic. Otherwise the
+// deploy's operations in it are first undone one by one. If resources from other runs remain, the
+// nested stack stays in state. If only retained resources remain, it is recorded as an orphan and
+// keeps its state file, so that a later deploy can adopt them again.
 func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bool, error) {
 	id, store, region := op.LogicalID, g.stack.Run.Store, g.stack.Target.Region
 	name := g.stack.Target.Name + "~" + id

@@ -43,8 +43,9 @@ func (g *goal) recreateOriginal(ctx context.Context, op *state.Operation, row *s
 		if err == nil {
 			return g.discardReplacement(ctx, op, row, create)
 		}
-		// With OldRetained, the original and its replacement existed side by side. A third resource
-		// must have the name, so deleting the replacement would not help.
+		// If the name is taken, the code below frees it by deleting the replacement. That cannot
+		// help if the two existed side by side (OldRetained), because a third resource must then
+		// have the name.
 		if !retry.NameTaken(err) || op.OldRetained {
 			return err
 		}
@@ -150,9 +151,9 @@ func (g *goal) findCascaded(ctx context.Context, parent *state.Operation) error 
 	return nil
 }
 
-// checkDependencies returns an error if a resource cannot be recreated yet, because a dependency is
-// missing or has not been rolled back. For example, a Lambda version published from the function's
-// replacement would have the new code.
+// checkDependencies returns an error if a resource cannot be recreated yet, because a dependency
+// that was deleted before its replacement is still missing or could not be rolled back. For
+// example, a Lambda version published from the function's replacement would have the new code.
 func (g *goal) checkDependencies(original *state.Resource) error {
 	for _, op := range g.operations {
 		id := op.LogicalID

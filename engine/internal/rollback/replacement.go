@@ -79,8 +79,9 @@ func (g *goal) restoreDeposed(ctx context.Context, op *state.Operation, row *sta
 	return g.removeReplacement(ctx, op, row)
 }
 
-// discardReplacement deletes a replacement, if that is safe, after the original has been recreated.
-// The step that recreated the original has already recorded the replacement as awaiting deletion.
+// discardReplacement deletes a replacement, if that is safe, after the original was recreated or a
+// custom resource's revert returned a new physical ID. That step has already recorded the
+// replacement as awaiting deletion.
 func (g *goal) discardReplacement(ctx context.Context, op *state.Operation, row *state.Resource, create authorship.Create) error {
 	if g.deposedEarlier(op.LogicalID, row) {
 		return nil

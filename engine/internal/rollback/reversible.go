@@ -24,8 +24,8 @@ import (
 
 // The journal says whether a replaced resource still existed when its deploy ended, but a later
 // deploy may have deleted it. The rollback command therefore looks up the replaced resources before
-// it undoes anything. It fails if one cannot be restored, because the replacement would have to
-// stay while its dependencies and dependents were rolled back.
+// it undoes anything. It fails if one can be neither restored nor safely recreated, because the
+// replacement would have to stay while its dependencies and dependents were rolled back.
 
 // checkReversible returns an error if the planned rollback would lose data or delete a resource
 // that is still in use. usersOf returns the resources that may use a logical ID because of an

@@ -74,9 +74,9 @@ func (g *goal) users() (users []user) {
 			if dependencies := slices.Concat(row.Dependencies, planned[id]); at == g {
 				u.dependencies = dependencies
 			} else if slices.Contains(dependencies, child) {
-				// A resource in the parent stack was not rolled back. Keep only those resources of
-				// the nested stack that its properties name, because its own rollback may need the
-				// others to be restored first.
+				// This resource of a parent stack depends on the nested stack and was not rolled
+				// back. Keep only the nested stack's resources that its properties name. The rest
+				// are rolled back, because its own rollback may need them restored first.
 				u.properties = row.Properties
 			}
 			users = append(users, u)
@@ -141,9 +141,9 @@ func (g *goal) warnOfMismatches() {
 	}
 }
 
-// findInUse fills g.inUse with the new resources that must not be deleted, and their
-// dependencies. These include resources that an earlier run's unfinished update may refer to, and
-// networks that contain a resource from a create whose response was never received.
+// findInUse fills g.inUse with the new resources that must not be deleted, and their dependencies.
+// These include resources that an earlier run's unfinished update may refer to, and networks that
+// contain a resource from a create whose result was never saved.
 //
 // Only networks, such as VPCs, are searched for such contents. Deleting other types either deletes
 // their contents too or fails at once.

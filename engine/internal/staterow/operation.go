@@ -33,8 +33,8 @@ func IsPartialCreate(op *state.Operation) bool {
 		(restype.IsCustom(op.ResourceType) || op.IDFromError && op.ProvisionedBy == state.ByCloudControl)
 }
 
-// Undoable returns the operations that a rollback of the given runs has to undo: all completed
-// operations, and the failed creates that left a resource behind.
+// Undoable returns the completed operations of the given runs, and their failed creates that left a
+// resource behind. A rollback considers these even without the revert-failed option.
 func Undoable(segments []*state.Segment) (ops []*state.Operation) {
 	for _, segment := range segments {
 		ops = append(ops, segment.Operations...)

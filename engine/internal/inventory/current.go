@@ -95,8 +95,8 @@ func (t Amended) apply(v *Inventory) {
 	}
 }
 
-// Recovered adds the result of a create that got no response to state, after the resource has been
-// found in AWS and proven to belong to the stack.
+// Recovered adds a resource to state that an earlier run created but never saved, after the
+// resource has been found in AWS and proven to belong to the stack.
 type Recovered Recorded
 
 func (t Recovered) apply(v *Inventory) {
@@ -105,14 +105,14 @@ func (t Recovered) apply(v *Inventory) {
 	v.provenance(t.LogicalID, t.Row.PhysicalID).recovered = true
 }
 
-// WasRecovered reports whether this run added a resource to state under the logical ID after
-// finding that a create which got no response had produced it.
+// WasRecovered reports whether this run found, and added to state, a resource that an earlier run
+// created for the logical ID but never saved.
 func (v *Inventory) WasRecovered(logicalID string) bool {
 	return v.anyInstance(logicalID, func(p *provenance) bool { return p.recovered })
 }
 
-// Recovered returns the logical IDs of the resources that this run found in AWS after their creates
-// got no response. They are in the same order as in the state file.
+// Recovered returns the logical IDs of the resources that earlier runs created but never saved, and
+// that this run has found in AWS. They are in the same order as in the state file.
 func (v *Inventory) Recovered() (ids []string) {
 	for _, id := range v.LogicalIDs() {
 		if v.WasRecovered(id) {

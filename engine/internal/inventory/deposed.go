@@ -15,7 +15,7 @@ type deposedInstance struct {
 
 	// The next three fields are versions of the same resource from different sources, and each may
 	// be nil. They are kept apart because their policy, timestamp and status can differ, and a
-	// decision about an earlier run must use the values that that run left.
+	// decision about an earlier run must use the values that the earlier run left.
 	stored    *Instance // as pending.json lists it now
 	inherited *Instance // as an earlier run left it; nil once cleanup starts
 	replaced  *Instance // as this run replaced it; nil once cleanup starts
@@ -178,7 +178,8 @@ func (t Restored) apply(v *Inventory) {
 	v.deposed.entry(displaced).replaced = &displaced
 	v.current.set(t.LogicalID, t.Row)
 	r := v.resource(t.LogicalID)
-	// Both fields described the resource that has just left state.
+	// Discard the unmasked secrets and the pending wait, which belong to the resource that has just
+	// left state.
 	r.plaintext, r.pending.stabilizing = nil, nil
 	record := state.NewRecord("", "")
 	record.Set(t.LogicalID, t.Row)

@@ -6,7 +6,7 @@
 //
 //	Current      in the state file; at most one per logical ID
 //	Deposed      replaced or abandoned, and awaiting deletion
-//	Unconfirmed  the possible result of a create that got no response
+//	Unconfirmed  the possible result of a create whose outcome was never saved
 //	Retained     left in AWS by a policy or a rollback
 //
 // The inventory also holds the operations that this run completed or failed, and those of earlier

@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A Key identifies a physical resource within its stack. For a create that got no response,
-// PhysicalID is empty and LogicalID is the create's key in the create-token ledger.
+// A Key identifies a physical resource within its stack. For a create whose result is not known
+// yet, PhysicalID is empty and LogicalID is the create's key in the create-token ledger.
 type Key struct{ LogicalID, PhysicalID string }
 
 // A Role says how a physical resource relates to its logical ID, such as being in state or awaiting
@@ -149,9 +149,10 @@ func (in Instance) Uses(other Instance) bool {
 // it. It is false, for example, for a replacement that was rolled back.
 func (in Instance) IsOriginal() bool { return in.Reason == state.LeftReplaced && !in.Undone }
 
-// WithLaterPolicies updates the UpdateReplacePolicy and DeletionPolicy of a replaced resource that
-// awaits deletion. If the app or the current state entry now has a policy that preserves more data,
-// such as Retain instead of Delete, that policy is used. current may be nil.
+// WithLaterPolicies returns a copy of a replaced resource that awaits deletion, with its
+// UpdateReplacePolicy and DeletionPolicy brought up to date. If the app or the current state entry
+// now has a policy that preserves more data, such as Retain instead of Delete, that policy is used.
+// current may be nil.
 func (in Instance) WithLaterPolicies(t *app.Target, current *state.Resource) Instance {
 	if in.Reason != state.LeftReplaced {
 		return in

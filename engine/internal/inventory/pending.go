@@ -110,8 +110,8 @@ func (v *Inventory) AllUnresolved() map[string]*run.UnresolvedError {
 	return collect(v, func(r *resource) *run.UnresolvedError { return r.pending.unresolved })
 }
 
-// Disputed returns an error if an earlier run's delete of row's resource got no response, and the
-// resource that has the same physical ID now may have been created by someone else.
+// Disputed returns an error if an earlier run's delete of row's resource has no recorded result,
+// and the resource that has the same physical ID now may have been created by someone else.
 func (v *Inventory) Disputed(logicalID string, row *state.Resource) error {
 	if u := v.Unresolved(logicalID); u != nil && u.Disputed != "" && u.Disputed == row.PhysicalID {
 		return u
@@ -119,8 +119,9 @@ func (v *Inventory) Disputed(logicalID string, row *state.Resource) error {
 	return nil
 }
 
-// Concluded records that this run saw an earlier run's unfinished operation to its end, and reports
-// it as one of its own changes.
+// Concluded records that this run reports an earlier run's unfinished operation as one of its own
+// changes. It is applied when the operation turns out to have completed, or just before this run
+// resumes the wait for its resource to stabilize.
 type Concluded struct {
 	LogicalID, ChangeType string
 	IfAbsent              bool // do not overwrite a change type that is already recorded
@@ -132,14 +133,14 @@ func (t Concluded) apply(v *Inventory) {
 	}
 }
 
-// Concluded returns the change type, such as state.OpCreate, of an earlier run's operation that
-// this run saw to its end and reports as its own, or "".
+// Concluded returns the change type, such as state.OpCreate, of an earlier run's unfinished
+// operation that this run reports as its own change, or "".
 func (v *Inventory) Concluded(logicalID string) string {
 	return lookup(v, logicalID, func(r *resource) string { return r.pending.concluded })
 }
 
-// AllConcluded returns, by logical ID, the change types of earlier runs' operations that this run
-// saw to their end and reports as its own.
+// AllConcluded returns, by logical ID, the change types of earlier runs' unfinished operations that
+// this run reports as its own changes.
 func (v *Inventory) AllConcluded() map[string]string {
 	return collect(v, func(r *resource) string { return r.pending.concluded })
 }

@@ -58,8 +58,8 @@ func (v *Inventory) Removable(router *provider.Router, unwanted []Instance) (rem
 // Partition splits the replaced resources that await deletion into two groups. The free group can
 // be deleted independently. The tied group must be deleted in one dependency order with the removed
 // resources. A resource is tied if a chain of dependencies in either direction links it to a
-// removed resource, or if it may contain the result of a create that got no response, as a VPC
-// contains a subnet.
+// removed resource, or if it may contain a resource that was created but never saved to state, as a
+// VPC contains a subnet.
 func Partition(deposed, removed []Instance, unconfirmedTypes []string) (free, tied []Instance) {
 	isTied := func(in Instance) bool {
 		linked := func(other Instance) bool { return in.Uses(other) || other.Uses(in) }
@@ -87,8 +87,8 @@ func DeletionOrder(all []Instance) (keys []string, waits graph.Edges) {
 	for i, in := range all {
 		keys = append(keys, in.LogicalID+" "+strconv.Itoa(i))
 		byID[in.LogicalID] = append(byID[in.LogicalID], i)
-		// A replacement whose create got no response is tracked under a key derived from its
-		// logical ID. Dependencies name the plain logical ID, so index it under that too.
+		// A replacement that an earlier run created but never saved is tracked under a key derived
+		// from its logical ID. Dependencies name the plain logical ID, so index it under that too.
 		if id := state.Subject(in.LogicalID); id != in.LogicalID {
 			byID[id] = append(byID[id], i)
 		}

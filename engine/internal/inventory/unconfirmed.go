@@ -17,8 +17,8 @@ type createState struct {
 	result *state.Resource
 }
 
-// LedgerOpened sets the creates of earlier runs that got no response. Entries has the same keys as
-// the create-token ledger.
+// LedgerOpened sets the creates of earlier runs whose results are not in state. Entries has the
+// same keys as the create-token ledger.
 type LedgerOpened struct{ Entries map[string]state.Entry }
 
 func (t LedgerOpened) apply(v *Inventory) {
@@ -40,18 +40,18 @@ func (LedgerDiscarded) apply(v *Inventory) {
 	}
 }
 
-// EarlierCreate returns the create-token ledger's entry for an earlier run's create that got no
-// response, or the zero Entry.
+// EarlierCreate returns the create-token ledger's entry for an earlier run's create whose result is
+// not in state, or the zero Entry.
 func (v *Inventory) EarlierCreate(key string) state.Entry {
 	return lookup(v, key, func(r *resource) state.Entry { return r.create.earlier })
 }
 
 // HasEarlierCreate reports whether a key of the create-token ledger holds an earlier run's create
-// that got no response.
+// whose result is not in state.
 func (v *Inventory) HasEarlierCreate(key string) bool { return v.EarlierCreate(key) != state.Entry{} }
 
-// EarlierCreates returns the creates of earlier runs that got no response, by their keys in the
-// create-token ledger.
+// EarlierCreates returns the creates of earlier runs whose results are not in state, by their keys
+// in the create-token ledger.
 func (v *Inventory) EarlierCreates() map[string]state.Entry {
 	return collect(v, func(r *resource) state.Entry { return r.create.earlier })
 }

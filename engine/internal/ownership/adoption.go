@@ -190,7 +190,8 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 	case manager != plan.Location{}:
 		return p.Claims.checkWanted(ctx, wanted) == nil, nil
 	case retained || p.ownsFunction(ctx, functionOfLogGroup(req)):
-		// A CloudFormation stack may have imported or created the resource in the meantime.
+		// A CloudFormation stack may have imported or created the resource in the meantime. The
+		// permission for this lookup is optional, so a denial does not prevent the adoption.
 		owner, err := p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
 		if err != nil && p.RejectsAdoption() {
 			if !provider.AccessDenied(err) {

@@ -16,11 +16,11 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// This file finds the result of a create that got no response, for types where no read reveals
-// which create produced a resource. The candidates are the resources that match the request, are
-// not older than it, and are in no stack's state. A candidate is accepted only if it is the only
-// one, was created around the time of the request, and has a generated name or a parent resource
-// that the stack owns.
+// This file finds the result of a create whose response was lost or never saved, for types where no
+// read reveals which create produced a resource. The candidates are the resources that match the
+// request, are not older than it, and are in no stack's state. A candidate is accepted only if it
+// is the only one, was created around the time of the request, and has a generated name or a parent
+// resource that the stack owns.
 
 // An UnprovenError lists resources that a create may have produced, but that cannot be proven to
 // belong to the stack.

@@ -65,8 +65,9 @@ func DuplicateWarning(stack string) string {
 }
 
 // RefuseDuplicates fails a deploy of several stacks before any of them starts, if a stack without
-// state has the name of a CloudFormation stack. [Prover.RefuseCloudFormationStack] checks each
-// stack again later, so a failed request is ignored here and a single stack is skipped.
+// state has the name of a CloudFormation stack and the RejectDuplicates feature is on.
+// [Prover.RefuseCloudFormationStack] checks each stack again later, so a failed request is ignored
+// here and a single stack is skipped.
 func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 	if all := stacks.Targets(); len(all) < 2 || !all[0].Features.RejectDuplicates {
 		return nil

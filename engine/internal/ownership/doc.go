@@ -5,7 +5,7 @@
 //
 //   - [Names] generates physical names and checks that they are free.
 //   - [Intents] records creates in the create-token ledger before they are sent.
-//   - [Finder] finds the result of a create that got no response.
+//   - [Finder] finds the result of a create whose response was lost or never saved.
 //   - [Claims] compares the stack's resources with those of its [Peers].
 //
 // Nothing is adopted or deleted without proof: an idempotency token, an ownership tag, or a

@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A Finder looks for the result of a create that got no response.
+// A Finder looks for the result of a create whose response was lost or never saved.
 type Finder struct {
 	stack   *checkpoint.Stack
 	cloud   *cloud.Client
@@ -31,8 +31,8 @@ type Finder struct {
 	unmatched map[resourceKey]string
 }
 
-// An Attempt holds the stored information about a create that got no response. A killed run leaves
-// only an entry in the create-token ledger. A cancelled run also leaves a pending operation.
+// An Attempt holds the stored information about a create whose result is not in state. A killed run
+// leaves only an entry in the create-token ledger. A cancelled run also leaves a pending operation.
 type Attempt struct {
 	Key   string // the key of Entry in the create-token ledger
 	Entry state.Entry

@@ -196,8 +196,8 @@ func (in *Intents) Settings(c *plan.Change) *value.Object {
 		switch _, isList := c.Desired.Value(name).([]any); {
 		case !c.Desired.Has(name):
 		case fixed.Has(name):
-			// An immutable property's value is not needed, because a later run can read the
-			// resource to see whether the value differs from its template.
+			// Record only that the immutable property was set, so that a later run notices if the
+			// app drops it. That run detects a changed value by reading the resource.
 			settings.Set(name+FixedMark, true)
 		case isList:
 			settings.Set(name+ListMark, v)
@@ -261,9 +261,10 @@ func (in *Intents) Restart(ctx context.Context, c *plan.Change, req *provider.Re
 	return in.readmit(ctx, c, req, i)
 }
 
-// Withdraw removes a planned create that will not be sent from the create-token ledger, so that no
-// state entry is mistaken for its result. If the ledger entry is an earlier run's, it moves to a
-// separate key instead, because that create may have produced a resource.
+// Withdraw updates the create-token ledger when a planned create will not be sent after all. It
+// removes the create's entry, so that the resource in state is not mistaken for its result. An
+// earlier run's entry moves to a separate key instead, because that create may have produced a
+// resource.
 func (in *Intents) Withdraw(ctx context.Context, c *plan.Change) error {
 	if g := in.groups[c.Type]; g != nil {
 		<-g.written

@@ -40,8 +40,9 @@ func mayDuplicate(driver *provider.Driver, entry state.Entry) bool {
 	switch res := driver.Resource(); {
 	case restype.ResendReason(res.Type) != "", driver.SendsToken(), hasUniqueName(driver):
 		return false
-	// For these types, the properties are added to the create-token ledger entry when the request
-	// is sent. An entry without properties therefore counts as never sent.
+	// The result of this create can only be picked from a list of candidates. Its properties are
+	// added to the create-token ledger when the request is sent, so an entry without properties
+	// counts as never sent.
 	case res.Candidates != nil:
 		return entry.Properties != "" && res.Type != restype.RestDeployment
 	default:

@@ -194,8 +194,9 @@ func (n *Names) warnUnchecked(typ string, err error) {
 }
 
 // holderFor describes, for an ownership check, the existing resource that has the name a create
-// requests. If AWS reports no creation time, the check must compare ownership tags, because nothing
-// else distinguishes a resource that the stack retained from a newer one with the same name.
+// requests. If the RejectAdoption feature is on and AWS reports no creation time, the check must
+// compare ownership tags, because nothing else distinguishes a resource that the stack retained
+// from a newer one with the same name.
 func (n *Names) holderFor(req *provider.Request, held *provider.Holder) state.Holder {
 	h := holderOf(req.LogicalID, req.Type, req.Name, held)
 	h.Declared = req.Declared

@@ -61,8 +61,8 @@ func (n *Names) Current(logicalID string, row *state.Resource) plan.Name {
 // New returns the name under which this deploy creates a resource.
 func (n *Names) New(logicalID, typ string, properties *value.Object) plan.Name {
 	var suffix naming.Suffix
-	// Tracking stops when a plan is discarded, and the suffixes chosen for that plan must not be
-	// used.
+	// Tracking is false once the plan has been discarded because state changed before the stack was
+	// locked. The name suffixes chosen for that plan must not be used.
 	if n.stack.Ledger.Tracking() {
 		n.mu.Lock()
 		suffix = n.suffixes[logicalID]
@@ -220,9 +220,9 @@ func (n *Names) ChooseAgain(ctx context.Context, c *plan.Change) {
 	}
 }
 
-// ReadRetained returns the stack's list of retained resources, or nil if the plan creates nothing
-// whose name could collide with them. A read error is only logged; a create that collides with a
-// retained resource then fails.
+// ReadRetained returns the stack's list of retained resources, or nil if the plan creates no
+// resource. A read error is only logged; a create that collides with a retained resource then
+// fails.
 func (n *Names) ReadRetained(ctx context.Context) []state.Kept {
 	if !n.stack.Presence().Retained || !slices.ContainsFunc(n.desired.changes(), n.desired.mayCreate) {
 		return nil

@@ -133,7 +133,8 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 }
 
 // holdsSlot reports whether the place s, such as a bucket's policy, may be occupied by one of the
-// stack's resources. That includes the result of a create that got no response.
+// stack's resources. That includes a resource that an earlier run may have created without saving
+// it.
 func (p *Prover) holdsSlot(s slot) bool { return p.tracksSlot(s) || p.sentEarlier(s) }
 
 // tracksSlot reports whether the place s, such as a bucket's policy, is occupied by a resource that
@@ -153,8 +154,8 @@ func (p *Prover) tracksSlot(s slot) bool {
 	return s.heldIn(p.Stack.AsRead()) || slices.ContainsFunc(v.Inherited(), func(in inventory.Instance) bool { return s.heldBy(in.Row) })
 }
 
-// sentEarlier reports whether an earlier run's create that got no response may have written to the
-// place s, such as a bucket's policy.
+// sentEarlier reports whether an earlier run's create, whose result is not in state, may have
+// written to the place s.
 func (p *Prover) sentEarlier(s slot) bool {
 	for _, entry := range p.Stack.Inventory.EarlierCreates() {
 		// If the create-token ledger has no properties for a create, the create may never have been
@@ -258,9 +259,9 @@ func (p *Prover) heldElsewhere(ctx context.Context, s slot) bool {
 	})
 }
 
-// hasUnconfirmedCreates reports whether an earlier run may have sent creates that got no response.
-// It queries the state bucket, because the create-token ledger may not have been read during
-// planning.
+// hasUnconfirmedCreates reports whether an earlier run may have sent creates whose results are not
+// in state. It queries the state bucket, because the create-token ledger may not have been read
+// during planning.
 func (p *Prover) hasUnconfirmedCreates(ctx context.Context) bool {
 	present, err := p.Stack.Objects.Presence(ctx)
 	return err != nil || present.OpenCreates

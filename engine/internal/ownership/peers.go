@@ -129,7 +129,7 @@ func (p *Peers) turn(key string) *iosync.Mutex {
 }
 
 // A listing coordinates the searches that list all resources of one type to find the result of a
-// create that got no response.
+// create whose response was lost or never saved.
 type listing struct {
 	// mu is read-locked by each create until its resource is in state, and write-locked by a
 	// search, so that a search never sees an unrecorded resource of this run.

@@ -16,10 +16,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// If a type has no tags, the result of a create that got no response must be found by its
-// properties. For such types the create-token ledger also stores the properties that were sent,
-// because the app may change before the search. It also stores the resources that already matched
-// before the create, because few of these types report a creation time.
+// If a type has no tags, the result of a create whose response was lost or never saved must be
+// found by its properties. For such types the create-token ledger also stores the properties that
+// were sent, because the app may change before the search. It also stores the resources that
+// already matched before the create, because few of these types report a creation time.
 
 // maxLedgerProperty is the size in bytes above which a property's value is left out of the
 // create-token ledger. Properties that identify the resource are stored whatever their size.

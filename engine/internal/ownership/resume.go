@@ -81,8 +81,9 @@ func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.R
 	asSent := *req
 	asSent.Properties = unmask(sent, req.Properties)
 	if !value.Equal(f.Identity(driver, sent), f.Identity(driver, resolved.Stored.(*value.Object))) {
-		// The earlier create was for a different resource. The cleanup phase deletes that resource,
-		// unless it has the unique key that this create needs.
+		// The identifying properties have changed, so the earlier create was for a different
+		// resource. The cleanup phase deletes that resource. If it has the unique key that this
+		// create needs, it is adopted instead.
 		if !driver.Resource().Idempotent {
 			id, err := driver.Find(ctx, req)
 			earlier, _ := driver.Find(ctx, &asSent)
@@ -199,10 +200,10 @@ func (p *Prover) FindConflicting(ctx context.Context, c *plan.Change, req *provi
 	return ""
 }
 
-// FindAttachment looks for a gateway attachment left by a create of the same logical ID that got no
-// response. A gateway can have only one attachment, so that one would block req. The gateway must
-// belong to the stack. row is nil if none is found, and wanted reports whether it has the
-// properties that req asks for.
+// FindAttachment looks for a gateway attachment that an earlier create of the same logical ID
+// produced but that was never saved to state. A gateway can have only one attachment, so that one
+// would block req. The gateway must belong to the stack. row is nil if none is found, and wanted
+// reports whether it has the properties that req asks for.
 func (p *Prover) FindAttachment(ctx context.Context, req *provider.Request) (row *state.Resource, wanted bool) {
 	if !restype.IsExclusiveAttachment(req.Type) {
 		return nil, false

@@ -21,9 +21,9 @@ import (
 // clientTokenLifetime is how long Cloud Control remembers a client token.
 const clientTokenLifetime = 36 * time.Hour
 
-// cloudControlResult determines the result of a pending Cloud Control create. It first asks for the
-// request's status, then resends the request with its client token, and finally searches for its
-// ownership tag.
+// cloudControlResult determines the result of a pending Cloud Control create. It tries three
+// methods until one gives an answer: asking for the request's status, resending the request with
+// its client token, and searching for its ownership tag.
 func (r *resolver) cloudControlResult(ctx context.Context, op state.OpenOperation, req *provider.Request) (res createResult, err error) {
 	step.DecideRemnant(r.stack, req, op.DeletionPolicy)
 	if op.RequestToken != "" {

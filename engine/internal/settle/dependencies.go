@@ -15,8 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// saveRecovered saves state after adding dependencies to the resources found from creates that got
-// no response, so that each is deleted before the resources that it refers to. The create-token
+// saveRecovered saves state after adding dependencies to the resources that earlier runs created
+// but never saved, so that each is deleted before the resources that it refers to. The create-token
 // ledger records no dependencies, so they are inferred, first from the known properties and then
 // from the properties read from AWS.
 func (u *Unconfirmed) saveRecovered(ctx context.Context, deposed []inventory.Instance) {

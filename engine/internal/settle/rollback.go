@@ -17,9 +17,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// SetAsideForRollback handles creates that got no response and whose logical ID the rollback may
-// change. It moves each to a separate key in the create-token ledger. If it stayed under the
-// logical ID, the resource that the rollback restores would be mistaken for its result.
+// SetAsideForRollback handles a deploy's creates whose results are not in state, if the rollback
+// may change the resource under the same logical ID. It moves each create to a separate key in the
+// create-token ledger. If the entry stayed under the logical ID, the resource that the rollback
+// restores would be mistaken for its result.
 func (u *Unconfirmed) SetAsideForRollback(ctx context.Context, journal *state.Journal) error {
 	if ledgerKnownEmpty(u.stack.Presence()) {
 		return nil
@@ -50,10 +51,10 @@ func displacedByRollback(journal *state.Journal, key string, entry state.Entry) 
 	return false
 }
 
-// ReportUnjournaled tells the user about resources that a killed deploy created after the last run
-// in the rollback journal, whose timestamp is the argument journaled. A rollback does not delete
-// them, because the killed deploy may have updated other resources to use them without leaving a
-// record.
+// ReportUnjournaled tells the user about resources that a killed deploy created but did not add to
+// the rollback journal. journaled is the timestamp of the journal's last run. A rollback does not
+// delete these resources, because the killed deploy may have updated other resources to use them
+// without leaving a record.
 func (u *Unconfirmed) ReportUnjournaled(ctx context.Context, journaled int64) {
 	if ledgerKnownEmpty(u.stack.Presence()) || u.stack.StopCause() != nil {
 		return
@@ -102,9 +103,9 @@ func (u *Unconfirmed) CreatedBy(completed []*state.Operation) map[string]*state.
 	return rows
 }
 
-// Inside finds resources whose creates got no response and that are directly or indirectly inside
-// one of the containers, such as a subnet in a VPC. They block the container's deletion. Each
-// returned state entry lists the resources that contain it as dependencies.
+// Inside finds resources that were created but never saved to state, and that are directly or
+// indirectly inside one of the containers, such as a subnet in a VPC. They block the container's
+// deletion. Each returned state entry lists the resources that contain it as dependencies.
 func (u *Unconfirmed) Inside(ctx context.Context, containers map[string]*state.Resource) map[string]*state.Resource {
 	return u.inside(ctx, u.stack.Ledger.Unconfirmed(ctx), containers)
 }
@@ -217,7 +218,7 @@ func (u *Unconfirmed) recordAsCreated(logicalID string, row *state.Resource) {
 	u.stack.Report.Done(logicalID, func(n *result.Counts) { n.Created++ })
 }
 
-// ledgerKnownEmpty reports whether the listing of the state bucket shows that no create is missing
-// a response. It returns false if listing was denied, because the create-token ledger must then be
+// ledgerKnownEmpty reports whether the listing of the state bucket shows that the create-token
+// ledger has no entries. It returns false if listing was denied, because the ledger must then be
 // read to find out.
 func ledgerKnownEmpty(p state.Presence) bool { return p.Listed && !p.OpenCreates }

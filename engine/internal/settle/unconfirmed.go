@@ -22,8 +22,8 @@ type Unconfirmed struct {
 	repairer *repair.Repairer
 }
 
-// Possible reports whether the locked stack may have creates that got no response. It does not read
-// the create-token ledger.
+// Possible reports whether an earlier run may have sent creates for the locked stack without saving
+// their results. It does not read the create-token ledger.
 func (u *Unconfirmed) Possible(r checkpoint.Reading) bool {
 	lock := u.stack.Lock
 	return lock.Taken() && (r.Presence.OpenCreates || lock.TookOver() && r.Presence.Ledger)
@@ -37,8 +37,9 @@ func (u *Unconfirmed) Open(ctx context.Context, r checkpoint.Reading) {
 	}
 }
 
-// Keys returns the sorted keys of the create-token ledger that have neither a state entry nor a
-// planned change. They include the keys that [Unconfirmed.SetAside] has added in this run.
+// Keys returns the sorted create-token ledger keys of the creates that this run will not resume,
+// because the key has neither a state entry nor a planned change. They include the keys that
+// [Unconfirmed.SetAside] has added in this run.
 func (u *Unconfirmed) Keys() []string {
 	entries := u.stack.Ledger.Tracked()
 	if len(entries) == 0 {

@@ -32,9 +32,9 @@ func (s Await) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 	if row.Unready {
 		deferred = driver.PutApart(restype.FixedProperties(x.router, row.ResourceType, row.Properties))
 	}
-	// Take the properties from the template, because state may mask their values. The deferred
-	// properties are immutable, so if the template had changed them, the plan would replace the
-	// resource instead.
+	// Some immutable properties are set by separate API calls after the wait. Take their values
+	// from the template, because state may mask them. The values are the same, because the plan
+	// would replace the resource if they had changed.
 	if deferred != nil {
 		resolved, err := x.cloud.Scope().ResolvedProperties(ctx, id)
 		if err != nil {

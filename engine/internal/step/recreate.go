@@ -84,8 +84,8 @@ func (s Recreate) writeAhead(ctx context.Context, x *Executor, current *state.Re
 		req.Token = run.NewToken()
 		return "", nil
 	}
-	// The replacement's create got no response. Move its create-token ledger entry to a separate
-	// key, so that this create does not overwrite it.
+	// The result of the replacement's create is not in state. Move its create-token ledger entry to
+	// a separate key, so that this create does not overwrite it.
 	if ledger.ReplacementUnconfirmed(ctx, req.LogicalID) {
 		if err := ledger.SetAside(ctx, req.LogicalID); err != nil {
 			return "", err

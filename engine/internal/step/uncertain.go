@@ -12,13 +12,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An update that got no response may have taken effect, so the next deploy applies the affected
-// properties again even if its template matches state. For example, if the commit was reverted in
-// between, AWS must not keep the reverted commit's values.
+// An update that was interrupted or that failed partway may have taken effect, so the next deploy
+// applies the affected properties again even if its template matches state. For example, if the
+// commit was reverted in between, AWS must not keep the reverted commit's values.
 
-// allowForUnknownValues edits req.Previous so that the update is correct whichever values an interrupted
-// operation left in AWS. begun holds the properties of an unfinished create, and earlier is an
-// update that got no response. Either may be nil.
+// allowForUnknownValues edits req.Previous so that the update is correct whichever values an
+// interrupted operation left in AWS. begun holds the properties of an unfinished create, and
+// earlier is an earlier run's update that may have taken effect. Either may be nil.
 func (s Update) allowForUnknownValues(req *provider.Request, begun *value.Object, earlier *state.OpenOperation) {
 	mayHave := func(sent *value.Object, names []string) {
 		req.Unsure, req.Previous = true, req.Previous.Clone()

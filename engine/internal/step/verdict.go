@@ -12,9 +12,9 @@ import (
 // the approvals for loss of data that the user gave for this run.
 func Decide(s *checkpoint.Stack, in inventory.Instance, cause inventory.Cause) inventory.Verdict {
 	t, id := s.Target, state.Subject(in.LogicalID)
-	// A create that got no response can leave an extra resource, which is tracked under a key
-	// derived from its logical ID. If the template still has that logical ID, deleting the extra
-	// resource does not need the approval that a removal from the app needs.
+	// A create whose result was never saved can leave an extra resource, which is tracked under a
+	// key derived from its logical ID. If the template still has that logical ID, deleting the
+	// extra resource does not need the approval that a removal from the app needs.
 	surplus := id != in.LogicalID && t.Template != nil && t.Template.Resource(id) != nil
 	return inventory.Disposition(in, cause, inventory.Consent{
 		Required: t.Replacements.ProtectData, LoseData: t.MayLoseData(id), Delete: surplus || t.ListedForDeletion(id),

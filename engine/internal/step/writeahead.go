@@ -75,8 +75,8 @@ func (x *Executor) dropDeletedWithSameName(ctx context.Context, req *provider.Re
 			req.Name == "" || x.prover.Names.Current(in.LogicalID, row).Value != req.Name {
 			continue
 		}
-		// Check with both Successor and Exists, because each of them cannot see the resources of
-		// some types.
+		// Successor and Exists each miss the resources of some types, so the resource counts as
+		// deleted only if neither finds it.
 		if holder, _, err := x.prover.Successor(ctx, x.cloud.Request(in.LogicalID, req.Type), row, in.Since); holder != nil || err != nil {
 			continue
 		}
@@ -100,7 +100,8 @@ func (x *Executor) depose(ctx context.Context, instance inventory.Instance) erro
 }
 
 // deposeAfterCall lists a resource as awaiting deletion after the provider call that made it
-// obsolete. That call has already taken effect, so an error causes only a warning.
+// obsolete, unless its UpdateReplacePolicy retains it. That call has already taken effect, so an
+// error causes only a warning.
 func (x *Executor) deposeAfterCall(ctx context.Context, instance inventory.Instance) {
 	if err := x.depose(ctx, instance); err != nil {
 		x.report.Warn("%v", err)

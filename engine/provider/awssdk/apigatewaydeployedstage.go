@@ -171,9 +171,10 @@ func deleteRestDeployment(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// detachStage makes a stage stop serving a deployment that is about to be deleted. It points the
-// stage back at the previous deployment if there is one, or else deletes the stage if this stack
-// owns it. It reports whether the stage still serves the deployment.
+// detachStage makes a stage stop serving a deployment that is about to be deleted. A rollback
+// restores the settings in stageBefore, if there are any. Otherwise detachStage points the stage at
+// the stack's remaining deployment (r.Heir), or else deletes the stage if this stack owns it. It
+// reports whether the stage still serves the deployment.
 func detachStage(ctx context.Context, r *provider.Request) (inUse bool, _ error) {
 	c, name := restClient(r.Session), text(r.Properties, "StageName")
 	if name == "" {

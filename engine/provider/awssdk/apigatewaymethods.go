@@ -127,8 +127,8 @@ func restMethod() provider.Resource {
 				RestApiId: &m.api, ResourceId: &m.resource, HttpMethod: &m.verb, PatchOperations: p,
 			})
 			// Patching a request parameter removes it from the integration's cache keys, so put the
-			// integration again. If Integration or MethodResponses also changed, the driver does
-			// that.
+			// integration again. Skip that if Integration or MethodResponses also changed, because
+			// the driver then calls putMethodParts itself.
 			if err == nil && d.Changed("RequestParameters") && !provider.Compare(d.Old, d.New).Changed("Integration", "MethodResponses") {
 				err = putMethodParts(ctx, r)
 			}

@@ -46,9 +46,9 @@ var poolFactors = []string{
 	"WebAuthnFactorConfiguration", "WebAuthnRelyingPartyID", "WebAuthnUserVerification",
 }
 
-// deferMFA returns a function that removes MfaConfiguration from a create or update input if
-// the pool has no active MFA factor yet. Cognito cannot enable MFA without a factor, so
-// putPoolFactors sets both in a later call.
+// deferMFA returns a function that removes MfaConfiguration from a create or update input if the
+// template sets EnabledMfas and the pool has no active MFA factor yet. Cognito cannot enable MFA
+// without a factor, so putPoolFactors sets both in a later call.
 func deferMFA[In any](clear func(*In)) func(*provider.Request, *In) error {
 	return func(r *provider.Request, in *In) error {
 		if r.Properties.Has("EnabledMfas") && (len(r.Previous.List("EnabledMfas")) == 0 || cmp.Or(text(r.Previous, "MfaConfiguration"), "OFF") == "OFF") {

@@ -11,8 +11,9 @@ import (
 )
 
 // DirectUpdate updates a resource that Cloud Control manages by calling the service's own API. It
-// supports OpenSearch domains and EventBridge pipes, which have updates that fail in Cloud Control.
-// If it cannot apply every change, it sends nothing and returns [errors.ErrUnsupported].
+// is the fallback for a change that no Cloud Control patch can make, and supports OpenSearch
+// domains and EventBridge pipes. If it cannot apply every change, it sends nothing and returns
+// [errors.ErrUnsupported].
 func DirectUpdate(ctx context.Context, r *provider.Request) error {
 	var res provider.Resource
 	switch r.Type {

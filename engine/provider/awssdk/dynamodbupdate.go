@@ -75,9 +75,9 @@ func indexChangeApplied(t *types.TableDescription, step *dynamodb.UpdateTableInp
 	})
 }
 
-// streamSteps corrects the planned UpdateTable calls after an interrupted update, when state may
-// not match the table's stream. It drops the stream calls if the live stream is already as desired,
-// and disables the stream first only if one is enabled.
+// streamSteps corrects the planned UpdateTable calls after a failed or interrupted update, when
+// state may not match the table's stream. It drops the stream calls if the live stream is already
+// as desired, and disables the stream first only if one is enabled.
 func streamSteps(r *provider.Request, t *types.TableDescription, steps []*dynamodb.UpdateTableInput) []*dynamodb.UpdateTableInput {
 	var has types.StreamViewType
 	if s := t.StreamSpecification; s != nil && aws.ToBool(s.StreamEnabled) {

@@ -57,9 +57,9 @@ func elasticIP() provider.Resource {
 			}
 			return aws.ToString(a.PublicIp) + "|" + id, nil
 		}),
-		// This waiter exists only for its Command. An address can be associated only with a running
-		// instance, so a create that skips waits also skips the association, and shows the user the
-		// command to run.
+		// An address can be associated only with a running instance, so a create that skips waits
+		// also skips the association. This waiter never waits. It exists only to show the user the
+		// AWS CLI command that associates the address.
 		Wait: &provider.Waiter{
 			From: provider.WaitDefault, What: "address to be associated", OK: []string{"associated"},
 			Read: func(context.Context, *provider.Request) (string, string, error) { return "associated", "", nil },

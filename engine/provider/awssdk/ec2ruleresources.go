@@ -41,9 +41,9 @@ var (
 func groupRule(d direction) provider.Resource {
 	typ, input, parent := "AWS::EC2::SecurityGroupIngress", provider.Input(createIngressInput), "GroupId"
 	if d.outbound {
-		// Egress rules have no Parent. With one, the engine would take any matching rule in the
-		// group for the result of an interrupted create, and that rule could be the group's default
-		// allow-all rule.
+		// Leave [provider.Resource.Parent] empty for egress rules. If it were set, the engine would
+		// take any matching rule in the group for the result of an interrupted create, and that
+		// rule could be the group's default allow-all rule.
 		typ, input, parent = "AWS::EC2::SecurityGroupEgress", createEgressInput, ""
 	}
 	return provider.Resource{

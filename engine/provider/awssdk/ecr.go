@@ -112,9 +112,9 @@ func repository() provider.Resource {
 			return provider.Created{PhysicalID: *out.Repository.RepositoryName, Attributes: known}, nil
 		},
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			// One call sets both ImageTagMutability and its exclusion filters. If the template
-			// drops both and the repository keeps its mutability setting, skip the call, so that it
-			// also keeps the filters.
+			// One call sets both ImageTagMutability and its exclusion filters. Dropping
+			// ImageTagMutability from the template may leave it unchanged in AWS. If the filters
+			// were dropped with it, skip the call, so that the repository keeps both.
 			if d.Changed("ImageTagMutability") || mutabilityInput.Changed(d) && slices.ContainsFunc(d.New.Keys(), mutabilityInput.Takes) {
 				if _, err := provider.Invoke(ctx, r, ecrClient, (*ecr.Client).PutImageTagMutability, mutabilityInput); err != nil {
 					return provider.Updated{}, err

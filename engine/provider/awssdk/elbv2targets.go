@@ -85,10 +85,12 @@ func targetGroup() provider.Resource {
 	}
 }
 
-// withHealthCheckDefaults returns a copy of the request with default values for the health check settings that
-// were removed. In a deploy, that affects only HealthCheckPort, because the driver keeps the other
-// settings, as CloudFormation does. A rollback resets every setting that the failed deploy added,
-// since any of them may have made the targets unhealthy.
+// withHealthCheckDefaults returns a copy of the request with default values for the health check
+// settings that were removed from the template.
+//
+// A deploy resets only HealthCheckPort, as CloudFormation does, because package catalog marks the
+// other settings as keeping their value when removed. A rollback resets every setting that the
+// failed deploy added, since any of them may have made the targets unhealthy.
 func withHealthCheckDefaults(r *provider.Request) *provider.Request {
 	props, resets := r.Properties.Clone(), healthCheckDefaults(r.Properties)
 	for name, v := range resets {

@@ -58,8 +58,8 @@ const (
 	// snapshotMisses is how many polls may fail to find a newly started snapshot before the wait
 	// gives up.
 	snapshotMisses = 24
-	// maxSnapshotAge limits the age of a snapshot that is reused from an earlier attempt to delete
-	// the resource, because the snapshot lacks any data written since.
+	// maxSnapshotAge limits the age of a completed snapshot that is reused from an earlier attempt
+	// to delete the resource, because the snapshot lacks any data written since.
 	maxSnapshotAge = time.Hour
 )
 

@@ -71,8 +71,8 @@ func destinationDefaults() provider.Clear {
 	return all
 }
 
-// usesLargeBuffer reports whether a destination needs a larger default buffer than the usual 5 MiB.
-// Format conversion and dynamic partitioning require at least 64 MiB.
+// usesLargeBuffer reports whether a destination without BufferingHints needs a larger default
+// buffer than the usual 5 MiB. Format conversion and dynamic partitioning require at least 64 MiB.
 func usesLargeBuffer(to *value.Object) bool {
 	conversion := to.Object("DataFormatConversionConfiguration")
 	return !to.Has("BufferingHints") &&

@@ -33,8 +33,8 @@ func userToGroup() provider.Resource {
 		PutOn:    []string{"GroupName"},
 		GoesWith: []string{"GroupName", "Users"},
 		Strips:   []string{"Users"},
-		// The users are added in a follow-up call, because a run that resumes an interrupted create
-		// repeats these calls but not Create.
+		// Add the users here instead of in Create. A run that resumes an interrupted create calls
+		// Put again, but not Create.
 		Satellites: []provider.Satellite{{
 			Properties: []string{"GroupName", "Users"},
 			Put: func(ctx context.Context, r *provider.Request) error {

@@ -147,8 +147,8 @@ func instanceProfile() provider.Resource {
 			Put: func(ctx context.Context, r *provider.Request) error {
 				c := iamClient(r.Session)
 				want, had := texts(r.Properties, "Roles"), texts(r.Previous, "Roles")
-				// After an interrupted update, read the profile's current role, because adding it
-				// again would fail.
+				// After a failed or interrupted update, read the profile's current role, because
+				// adding it again would fail.
 				if r.Unsure {
 					out, err := c.GetInstanceProfile(ctx, &iam.GetInstanceProfileInput{InstanceProfileName: &r.PhysicalID})
 					if err != nil {

@@ -28,9 +28,8 @@ func (k composite) of(r *provider.Request) string {
 }
 
 // imported builds the full physical ID of a resource imported from CloudFormation. CloudFormation's
-// ID is usually one of the parts, such as a log stream's name, and the properties supply the
-// others. If the type's schema does not name such a part, CloudFormation's ID is random and is
-// ignored.
+// ID supplies the part that Ref returns, such as a log stream's name, and the properties supply the
+// other parts. If Ref returns none of the parts, CloudFormation's ID is random and is ignored.
 func (k composite) imported(r *provider.Request) string {
 	parts := strings.Split(k.of(r), "|")
 	if typ, ok := schema.Lookup(r.Type); ok && len(typ.RefIdentifier) == 1 {

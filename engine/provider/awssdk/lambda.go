@@ -94,8 +94,8 @@ var (
 )
 
 // functionUpdated waits until a function's update is complete. It runs between the configuration
-// and code updates, because Lambda accepts one update at a time. It also runs after the last
-// update, to detect a failure.
+// and code updates, because Lambda accepts one update at a time. Unless waits are skipped, it also
+// runs after the last update, to detect a failure.
 var functionUpdated = &provider.Waiter{
 	What: "the function's update", First: 300 * time.Millisecond, Cap: 3 * time.Second,
 	OK:     []string{string(types.LastUpdateStatusSuccessful)},

@@ -85,8 +85,8 @@ func lambdaVersion() provider.Resource {
 	return provider.Resource{
 		Type:  "AWS::Lambda::Version",
 		PutOn: []string{"FunctionName"},
-		// Do not publish the version again when its function is recreated, because it would get a
-		// different number.
+		// Recreating a function deletes its versions. This empty list keeps the engine from
+		// restoring the version afterwards, because it would get a different number.
 		GoesWith: []string{},
 		Inputs:   []provider.Input{publishVersionInput},
 		Satellites: []provider.Satellite{

@@ -14,8 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// deletableRecord reads a DNS record that is about to be deleted. If the record was pointed at
-// another target outside the stack, someone else probably relies on it. In that case,
+// deletableRecord reads a DNS record that is about to be deleted. If something other than this
+// stack changed the record's target, someone else probably relies on the record. In that case,
 // deletableRecord warns and returns ErrNotFound, so that the record is left in place.
 func deletableRecord(ctx context.Context, r *provider.Request, zone string) (*types.ResourceRecordSet, error) {
 	live, err := liveRecord(ctx, r, zone, r.Properties)

@@ -47,9 +47,9 @@ var createBucketInput = provider.Bind[s3.CreateBucketInput](
 		return nil
 	}))
 
-// ownerTag returns the ownership tag with the given value. CreateBucket sets it together with the
-// template's tags. A bucket that already existed gets the template's tags from putBucketTags
-// instead.
+// ownerTag returns the tag that marks a bucket as the result of one particular create. CreateBucket
+// sets it together with the template's tags. A bucket that already existed is tagged by
+// putBucketTags instead.
 func ownerTag(create string) types.Tag {
 	return types.Tag{Key: aws.String(provider.OwnerTagKey), Value: &create}
 }

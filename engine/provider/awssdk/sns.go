@@ -133,9 +133,9 @@ func lookupTopic(ctx context.Context, r *provider.Request) (*provider.Holder, er
 }
 
 // reuseTopic handles a CreateTopic that failed because the topic exists with other attributes or
-// tags. That always happens for a topic retained by an earlier deploy, because each create sets a
-// different ownership tag. If the stack may reuse the topic, reuseTopic applies the desired
-// attributes to it.
+// tags. That happens for a topic retained by an earlier deploy, because each create sets a
+// different ownership tag. If the topic has an ownership tag and belongs to the stack, reuseTopic
+// applies the desired attributes to it.
 func reuseTopic(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
 	named.Name = text(r.Properties, "TopicName")
@@ -306,8 +306,8 @@ func putInlineSubscriptions(ctx context.Context, r *provider.Request) error {
 		for _, s := range page.Subscriptions {
 			e := endpoint{aws.ToString(s.Protocol), aws.ToString(s.Endpoint)}
 			if !slices.Contains(removed, e) || !isARN(aws.ToString(s.SubscriptionArn)) {
-				// Skip subscriptions that stay. Also skip those pending confirmation, which have no
-				// ARN and expire by themselves.
+				// Skip subscriptions that were not removed from the template. Also skip those
+				// pending confirmation, which have no ARN and expire by themselves.
 				continue
 			}
 			if _, err := client.Unsubscribe(ctx, &sns.UnsubscribeInput{SubscriptionArn: s.SubscriptionArn}); err != nil {

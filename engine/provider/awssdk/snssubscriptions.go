@@ -17,8 +17,9 @@ import (
 // noValue marks an attribute that rejects an empty string and is reset by omitting the value.
 const noValue = "\x00"
 
-// subscriptionDefaults lists the attributes in the order they must be set: FilterPolicyScope
-// determines how FilterPolicy is interpreted.
+// subscriptionDefaults lists the attributes in the order that an update sets them.
+// FilterPolicyScope comes first because it determines how FilterPolicy is interpreted, but Update
+// swaps the two unless the scope is MessageBody.
 var subscriptionDefaults = []attribute{
 	{"FilterPolicyScope", "MessageAttributes"}, {"FilterPolicy", "{}"}, {"DeliveryPolicy", ""}, {"RawMessageDelivery", "false"},
 	{"RedrivePolicy", noValue}, {"ReplayPolicy", noValue}, {"SubscriptionRoleArn", ""},

@@ -116,8 +116,8 @@ func queue() provider.Resource {
 }
 
 // reuseQueue handles a CreateQueue that failed because the queue exists with other attributes. If
-// the stack owns the queue, for example because an earlier deploy retained it, reuseQueue applies
-// the desired attributes.
+// the queue has an ownership tag and belongs to the stack, for example because an earlier deploy
+// retained it, reuseQueue applies the desired attributes.
 func reuseQueue(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
 	named.Name = text(r.Properties, "QueueName")

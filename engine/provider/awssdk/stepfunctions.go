@@ -121,8 +121,9 @@ func lookupMachine(ctx context.Context, r *provider.Request) (*provider.Holder, 
 	return withTags(h, tagMap(tags.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil)
 }
 
-// reuseStateMachine handles StateMachineAlreadyExists. If the stack owns the state machine, for
-// example because an earlier deploy retained it, reuseStateMachine applies the desired properties.
+// reuseStateMachine handles StateMachineAlreadyExists. If the state machine has an ownership tag
+// and belongs to the stack, for example because an earlier deploy retained it, reuseStateMachine
+// applies the desired properties.
 func reuseStateMachine(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
 	named.Name = text(r.Properties, "StateMachineName")

@@ -75,7 +75,7 @@ func noChanges(reason string) bool {
 	return strings.Contains(reason, "didn't contain changes") || strings.Contains(reason, "No updates are to be performed")
 }
 
-// inspect returns a description of each change in a change set that is not allowed.
+// inspect describes the changes in a change set that allowed does not permit.
 //
 // It calls DescribeChangeSet twice. With IncludePropertyValues, CloudFormation resolves references
 // and omits properties whose values stay the same. Without that option it also lists changes that

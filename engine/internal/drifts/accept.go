@@ -55,11 +55,11 @@ func acceptRefusal(r *result.DriftedResource, actual *value.Object, orphanComman
 	return ""
 }
 
-// WithActualValues returns a copy of the state entry row in which the declared properties have
-// their current values in AWS, except for secrets and properties that an update cannot change.
-// Using the copy as the "before" of an update repairs the effects of an interrupted update or
-// delete. It returns row itself if the type cannot be read, access is denied or the resource is not
-// found.
+// WithActualValues returns a copy of row, a resource's state entry, in which the declared
+// properties have their current values in AWS, except for secrets and properties that an update
+// cannot change. Using the copy as the "before" of an update repairs the effects of an interrupted
+// update or delete. It returns row itself if the type cannot be read, access is denied or the
+// resource is not found.
 func WithActualValues(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) (*state.Resource, error) {
 	actual, err := readOwn(ctx, client, logicalID, row)
 	if run.Is[*cloud.NotReadableError](err) || provider.AccessDenied(err) || errors.Is(err, provider.ErrNotFound) {

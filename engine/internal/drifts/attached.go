@@ -46,7 +46,7 @@ func WithoutAttachedByAny(stacks []state.Surveyed, row *state.Resource, found *v
 }
 
 // AgainstTemplate compares found, a resource's properties in AWS, with the declared properties in
-// its state entry row, ignoring the drift baseline. rows are all state entries of its stack.
+// row, its state entry, ignoring the drift baseline. rows are all state entries of its stack.
 func AgainstTemplate(rows map[string]*state.Resource, row *state.Resource, found *value.Object) drift.Comparison {
 	declared := staterow.New(row.ResourceType, row.PhysicalID, row.Properties)
 	return drift.Compare(declared, WithoutAttached(rows, declared, found))

@@ -24,7 +24,8 @@ const (
 	// still being read.
 	drainTimeout = 2 * time.Second
 	// retryInterval is how long deploys wait before they try again to read the drift baseline of an
-	// unchanged resource, after a read was denied or unsupported.
+	// unchanged resource, after a read was denied, was unsupported or found declared properties
+	// missing.
 	retryInterval = 24 * time.Hour
 )
 
@@ -62,8 +63,8 @@ func (r baselineRead) conclusive() bool {
 	return r.err == nil || run.Is[*cloud.NotReadableError](r.err) || provider.AccessDenied(r.err) || errors.Is(r.err, errMissingProperties)
 }
 
-// appliesTo reports whether the state entry row still has the physical ID and properties that it
-// had when the resource was read.
+// appliesTo reports whether row, a resource's state entry, still has the physical ID and properties
+// that it had when the resource was read.
 func (r baselineRead) appliesTo(row *state.Resource) bool {
 	return row != nil && r.row != nil && row.PhysicalID == r.row.PhysicalID && value.Equal(row.Properties, r.row.Properties)
 }

@@ -20,8 +20,9 @@ import (
 var errMissingProperties = errors.New("a resource lacks a declared property; run drift to inspect it")
 
 // MissingProperties returns the declared properties that a resource does not have in AWS, such as
-// the indexes of an imported table. A drift baseline would hide them: drift detection assumes that
-// AWS never returns a property that is absent from both the baseline and the current read.
+// indexes that the template declares for an imported table. Saving a drift baseline would hide that
+// difference: if a property is absent from both the baseline and a later read, drift detection
+// assumes that AWS never returns it.
 func MissingProperties(router *provider.Router, row *state.Resource, actual *value.Object) (names []string) {
 	for _, name := range differences(router, staterow.New(row.ResourceType, row.PhysicalID, row.Properties), actual).Properties() {
 		if !actual.Has(name) && !staterow.HasSecret(row.Properties.Value(name)) { // properties with secrets may have been removed from actual
@@ -89,9 +90,9 @@ func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actu
 		switch {
 		case !value.Equal(previous.Properties.Value(name), row.Properties.Value(name)):
 			if explicit && slices.Contains(drifted, name) {
-				// The update sent only the changed elements, such as one tag, so drift in the
-				// others remains. Without a baseline value, the property is compared with the
-				// template.
+				// The update sent only the changed elements, such as one tag, so the other elements
+				// are still drifted. Leave the property out of the baseline, so that drift
+				// detection compares it with the template.
 				baseline.Delete(name)
 			}
 		case declared && baseline.Has(name) && !slices.Contains(drifted, name):

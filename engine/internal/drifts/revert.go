@@ -23,7 +23,7 @@ import (
 
 // revert updates the drifted resources to match state. If it does not complete, it writes the
 // rollback journal so that the user can roll back. The next run determines the outcome of any
-// update whose response was never received.
+// update that was left pending.
 func (c *comparison) revert(ctx, reads context.Context) error {
 	stack := c.recorded.Stack
 	defer stack.Release()

@@ -164,8 +164,9 @@ func warnOfImporters(ctx context.Context, env *run.Env, store *state.Store, targ
 	return nil
 }
 
-// An IllegibleError reports that a stack was not removed from state because its state file cannot
-// be parsed. Removing it would leave resources unmanaged, with no list of them.
+// An IllegibleError reports that a stack was not removed from state because its state file is
+// malformed or has an unsupported version. Removing it would leave resources unmanaged, with no
+// list of them.
 type IllegibleError struct{ Err error }
 
 func (e *IllegibleError) Error() string { return e.Err.Error() }

@@ -22,8 +22,8 @@ type OrphanPathOptions struct {
 	Region        string   // "" selects the stack's own region
 	DryRun        bool     // write nothing
 
-	// Force continues if the value of a Ref or Fn::GetAtt to an orphaned resource cannot be read
-	// from AWS. The value stored in state is used instead. If there is none, the reference is left
+	// Force continues if the value of an Fn::GetAtt to an orphaned resource cannot be read from
+	// AWS. The value stored in state is used instead. If there is none, the reference is left
 	// unchanged.
 	Force bool
 	// Consent, if set, must approve the removal. It is called under the lock.

@@ -59,9 +59,9 @@ func orphanPending(ctx context.Context, env *run.Env, store *state.Store, opt Or
 	return []Orphaned{t}, nil
 }
 
-// describePending returns a line for each pending operation, postponed delete and unanswered create
-// of the given logical IDs. It fails if one of the IDs has none. sent holds the creates whose
-// response was never received.
+// describePending returns a line for each unfinished item of the given logical IDs: pending
+// operations, resources that await deletion, and the creates in sent, whose results were never
+// saved. It fails if one of the IDs has no such item.
 func describePending(place *state.Stack, p *state.Pending, sent map[string]state.Entry, ids []string) (texts []string, err error) {
 	if p == nil {
 		p = &state.Pending{}

@@ -96,9 +96,9 @@ func (s *scrubber) row(where string, row *state.Resource, known template.Resolve
 	}
 }
 
-// clean returns o with its secrets replaced, and records their locations under the label where.
-// source gives the replacement for each path, if known. A string that appears literally in written,
-// the unresolved template, is not a secret and is kept.
+// clean returns o with its secrets replaced, and records their paths with where as a prefix. source
+// gives the replacement for each path, if known. written is the unresolved template: a string that
+// it has as a literal at the same path is not a secret and is kept.
 func (s *scrubber) clean(where string, o *value.Object, source any, written *value.Object) *value.Object {
 	if o == nil {
 		return nil

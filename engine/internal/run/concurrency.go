@@ -49,7 +49,7 @@ func (r *Run) API(region, typ string) string {
 }
 
 // Throttled lowers the concurrency limit for a resource type's service after AWS has throttled a
-// call. It tells the user once per run.
+// call. It tells the user once per run for each rate limit (see [Run.API]).
 func (r *Reporter) Throttled(typ string) {
 	api := r.run.API(r.stack.Region, typ)
 	r.run.Options.Share.Throttled(api)

@@ -38,8 +38,9 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	defer r.mu.Unlock()
 	r.result.Failures = append(r.result.Failures, failure)
 	r.result.Counts.Failed++
-	// Remember the root cause. A retry is interrupted only because some other resource failed, so
-	// that failure takes precedence even if it is reported later, as it can be by a nested stack.
+	// Remember the failure that stopped the stack. An interrupted retry is only a consequence of
+	// another resource's failure, so that failure replaces it. A nested stack can report its
+	// failure after the interruption.
 	if r.firstFailure == nil || Is[*retry.InterruptedError](r.firstFailure) && !Is[*retry.InterruptedError](err) {
 		r.firstFailure = err
 	}

@@ -178,8 +178,9 @@ func (i *importer) checkResumed() error {
 			return i.checkOverwrite()
 		}
 	}
-	// If an earlier migration is unfinished, save its state again, because it may lack attributes
-	// or be outdated. Keep the existing state if saving would drop resources from it.
+	// State already has these resources, so keep it. The exception is state from an unfinished
+	// migration, which may lack attributes or be outdated. It is saved again, unless that would
+	// drop resources from it.
 	i.resumed, i.out.Dropped = i.migration.begun == nil || i.out.Dropped != nil, nil
 	return nil
 }

@@ -114,7 +114,8 @@ func TestExportResumesAfterAnyFailedCall(t *testing.T) {
 }
 
 // A resource that CloudFormation cannot import blocks the export unless IncludeNonImportable allows
-// recreating it. Resources that refer to it are still imported.
+// recreating it. Resources that refer to it are still imported, with its current value in place of
+// the reference.
 func TestExportRecreatesNonImportableResourceOnlyIfAllowed(t *testing.T) {
 	t.Parallel()
 	const unimportable = `{"Resources": {

@@ -110,7 +110,8 @@ func (x *exporter) recreate(ctx context.Context, template *value.Object, paramet
 	case run.Is[*cloudformation.Failed](err):
 		err = &run.RemedyError{Err: err, Next: run.Remedy(err) + "; if a resource cannot be created a second time, cancel the export, then " + removalSteps("deploy")}
 		return errors.Join(err, x.executor.Apply(ctx, step.Reinstate(vacate)).Err)
-	// CloudFormation's update may still be running, so do not restore the deleted resources.
+	// The outcome is unknown and CloudFormation may still be recreating the resources that were
+	// deleted above, so do not restore them.
 	case err != nil && len(vacate.Interrupted) > 0:
 		return fmt.Errorf("%w; %s may be unavailable until the export is resumed or cancelled", err, strings.Join(run.SortedKeys(vacate.Interrupted), ", "))
 	}

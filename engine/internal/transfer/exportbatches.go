@@ -26,7 +26,7 @@ func (x *exporter) importMissing(ctx context.Context, parameters map[string]stri
 
 // batches divides the resources that CloudFormation lacks into import operations, ordered so that
 // no resource refers to one in a later batch. Nested stacks and their dependents come last, because
-// AWS documents importing a nested stack only into a parent that already exists.
+// AWS's documented procedure imports a nested stack into a parent that already exists.
 func (x *exporter) batches() [][]cloudformation.Import {
 	var early, late []cloudformation.Import
 	scope, needsNested := x.compared.Scope, map[string]bool{}

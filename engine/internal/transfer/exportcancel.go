@@ -29,9 +29,9 @@ func undoCommand(all ...*exporter) string {
 	return advice.Command("import", append(stacks, "--migrate-from-cloudformation")...)
 }
 
-// cancelling reports whether this import is cancelling an unfinished export, and the stack's state
-// is still intact. The import then keeps the state instead of rebuilding it from CloudFormation, so
-// that whatever made the export fail cannot also block its cancellation.
+// cancelling reports whether this import cancels an unfinished export that has not removed any
+// state yet. The import then keeps that state instead of rebuilding it from CloudFormation, so that
+// whatever made the export fail cannot also block its cancellation.
 func (m *migration) cancelling() bool {
 	return m.begun != nil && len(m.begun.Stacks) > 0 && (m.begun.Step == state.Importing || m.begun.Step == state.Retiring) && !m.opt.Force
 }

@@ -59,8 +59,9 @@ func primaryIdentifier(req *provider.Request, driver *provider.Driver) map[strin
 	if driver != nil && driver.Resource().Identifier != nil {
 		id = driver.Resource().Identifier(req)
 	}
-	// All resources of this type have the same physical ID, but two stacks cannot import the same
-	// identifier. Make up a unique one.
+	// This type is a region-wide setting, such as AWS::ApiGateway::Account, and has the same
+	// physical ID in every stack. Two stacks cannot import the same identifier, so make up a unique
+	// one.
 	if catalog.Of(req.Type).SharedID {
 		id = strings.ReplaceAll(req.Stack.Name, "~", "-") + "-" + req.LogicalID
 	}

@@ -141,8 +141,8 @@ func (i *importer) checkOverwrite() error {
 	}
 	var recorded []string
 	for _, id := range run.SortedKeys(i.requested) {
-		// An existing entry is no conflict if it is for the requested resource and this run has
-		// just added it, by finding the result of an earlier run's interrupted create.
+		// This run may have just added the requested resource to state, as the result of an earlier
+		// run's interrupted create. Any other existing entry is a conflict.
 		if row := i.before.Record.Row(id); row != nil && (i.opt.DryRun || row.Is(i.unsettled.Row(id)) || row.PhysicalID != i.requested[id]) {
 			recorded = append(recorded, fmt.Sprintf("%s as %s", id, row.PhysicalID))
 		}

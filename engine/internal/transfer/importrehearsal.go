@@ -206,8 +206,8 @@ func (m *migration) report(problems ...error) {
 
 // planApp plans the first deploy after the migration, and returns its plans and problems. It
 // compares the app with the state that i computed or, once that is saved, with the state in the
-// bucket. It does nothing if the migration is already deleting CloudFormation stacks or is
-// cancelling an export, because neither may be blocked.
+// bucket. It does nothing if the migration keeps the existing state (see [importer.keepsState]), so
+// that a plan cannot block a cleanup or the cancellation of an export.
 func (m *migration) planApp(ctx context.Context, i *importer, upstream []*plan.Plan) ([]*plan.Plan, []error) {
 	if i.keepsState() {
 		return nil, nil

@@ -235,7 +235,9 @@ func resolveProperties(ctx context.Context, scope *template.Scope, logicalID str
 // already manages the resource.
 func (i *importer) claim(logicalID string, what *state.Resource) error {
 	if restype.IsCustom(what.ResourceType) || catalog.Of(what.ResourceType).SharedID {
-		return nil // the IDs of these types are arbitrary, so equal IDs do not mean the same resource
+		// Equal IDs are no conflict for these types. A custom resource's handler chooses its ID,
+		// and a region-wide setting has the same ID in every stack.
+		return nil
 	}
 	if other := i.prover.Claims.RecordedBy(i.otherStacks, what); other != "" {
 		return fmt.Errorf("the state of stack %s contains it or is unreadable; to move the resource, first remove it from that stack with `cdkd-action orphan PATH`", other)

@@ -46,8 +46,8 @@ func TestExportAccepts500ResourcesAndRejects501(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	entries := []string{topic}
-	// CloudFormation imports 200 resources at a time. The first ten topics refer to the last ten,
-	// so batches in template order would not work.
+	// CloudFormation imports at most 200 resources at a time. The first ten topics refer to the
+	// last ten, so batches in template order would not work.
 	for n := range 500 {
 		v := `"v"`
 		if n < 10 {

@@ -27,8 +27,9 @@ import (
 // Tagged selects resources by tag and maps them to the template.
 type Tagged struct {
 	With map[string]string // required tags; an empty value matches any value
-	// By is the tag whose value is the logical id, or the construct's path.
-	By string // default ByCloudFormation
+	// By is the tag whose value is a resource's logical ID or construct path. The default is
+	// [ByCloudFormation].
+	By string
 }
 
 // ByCloudFormation is CloudFormation's logical ID tag. It remains on resources that leave

@@ -22,7 +22,8 @@ func templateWithNames(name string) string {
 }
 
 // A deploy is killed while creating resources, and the next deploy gives them new names. It deletes
-// the resources with the old names if they have the ownership tag, and warns about them otherwise.
+// the resources with the old names if they have the ownership tag, and warns about any whose
+// ownership it cannot prove.
 func TestRenameAfterKilledDeployDeletesOrReportsOldResources(t *testing.T) {
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()

@@ -85,7 +85,7 @@ func (x *exporter) checkProducers(ctx context.Context) error {
 
 // checkConsumers checks the stacks that use this stack's outputs and stay with cdkd-action. It
 // warns that they will read the values from CloudFormation, and blocks the export if that cannot
-// work.
+// work or StrictReferences forbids it.
 func (x *exporter) checkConsumers(ctx context.Context) error {
 	if x.parent != nil || x.before.Record.Outputs.Len() == 0 && len(x.stack.Target.Nested) == 0 {
 		return nil

@@ -67,14 +67,14 @@ const (
 // Since reports whether the resource now in AWS (held) is the same resource that had its physical
 // ID earlier, or was deleted and recreated in between. The earlier resource is described by a time
 // at which it is known to have existed, and by its ownership tag, which is "" if unknown.
-func Since(there time.Time, tag string, held *provider.Holder) Sameness {
-	timed := !held.Created.IsZero() && there.UnixMilli() > 0
+func Since(existedAt time.Time, tag string, held *provider.Holder) Sameness {
+	timed := !held.Created.IsZero() && existedAt.UnixMilli() > 0
 	switch {
 	case tag != "" && held.Tags[provider.OwnerTagKey] == tag:
 		return Same
-	case timed && held.Created.After(there):
+	case timed && held.Created.After(existedAt):
 		return Another
-	case tag == "", held.Tags == nil, timed && held.Created.Before(there.Add(-skew)):
+	case tag == "", held.Tags == nil, timed && held.Created.Before(existedAt.Add(-skew)):
 		return Same
 	}
 	return Unsure

@@ -265,8 +265,8 @@ func TestCreateSendsOwnershipTagUnlessTaggingIsDenied(t *testing.T) {
 	}
 	r := driverRequest(t, `{"Tags":[{"Key":"a","Value":"1"}]}`, "")
 	r.OwnerTag = "0123"
-	var said []error
-	r.Untagged = func(denied error) { said = append(said, denied) }
+	var denials []error
+	r.Untagged = func(denied error) { denials = append(denials, denied) }
 	for range 2 {
 		if _, err := Drive(res, nil).Create(t.Context(), r); err != nil {
 			t.Fatal(err)
@@ -276,8 +276,8 @@ func TestCreateSendsOwnershipTagUnlessTaggingIsDenied(t *testing.T) {
 	if diff := cmp.Diff([]map[string]string{ours, ours, plain}, seen); diff != "" {
 		t.Errorf("with the tag, and once more without where tagging is denied (-want +got):\n%s", diff)
 	}
-	if len(said) != 1 || !errors.Is(said[0], denied) {
-		t.Errorf("Untagged received %v; want one denial", said)
+	if len(denials) != 1 || !errors.Is(denials[0], denied) {
+		t.Errorf("Untagged received %v; want one denial", denials)
 	}
 	res.Read = func(context.Context, *Request) (*value.Object, error) {
 		return object(t, `{"Tags":[{"Key":"cdkd-action:create","Value":"0123"}],"Size":1}`), nil

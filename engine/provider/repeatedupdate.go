@@ -41,21 +41,21 @@ func (d *Driver) withLivePrevious(ctx context.Context, r *Request) *Request {
 	if !r.Unsure || !Compare(r.Previous, r.Properties).Changed(d.res.ReadFirst...) {
 		return r
 	}
-	there, err := d.Read(ctx, r)
+	live, err := d.Read(ctx, r)
 	if err != nil {
 		return r
 	}
 	known := *r
 	known.Previous = merge(r.Previous, &value.Object{})
 	for _, name := range d.res.ReadFirst {
-		had, wanted, read := r.Previous.Value(name), r.Properties.Value(name), there.Value(name)
+		had, wanted, read := r.Previous.Value(name), r.Properties.Value(name), live.Value(name)
 		switch members := slices.Concat(r.Properties.List(name), r.Previous.List(name)); {
 		case value.Equal(had, wanted):
 		// For a list, keep only the live elements that the old or new template declares, so that
 		// the update does not remove elements that were added outside the stack.
 		case len(members) > 0:
 			var present []any
-			for _, m := range there.List(name) {
+			for _, m := range live.List(name) {
 				if declared := bestDeclaredMatch(m, members...); declared != nil {
 					present = append(present, declared)
 				}
@@ -76,13 +76,13 @@ func (d *Driver) withLivePrevious(ctx context.Context, r *Request) *Request {
 // bestDeclaredMatch returns the template value that matches the live value (read), or nil. If
 // several match, it returns the largest, because a smaller one hides live fields that the update
 // may have to remove.
-func bestDeclaredMatch(read any, declared ...any) (most any) {
+func bestDeclaredMatch(read any, declared ...any) (largest any) {
 	for _, v := range declared {
-		if v != nil && containsDeclared(read, v) && (most == nil || len(value.JSON(v)) > len(value.JSON(most))) {
-			most = v
+		if v != nil && containsDeclared(read, v) && (largest == nil || len(value.JSON(v)) > len(value.JSON(largest))) {
+			largest = v
 		}
 	}
-	return most
+	return largest
 }
 
 // containsDeclared reports whether the live value contains the declared one. It allows for defaults

@@ -235,8 +235,8 @@ func TestConcurrentRetriesHaveJitter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		busy := Task{Crowded: func() bool { return true }}
 		for _, c := range []struct {
-			err        error
-			base, most time.Duration
+			err             error
+			base, maxJitter time.Duration
 		}{
 			{failures['T'], time.Second, 100 * time.Millisecond},
 			{failures['I'], 250 * time.Millisecond, 0},
@@ -249,8 +249,8 @@ func TestConcurrentRetriesHaveJitter(t *testing.T) {
 				}
 				return nil
 			})
-			if off := (time.Since(start) - c.base).Abs(); off > c.most {
-				t.Errorf("%v: wait is off by %s, want at most %s", c.err, off, c.most)
+			if off := (time.Since(start) - c.base).Abs(); off > c.maxJitter {
+				t.Errorf("%v: wait is off by %s, want at most %s", c.err, off, c.maxJitter)
 			}
 		}
 	})

@@ -75,7 +75,7 @@ func TestResourceIsCreatedUpdatedReadAndDeleted(t *testing.T) {
 	})
 }
 
-func TestOwnershipTagIsSetHiddenFromReadsAndDroppedIfDenied(t *testing.T) {
+func TestCreateSetsHiddenOwnershipTagUnlessTaggingIsDenied(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 0)
 		p := New(Options{})
@@ -96,10 +96,10 @@ func TestOwnershipTagIsSetHiddenFromReadsAndDroppedIfDenied(t *testing.T) {
 		w.Fail(emulator.Failure{Operation: "CREATE", Code: "UnauthorizedTaggingOperation", Message: "no ecr:TagResource"})
 		r = w.request(t, workgroup, `{"Name":"v"}`, "")
 		r.OwnerTag = "0123"
-		var said error
-		r.Untagged = func(denied error) { said = denied }
-		if _, err := p.Create(t.Context(), r); err != nil || said == nil || !strings.Contains(said.Error(), "ecr:TagResource") {
-			t.Errorf("tagging denied: want a create without the tag, got %v, and it was said that %v", err, said)
+		var denial error
+		r.Untagged = func(denied error) { denial = denied }
+		if _, err := p.Create(t.Context(), r); err != nil || denial == nil || !strings.Contains(denial.Error(), "ecr:TagResource") {
+			t.Errorf("tagging denied: want a create without the tag, got %v, and it was said that %v", err, denial)
 		}
 	})
 }

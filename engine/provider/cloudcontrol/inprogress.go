@@ -110,12 +110,12 @@ func (p *Provider) FailedSince(ctx context.Context, r *provider.Request, sent ti
 		if e.EventTime != nil && e.EventTime.Before(sent.Add(-15*time.Minute)) {
 			continue
 		}
-		lost := e.OperationStatus == types.OperationStatusFailed
-		if failed = failed || lost; !lost && e.OperationStatus != types.OperationStatusSuccess {
+		requestFailed := e.OperationStatus == types.OperationStatusFailed
+		if failed = failed || requestFailed; !requestFailed && e.OperationStatus != types.OperationStatusSuccess {
 			return false, nil
 		}
 		made := failure(r, &e).Left()
-		if made == "" && lost || p.Recorded != nil && p.Recorded(r.Stack, r.Type, made) {
+		if made == "" && requestFailed || p.Recorded != nil && p.Recorded(r.Stack, r.Type, made) {
 			continue
 		}
 		owner, err := retryNotFound(ctx, r, func() (string, error) { return p.Owner(ctx, r, made) })

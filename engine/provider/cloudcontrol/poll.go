@@ -81,8 +81,8 @@ func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *ty
 		limit = math.MaxInt64
 	}
 	event, err := p.poll(ctx, r, accepted, clientToken, limit, closed(r.Draining))
-	if late, ok := errors.AsType[*TimeoutError](err); ok {
-		p.cancel(ctx, r, late)
+	if timeout, ok := errors.AsType[*TimeoutError](err); ok {
+		p.cancel(ctx, r, timeout)
 	}
 	return event, err
 }
@@ -98,9 +98,9 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestToken
 	event, err := p.poll(ctx, r, &types.ProgressEvent{
 		RequestToken: &requestToken, Operation: op, OperationStatus: types.OperationStatusInProgress, Identifier: optional(r.PhysicalID),
 	}, "", limit, false)
-	if late, ok := errors.AsType[*TimeoutError](err); ok {
-		p.cancel(ctx, r, late)
-		event, err = p.awaitCancelled(ctx, r, late)
+	if timeout, ok := errors.AsType[*TimeoutError](err); ok {
+		p.cancel(ctx, r, timeout)
+		event, err = p.awaitCancelled(ctx, r, timeout)
 	}
 	if err != nil {
 		return provider.Created{}, translateNotFound(r, err)
@@ -118,12 +118,12 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestToken
 
 // awaitCancelled returns the outcome of an operation that was cancelled after a timeout. It may
 // still have succeeded.
-func (p *Provider) awaitCancelled(ctx context.Context, r *provider.Request, late *TimeoutError) (*types.ProgressEvent, error) {
+func (p *Provider) awaitCancelled(ctx context.Context, r *provider.Request, timeout *TimeoutError) (*types.ProgressEvent, error) {
 	event, err := p.poll(ctx, r, &types.ProgressEvent{
-		RequestToken: &late.RequestToken, Operation: late.Operation, OperationStatus: types.OperationStatusCancelInProgress, Identifier: optional(late.Identifier),
+		RequestToken: &timeout.RequestToken, Operation: timeout.Operation, OperationStatus: types.OperationStatusCancelInProgress, Identifier: optional(timeout.Identifier),
 	}, "", cancelAllowance, false)
 	if errors.As(err, new(*TimeoutError)) {
-		err = late
+		err = timeout
 	}
 	return event, err
 }
@@ -228,23 +228,23 @@ func mergeProgress(last, next *types.ProgressEvent) *types.ProgressEvent {
 // byIdentifier determines the outcome of an operation whose request token has expired. A create
 // succeeded if the resource has its ownership tag, and a delete if the resource is gone. An
 // update's outcome stays unknown.
-func (p *Provider) byIdentifier(ctx context.Context, r *provider.Request, event *types.ProgressEvent, lost error) (*types.ProgressEvent, error) {
+func (p *Provider) byIdentifier(ctx context.Context, r *provider.Request, event *types.ProgressEvent, pollErr error) (*types.ProgressEvent, error) {
 	if aws.ToString(event.Identifier) == "" {
-		return nil, retry.Terminal(fmt.Errorf("poll the %s of %s (%s): %w", verb(event), r.LogicalID, r.Type, lost))
+		return nil, retry.Terminal(fmt.Errorf("poll the %s of %s (%s): %w", verb(event), r.LogicalID, r.Type, pollErr))
 	}
 	switch owner, err := p.Owner(ctx, r, *event.Identifier); {
 	case event.Operation == types.OperationCreate && owner != "" && owner == r.OwnerTag,
 		event.Operation == types.OperationDelete && errors.Is(err, provider.ErrNotFound):
 		return event, nil
 	case err != nil && !errors.Is(err, provider.ErrNotFound):
-		lost = errors.Join(lost, err)
+		pollErr = errors.Join(pollErr, err)
 	}
-	return nil, retry.Terminal(fmt.Errorf("poll the %s of %s (%s): %w", verb(event), r.LogicalID, r.Type, lost))
+	return nil, retry.Terminal(fmt.Errorf("poll the %s of %s (%s): %w", verb(event), r.LogicalID, r.Type, pollErr))
 }
 
 // cancel cancels an operation that timed out.
-func (p *Provider) cancel(ctx context.Context, r *provider.Request, late *TimeoutError) {
-	if err := p.Cancel(ctx, r, late.RequestToken); err != nil {
+func (p *Provider) cancel(ctx context.Context, r *provider.Request, timeout *TimeoutError) {
+	if err := p.Cancel(ctx, r, timeout.RequestToken); err != nil {
 		notice(r, err.Error())
 	}
 }

@@ -202,7 +202,7 @@ func TestResumedRequestReportsActualOutcomeAfterTimeout(t *testing.T) {
 	}
 }
 
-func TestOperationIsCancelledAfterItsTypeTimeout(t *testing.T) {
+func TestOperationIsCancelledAfterTheTimeoutForItsResourceType(t *testing.T) {
 	for typeName, limit := range map[string]time.Duration{workgroup: 15 * time.Minute, "AWS::EKS::Cluster": 30 * time.Minute} {
 		bubble(t, func(t *testing.T) {
 			w := newWorld(t, 100*time.Hour)
@@ -236,7 +236,7 @@ func TestTimeoutOptionExtendsAResumedRequest(t *testing.T) {
 	})
 }
 
-func TestAnotherCallersRequestIsNotCancelledOnTimeout(t *testing.T) {
+func TestRequestFromAnotherCallerIsNotCancelledOnTimeout(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, time.Hour)
 		r, _ := startCreate(t, w)

@@ -18,11 +18,11 @@ func (p *Provider) Unprotect(ctx context.Context, r *provider.Request) error {
 	}
 	protection := catalog.Of(r.Type).Protection
 	ops := []any{operation("add", "/"+protection.Property, protection.Off.Value())}
-	brief := *r
-	brief.Token = ""
+	withoutToken := *r
+	withoutToken.Token = ""
 	ctx = withAllowance(ctx, protectionAllowance)
 	for attempt := 1; ; attempt++ {
-		_, err := p.patch(ctx, &brief, ops)
+		_, err := p.patch(ctx, &withoutToken, ops)
 		// An EC2 instance may briefly reject the patch while it changes state.
 		if err == nil || r.Type != "AWS::EC2::Instance" || attempt == 5 {
 			return err

@@ -13,7 +13,7 @@ import (
 // turns it off.
 func TestEveryDeletionProtectionPropertyCanBeDisabled(t *testing.T) {
 	protects := regexp.MustCompile(`(Delet|Terminat)[a-z]*Protect|DisableApiTermination`)
-	besides := []string{ // properties that need no catalog entry
+	exceptions := []string{ // properties that need no catalog entry
 		// DeletionProtectionCheck only configures a check that runs during the delete.
 		"AWS::AppConfig::ConfigurationProfile DeletionProtectionCheck",
 		"AWS::AppConfig::Environment DeletionProtectionCheck",
@@ -22,7 +22,7 @@ func TestEveryDeletionProtectionPropertyCanBeDisabled(t *testing.T) {
 	for _, name := range schema.Names() {
 		typ, _ := schema.Lookup(name)
 		for property := range typ.Properties {
-			if !protects.MatchString(property) || slices.Contains(besides, name+" "+property) {
+			if !protects.MatchString(property) || slices.Contains(exceptions, name+" "+property) {
 				continue
 			}
 			if p := catalog.Of(name).Protection; p.Property != property || p.Off.Value() == nil || !Protects(name) {

@@ -60,7 +60,7 @@ var signature = regexp.MustCompile(`(?i)(X-Amz-(?:Signature|Security-Token|Crede
 
 // maskSignature masks the ResponseURL signature in handler output. Many handlers log that URL,
 // which would let anyone who reads the log write to the state bucket.
-func maskSignature(said string) string { return signature.ReplaceAllString(said, "${1}***") }
+func maskSignature(output string) string { return signature.ReplaceAllString(output, "${1}***") }
 
 const checkLogAdvice = "check the handler's log in CloudWatch, fix the handler or the resource's properties, and rerun the command"
 

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestHandlerUploadReturnValueOrErrorDecidesCreateResult(t *testing.T) {
+func TestCreateSucceedsOrFailsAccordingToHowTheHandlerResponds(t *testing.T) {
 	props := `{"ServiceToken":"` + token + `"}`
 	for _, c := range []struct {
 		rule    string
@@ -150,8 +150,8 @@ func TestHandlerUploadReturnValueOrErrorDecidesCreateResult(t *testing.T) {
 					w.t.Errorf("want it to take %s, took %s", c.took, took)
 				}
 				for _, text := range c.says {
-					if said := strings.Join(w.notices, "\n"); strings.Count(said, text) != 1 || strings.Contains(said, "s3cret") {
-						w.t.Errorf("want %q said once, and no secret, got %q", text, said)
+					if logged := strings.Join(w.notices, "\n"); strings.Count(logged, text) != 1 || strings.Contains(logged, "s3cret") {
+						w.t.Errorf("want %q said once, and no secret, got %q", text, logged)
 					}
 				}
 				if len(w.events) != c.events {
@@ -218,7 +218,7 @@ func TestResponseURLSignatureIsMasked(t *testing.T) {
 				w.handle = func(e *value.Object) reply { return handle(w, e, e.String("ResponseURL")) }
 				_, err := w.provider(0).Create(w.t.Context(), w.request(`{"ServiceToken": "`+token+`"}`))
 				_, signed, _ := strings.Cut(w.events[0].String("ResponseURL"), "X-Amz-Signature=")
-				if said := fmt.Sprint(err, w.notices); strings.Contains(said, signed) || !strings.Contains(said, "X-Amz-Signature=***") {
+				if logged := fmt.Sprint(err, w.notices); strings.Contains(logged, signed) || !strings.Contains(logged, "X-Amz-Signature=***") {
 					w.t.Error(err)
 				}
 			})

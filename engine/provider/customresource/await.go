@@ -52,13 +52,13 @@ func budgetOf(r *provider.Request, e event) (budget, error) {
 
 // await polls the S3 object behind the ResponseURL until the handler has uploaded a valid response
 // to it.
-func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Sent, said *invocation, b budget) (*answer, error) {
+func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Sent, invoked *invocation, b budget) (*answer, error) {
 	start := time.Now()
 	end := start.Add(b.limit)
 	delay := 2 * time.Second
 	var failing time.Time // when reads began to fail; zero while they succeed
 	var unusable string   // why the uploaded response is invalid
-	unshown := said.mayExplainSilence()
+	shouldShowLog := invoked.mayExplainSilence()
 	for n := 1; ; n++ {
 		body, err := p.Responses.Read(ctx, s.ResponseKey)
 		switch {
@@ -70,7 +70,7 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 					notice(r, fmt.Sprintf("%s (%s): its handler's response is %d bytes; the CloudFormation limit is 4096", r.LogicalID, r.Type, len(body)))
 				}
 				a, err := read(r, s.RequestID, o)
-				return p.finish(ctx, r, e, s, said, a, err)
+				return p.finish(ctx, r, e, s, invoked, a, err)
 			}
 			if why != unusable {
 				unusable = why
@@ -88,20 +88,20 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 		left := time.Until(end)
 		if left <= 0 {
 			if b.fallback != nil {
-				return p.finish(ctx, r, e, s, said, b.fallback.answer, b.fallback.err)
+				return p.finish(ctx, r, e, s, invoked, b.fallback.answer, b.fallback.err)
 			} else if !failing.IsZero() {
 				// The response cannot be read, but it may exist or still arrive. Leave the request
 				// pending instead of reporting a timeout.
 				return nil, p.openError(r, e, s, fmt.Errorf("read the response: %w", err))
 			}
-			return p.finish(ctx, r, e, s, said, nil, &TimeoutError{
+			return p.finish(ctx, r, e, s, invoked, nil, &TimeoutError{
 				LogicalID: r.LogicalID, Type: r.Type, Request: e.requestType, After: b.limit, Unusable: unusable,
 			})
 		}
-		if unshown && time.Since(start) >= showLogAfter {
-			notice(r, withLogGroup(fmt.Sprintf("%s (%s): its handler returned without sending a response; still waiting", r.LogicalID, r.Type), said.logGroup))
-			said.showLog(r)
-			unshown = false
+		if shouldShowLog && time.Since(start) >= showLogAfter {
+			notice(r, withLogGroup(fmt.Sprintf("%s (%s): its handler returned without sending a response; still waiting", r.LogicalID, r.Type), invoked.logGroup))
+			invoked.showLog(r)
+			shouldShowLog = false
 		}
 		if n%10 == 0 {
 			notice(r, fmt.Sprintf("%s (%s): waiting for its handler's response for %s", r.LogicalID, r.Type, time.Since(start).Round(time.Second)))
@@ -137,21 +137,21 @@ func response(body []byte) (o *value.Object, why string) {
 
 // finish concludes a request whose outcome is known. It deletes the response object unless
 // KeepResponses is set, and adds the handler's log to a failure.
-func (p *Provider) finish(ctx context.Context, r *provider.Request, e event, s Sent, said *invocation, a *answer, err error) (*answer, error) {
+func (p *Provider) finish(ctx context.Context, r *provider.Request, e event, s Sent, invoked *invocation, a *answer, err error) (*answer, error) {
 	if !p.KeepResponses {
 		p.deleteResponse(ctx, r, s)
 	}
 	var failed *FailedError
 	if errors.As(err, &failed) {
 		failed.Request = e.requestType
-		failed.Denied, failed.inLog = denied(failed.Reason, said)
+		failed.Denied, failed.inLog = denied(failed.Reason, invoked)
 		if failed.Denied == "" || failed.inLog {
-			failed.Log, failed.LogGroup = said.showLog(r)
+			failed.Log, failed.LogGroup = invoked.showLog(r)
 		}
 	} else if crash, ok := errors.AsType[*FunctionError](err); ok {
-		crash.Log, crash.LogGroup = said.showLog(r)
+		crash.Log, crash.LogGroup = invoked.showLog(r)
 	} else if timeout, ok := errors.AsType[*TimeoutError](err); ok {
-		timeout.Log, timeout.LogGroup = said.showLog(r)
+		timeout.Log, timeout.LogGroup = invoked.showLog(r)
 	}
 	return a, err
 }

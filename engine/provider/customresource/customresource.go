@@ -196,11 +196,11 @@ func (p *Provider) deliver(ctx context.Context, r *provider.Request, e event) (*
 	}
 	for k := 0; ; k++ {
 		a, err := p.sendOnce(ctx, r, e, budget)
-		var early *undelivered
-		if !errors.As(err, &early) || early.again == nil || k >= early.again.Retries {
+		var notDelivered *undelivered
+		if !errors.As(err, &notDelivered) || notDelivered.again == nil || k >= notDelivered.again.Retries {
 			return a, err
 		}
-		if err := pause(ctx, r, early.again.Delay(k), err); err != nil {
+		if err := pause(ctx, r, notDelivered.again.Delay(k), err); err != nil {
 			return nil, err
 		}
 	}
@@ -223,25 +223,25 @@ func (p *Provider) sendOnce(ctx context.Context, r *provider.Request, e event, b
 	}
 	body := e.body(r, s.RequestID, url)
 	token := r.Properties.String("ServiceToken")
-	var said *invocation
+	var invoked *invocation
 	if isTopic(token) {
 		err = publish(ctx, r, token, body)
 	} else {
-		said, err = invoke(ctx, r, token, body)
+		invoked, err = invoke(ctx, r, token, body)
 	}
-	if early := (*undelivered)(nil); errors.As(err, &early) || errors.As(err, new(*retry.InterruptedError)) {
+	if notDelivered := (*undelivered)(nil); errors.As(err, &notDelivered) || errors.As(err, new(*retry.InterruptedError)) {
 		p.drop(ctx, r, s)
 		return nil, err
 	}
-	if said != nil {
-		b = said.budget(r, b)
+	if invoked != nil {
+		b = invoked.budget(r, b)
 	}
 	if err != nil {
 		notice(r, fmt.Sprintf("%v; the handler may have run, so waiting for its response", err))
 	}
-	a, awaitErr := p.await(ctx, r, e, s, said, b)
+	a, awaitErr := p.await(ctx, r, e, s, invoked, b)
 	if open, ok := errors.AsType[*OpenError](awaitErr); ok && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		open.Log, open.LogGroup = said.showLog(r)
+		open.Log, open.LogGroup = invoked.showLog(r)
 	}
 	if time.Now().After(until) && errors.As(awaitErr, new(*TimeoutError)) {
 		awaitErr = fmt.Errorf("%w; the response URL expired with this run's credentials at %s", awaitErr, until.UTC().Format(time.TimeOnly+" UTC"))
@@ -258,9 +258,9 @@ const longestInvocation = 15 * time.Minute
 // prepare creates the response object and its URL, and concurrently calls Sending. Both must finish
 // before the request is sent. On error, a non-empty URL means that the object was created.
 func (p *Provider) prepare(ctx context.Context, r *provider.Request, e event, s Sent, b budget) (url string, until time.Time, err error) {
-	told := make(chan error, 1)
+	sendingErr := make(chan error, 1)
 	go func() {
-		told <- routine.Try(func() error {
+		sendingErr <- routine.Try(func() error {
 			if p.Sending == nil {
 				return nil
 			}
@@ -272,7 +272,7 @@ func (p *Provider) prepare(ctx context.Context, r *provider.Request, e event, s 
 		url, until, err = p.Responses.Open(ctx, s.ResponseKey, max(2*time.Hour, b.limit+5*time.Minute))
 		return err
 	})
-	if err := errors.Join(err, <-told); err != nil {
+	if err := errors.Join(err, <-sendingErr); err != nil {
 		return url, until, fmt.Errorf("prepare the response of %s (%s): %w", r.LogicalID, r.Type, retry.Terminal(err))
 	}
 	if time.Until(until) < min(b.limit, longestInvocation) {

@@ -55,20 +55,20 @@ var (
 // newUndelivered wraps the error of a request that did not reach its handler, and chooses the schedule, if
 // any, on which to resend the request.
 func newUndelivered(r *provider.Request, err error) error {
-	early := &undelivered{err: err}
+	notDelivered := &undelivered{err: err}
 	classifier := retry.Classifier{Caller: r.Session.CallerARN()}
 	switch class := classifier.Of(err); {
 	case classifier.CallerDenied(err):
 	case provider.HasCode(err, wakingCodes...):
-		early.again = &wakingSchedule
+		notDelivered.again = &wakingSchedule
 	case provider.HasCode(err, temporaryStartCodes...):
-		early.again = &retry.Generic
+		notDelivered.again = &retry.Generic
 	case class == retry.Propagation, contains(err.Error(), "no identity-based policy allows", "not in the state functionactive") != "":
-		early.again = &retry.PropagationProbe
+		notDelivered.again = &retry.PropagationProbe
 	case class == retry.Throttle: // CloudFormation also retries when the function is busy
-		early.again = &retry.Generic
+		notDelivered.again = &retry.Generic
 	}
-	return early
+	return notDelivered
 }
 
 // An invocation is the synchronous result of a Lambda Invoke call.
@@ -112,11 +112,11 @@ func invoke(ctx context.Context, r *provider.Request, function string, body []by
 		}
 		return nil, newUndelivered(r, err)
 	}
-	said := &invocation{payload: out.Payload, functionError: aws.ToString(out.FunctionError), logGroup: logGroup}
+	invoked := &invocation{payload: out.Payload, functionError: aws.ToString(out.FunctionError), logGroup: logGroup}
 	if log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult)); err == nil {
-		said.log = string(log)
+		invoked.log = string(log)
 	}
-	return said, nil
+	return invoked, nil
 }
 
 // ready waits until the function is active and its last update has finished. Errors include the
@@ -153,8 +153,8 @@ func ready(ctx context.Context, r *provider.Request, function string) (logGroup 
 	if errors.Is(err, provider.ErrDraining) {
 		return "", &retry.InterruptedError{Last: err}
 	}
-	var early *undelivered
-	if err != nil && !errors.As(err, &early) {
+	var notDelivered *undelivered
+	if err != nil && !errors.As(err, &notDelivered) {
 		err = &undelivered{err: err}
 	}
 	return logGroup, err

@@ -10,8 +10,8 @@ import (
 type Selection = app.Selection
 
 // StackFeatures selects the CloudFormation behaviors that a deploy reproduces, such as applying
-// stack tags to resources. The zero value turns them all off, and a plan then only warns about the
-// differences from CloudFormation.
+// stack tags to resources. The zero value turns them all off. A plan then warns about some of the
+// differences from CloudFormation, such as stack tags that are not applied.
 type StackFeatures = app.StackFeatures
 
 // OmittedParameters selects whether a template parameter that a run does not pass gets its default
@@ -49,7 +49,7 @@ func (e *Engine) CheckNames(names ...string) error {
 // meantime. The requests to the bucket stop if work fails or is cancelled.
 //
 // A failure to open the bucket is not returned, so that errors in the app are reported first. The
-// next command tries to open the bucket again.
+// next Engine method that needs the bucket tries to open it again.
 func (e *Engine) Beside(ctx context.Context, work func(context.Context) error) error {
 	return app.Beside(ctx, e.env, work)
 }

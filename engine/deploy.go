@@ -15,7 +15,7 @@ import (
 //   - ResourceTimeout and StackConcurrency: required. The CLI uses 30 minutes and 4.
 //   - DryRun: plan without changing anything.
 //   - Moves: the resources that changed their stack or logical ID; see [ParseMoves].
-//   - LoseData: allows the deletion of data stores, such as tables and buckets.
+//   - LoseData: the data stores, such as tables and buckets, that may be replaced or deleted.
 //
 // Pass the options to [ApplyBehaviorVersion]. For all fields, see [deploy.DeployOptions].
 type DeployOptions = deploy.DeployOptions

@@ -41,7 +41,9 @@ func network(resourceType string, p *value.Object) []Rule {
 			out = append(out, Rule{Kind: Network, Who: "the internet", What: "connections through " + plan.Readable(p.Value("GatewayId")), On: plan.Readable(p.Value("RouteTableId"))})
 		}
 	case "AWS::EC2::SubnetRouteTableAssociation":
-		if subnet := p.String("SubnetId"); subnet != "" { // a subnet without an ID is new, and has no resources to expose yet
+		// A SubnetId that is still an unresolved reference means a new subnet, which has no
+		// resources to expose yet.
+		if subnet := p.String("SubnetId"); subnet != "" {
 			out = append(out, Rule{Kind: Network, Who: "destinations of " + plan.Readable(p.Value("RouteTableId")), What: "connections", On: subnet})
 		}
 	case "AWS::EC2::SubnetNetworkAclAssociation":

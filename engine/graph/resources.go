@@ -102,9 +102,9 @@ func addHandlerPolicies(resources []Resource, waits Edges) {
 		}
 		seen := map[string]bool{r.LogicalID: true}
 		next := Mentioned(r.Properties.Value("ServiceToken"))
-		// Search four levels deep from the ServiceToken. The handler function leads to other
-		// functions through its environment variables and its role's policies, possibly by way of a
-		// state machine.
+		// Follow references at most four levels deep from the ServiceToken, to find the functions
+		// that the handler may call. They are named in its environment variables and its role's
+		// policies, or in a state machine that those refer to.
 		for range 4 {
 			var found []string
 			for _, id := range next {

@@ -36,7 +36,7 @@ func (n Counts) Add(m Counts) {
 func (p *Plan) Changed() bool { return len(p.Cleanup) > 0 || p.Approvable() }
 
 // Approvable reports whether the plan has changes for a reviewer to approve. Unlike [Plan.Changed],
-// it ignores p.Cleanup, which only removes resources that earlier runs left behind.
+// it ignores p.Cleanup, which only finishes the work of earlier runs.
 func (p *Plan) Approvable() bool {
 	return len(p.Outputs)+len(p.Moves) > 0 || slices.ContainsFunc(p.Children, (*Plan).Changed) ||
 		slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != NoChange })

@@ -55,7 +55,7 @@ type Resource struct {
 	Unresolved []string // properties that are unknown at plan time, even if they contain no intrinsic
 	Secret     []string // properties that must not be displayed
 	Supplied   []string // properties that use a NoEcho parameter passed to this run
-	Uncertain  []string // properties that an earlier run sent to AWS without learning the outcome
+	Uncertain  []string // properties that an earlier run sent to AWS, with an unknown outcome
 }
 
 // A Reference refers to another resource: by Ref if Attribute is "", otherwise by Fn::GetAtt. An

@@ -123,9 +123,9 @@ func (c *computation) output(name string, o Output, export bool) (OutputChange, 
 func (c *computation) changing(refs []Reference) bool {
 	return slices.ContainsFunc(refs, func(ref Reference) bool {
 		r := c.byID[ref.LogicalID]
-		// A resource that is provisioned through CloudFormation counts as changing even if it has
-		// no planned change. Its attributes become known only during the first deploy that refers
-		// to them.
+		// A resource that the CloudFormation provider manages counts as changing even if it has no
+		// planned change, because that provider obtains an attribute only during the first deploy
+		// that refers to it.
 		return r != nil && (r.Action != NoChange || r.Route.ProvisionedBy == state.ByCloudFormation)
 	})
 }

@@ -76,9 +76,9 @@ type Plan struct {
 	Outputs       []OutputChange
 	Children      []*Plan // the plans of nested stacks, if requested
 	// Cleanup lists the resources that unfinished runs left behind, which the deploy will delete or
-	// retain. They are replaced resources that await deletion, and resources whose create never got
-	// a response. The latter have no PhysicalID and may not exist. A logical ID can appear several
-	// times, and also in Changes.
+	// retain. They are replaced resources that await deletion, and resources from creates whose
+	// result was never saved. The latter have no PhysicalID and may not exist. A logical ID can
+	// appear several times, and also in Changes.
 	Cleanup []*Change
 	// Moves lists the resources that move into, out of or within a top-level stack and its nested
 	// stacks. Changes is relative to the state after the moves.
@@ -173,8 +173,9 @@ func (c *Change) OldType() string { return cmp.Or(c.Retyped, c.Type) }
 
 // A PropertyChange is a difference in one top-level property.
 type PropertyChange struct {
-	Path       string // the property's name
-	Old, New   any    // the whole old and new values; HasOld and HasNew say whether each is present
+	Path string // the property's name
+	// Old and New are the whole values. An absent one is nil, with HasOld or HasNew unset.
+	Old, New   any
 	HasOld     bool
 	HasNew     bool
 	Replaces   bool // requires replacement

@@ -91,10 +91,10 @@ func (r *row) propagateFrom(producer *row) bool {
 	return changed
 }
 
-// setPredicted sets a desired property to v, in which the references that will change are
-// unevaluated. The previous value is kept in [Change.Behind], so that the plan's digest still
-// covers it. A nested stack's property is left as it is, because its parameters are tracked
-// individually.
+// setPredicted sets a desired property to v, the result of [unresolve], so that the plan does not
+// show values that this deploy will make outdated. The previous value is kept in [Change.Behind],
+// so that the plan's digest still covers it. A nested stack's property is left as it is, because
+// its parameters are tracked individually.
 func (r *row) setPredicted(property string, v any) {
 	if _, noted := r.Behind[property]; !noted {
 		r.Note(property, r.Desired.Value(property))

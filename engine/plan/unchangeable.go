@@ -7,9 +7,9 @@ import (
 )
 
 // Unchangeable returns the changed properties that AWS cannot update in place, and for which
-// CloudFormation fails the update instead of replacing the resource. It returns nil if the resource
-// is also replaced for another reason. always reports whether the user must allow the replacement
-// even if data protection is off.
+// CloudFormation fails the update instead of replacing the resource. The plan has a replacement for
+// such a change. The list is nil if the resource is also replaced for another reason. always
+// reports whether the user must allow the replacement even if data protection is off.
 func (c *Change) Unchangeable() (properties []string, always bool) {
 	if c.Recreate != "" {
 		return nil, false

@@ -274,7 +274,7 @@ type Pending struct {
 	Type       string `json:"type"`
 	PhysicalID string `json:"physicalId,omitempty"`
 	Change     string `json:"change"`    // create, update or delete
-	Stage      string `json:"stage"`     // "sent" (no response), "accepted" (in progress) or "settling" (stabilizing)
+	Stage      string `json:"stage"`     // "sent" (no response saved), "accepted" (in progress) or "settling" (stabilizing)
 	StartedAt  int64  `json:"startedAt"` // Unix milliseconds
 }
 

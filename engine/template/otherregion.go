@@ -8,9 +8,10 @@ import (
 )
 
 // A dynamic reference that identifies a secret by name, not by ARN, carries no region. If a
-// resource gets such a reference from the output of a stack in another region, it is resolved in
-// that region. The reference must not be passed on from there: a later lookup from state would use
-// this stack's region, and could return a different secret with the same name.
+// resource gets such a reference from the output of a stack in another region, the reference is
+// resolved in that other region. It must not be passed on, for example through an output: a later
+// lookup from state would use this stack's region, and could return a different secret with the
+// same name.
 
 // received identifies a dynamic reference that a resource got from another region.
 type received struct{ logicalID, reference string }

@@ -106,8 +106,8 @@ func (e *evaluation) origins(v any) string {
 		}
 		origin, err := w.Origin(e.context, read.LogicalID, read.Attribute)
 		if err != nil {
-			// Without this hash, the property's fingerprint differs from the one in state, so the
-			// plan shows a change.
+			// Omit the hash of the secret attributes. The property's fingerprint (see
+			// [Scope.Sources]) then differs from the one in state, so the plan shows a change.
 			return ""
 		}
 		all = append(all, origin)

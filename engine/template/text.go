@@ -123,8 +123,8 @@ func text(v any) (any, error) {
 }
 
 // plain returns the plaintext of a scalar, for intrinsic functions that need its content, such as
-// Fn::Split. mark is not nil if the scalar is secret; pass it to [Scope.derive] to keep the
-// function's result secret.
+// Fn::Split. If mark is not nil, the scalar is secret, and the function's result must also be
+// marked as secret with [Scope.derive].
 func plain(v any) (s string, mark *marked, err error) {
 	v, err = text(v)
 	if err != nil {

@@ -82,7 +82,7 @@ func (a *adviser) warnOfUnselected(ctx context.Context, p *proposal) {
 		if !a.account.InApp(name) || slices.Contains(regional.Selected, name) || slices.Contains(regional.Elsewhere, name) {
 			continue
 		}
-		removed := slices.DeleteFunc(storesIn(a.stateOf(ctx, name)[name]), func(id string) bool { return regional.Types[plan.Location{Stack: name, LogicalID: id}] != "" })
+		removed := slices.DeleteFunc(dataStoresIn(a.stateOf(ctx, name)[name]), func(id string) bool { return regional.Types[plan.Location{Stack: name, LogicalID: id}] != "" })
 		if len(removed) > 0 {
 			p.stack.report.Warn("stack %s is not selected, and no longer declares %s. If they moved to another stack without a mapping, that stack gets empty ones and the data stays in %[1]s",
 				name, strings.Join(removed, ", "))
@@ -107,9 +107,9 @@ func (a *adviser) possibleSourceStacks(p *proposal) (names []string) {
 	return names
 }
 
-// storesIn returns the sorted logical IDs of the data stores in a stack whose removal the user must
+// dataStoresIn returns the sorted logical IDs of the data stores in a stack whose removal the user must
 // confirm.
-func storesIn(record *state.Record) []string {
+func dataStoresIn(record *state.Record) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(record.LogicalIDs())), func(id string) bool { return !plan.RemovalNeedsConsent(record.Row(id).ResourceType) })
 }
 

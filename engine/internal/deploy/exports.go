@@ -30,7 +30,7 @@ type ExportInUseError struct {
 }
 
 func (e *ExportInUseError) Error() string {
-	text := fmt.Sprintf("stack %s in %s cannot remove or change exports that are in use: %s", e.Stack, e.Region, e.uses())
+	text := fmt.Sprintf("stack %s in %s cannot remove or change exports that are in use: %s", e.Stack, e.Region, e.describeConflicts())
 	if e.Late {
 		text += "; this was detected after its resources were deployed, and replaced resources were not deleted"
 	}
@@ -52,8 +52,8 @@ func (e *ExportInUseError) Remedy() string {
 		"imports first, while the CDK's exportValue keeps the export"
 }
 
-// uses describes the change to each export and lists its importers.
-func (e *ExportInUseError) uses() string {
+// describeConflicts describes the change to each export and lists its importers.
+func (e *ExportInUseError) describeConflicts() string {
 	var parts []string
 	for _, part := range []struct {
 		names []string
@@ -268,14 +268,14 @@ func (g exportGuard) refuse(inUse *ExportInUseError) error {
 	}
 	text := "exports in use are affected: "
 	if slices.ContainsFunc(inUse.Consumers, func(c state.Consumer) bool { return !g.deployedLater(c) }) {
-		text += inUse.uses() + "; deploy the importing stacks next. Set exports-in-use: refuse to fail such deploys"
+		text += inUse.describeConflicts() + "; deploy the importing stacks next. Set exports-in-use: refuse to fail such deploys"
 	} else {
 		var importers []string
 		for _, c := range inUse.Consumers {
 			importers = append(importers, c.Stack)
 		}
 		text += "this run also deploys their importers (" + strings.Join(importers, ", ") + ")"
-		cp.Report.Detail("%s", inUse.uses())
+		cp.Report.Detail("%s", inUse.describeConflicts())
 	}
 	if !slices.Contains(cp.Report.Snapshot().Warnings, text) { // the checks before and after the updates may both find the conflict
 		cp.Report.Warn("%s", text)

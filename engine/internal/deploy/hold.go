@@ -90,13 +90,13 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 			return c.unreadable && listed || trace.uses(ctx, c, in, identifiers[in])
 		})
 		needs := closure(uses, leaving, func(a, b *converge.Leaving) bool { return a.DependsOn(b) || b.DependsOn(a) })
-		lasting := s.target.Features.HoldForAllConsumers
+		holdForAll := s.target.Features.HoldForAllConsumers
 		switch {
-		case inRun && (len(uses) > 0 || listed || d.readsOldOutput(ctx, c)), !lasting && listed && len(uses) > 0:
+		case inRun && (len(uses) > 0 || listed || d.readsOldOutput(ctx, c)), !holdForAll && listed && len(uses) > 0:
 			h.awaited, needs = append(h.awaited, c.Stack), leaving
 		case len(deletesAmong(needs)) == 0:
 			continue
-		case !lasting:
+		case !holdForAll:
 			// If the consumer reads an output that the plan changes, the plan checks have already
 			// warned of it.
 			if !d.readsOldOutput(ctx, c) || len(d.plan.Plan.Outputs) == 0 {
@@ -174,8 +174,8 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []refgraph.Stack) []*converge.Leaving {
 	s := d.stack
 	for _, in := range deletesAmong(kept) {
-		claimant := d.resourceNeedingName(in, consumers)
-		if claimant == "" || !slices.Contains(kept, in) {
+		newResource := d.resourceNeedingName(in, consumers)
+		if newResource == "" || !slices.Contains(kept, in) {
 			continue
 		}
 		released := closure([]*converge.Leaving{in}, kept, func(dependent, member *converge.Leaving) bool {
@@ -185,7 +185,7 @@ func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []
 		})
 		kept = where(kept, func(other *converge.Leaving) bool { return !slices.Contains(released, other) })
 		s.report.Warn("%s: deleted before %s is deployed, because %s needs the name of %s",
-			describeInstances(deletesAmong(released)), describeStacks(consumers, s.target.Node(s.env)), claimant, in.Path)
+			describeInstances(deletesAmong(released)), describeStacks(consumers, s.target.Node(s.env)), newResource, in.Path)
 	}
 	return kept
 }

@@ -78,7 +78,7 @@ func Detect(ctx context.Context, account, region string, stacks []Planned, known
 		from.outside = false
 		d.pair(from, find(d.created, m.To, m))
 	}
-	evident := [][]test{
+	reliable := [][]test{
 		{d.sameProperties}, {sameID, d.sameProperties}, {d.sameConstruct, d.sameProperties}, {sameStack, d.sameProperties},
 		{d.sameConstruct, d.involvesNoData},
 	}
@@ -89,7 +89,7 @@ func Detect(ctx context.Context, account, region string, stacks []Planned, known
 	// Each new pair is evidence for further pairs, so start again from the most reliable rule
 	// whenever a rule finds one.
 	for more := true; more; {
-		if more = slices.ContainsFunc(evident, d.pairUnique); !more {
+		if more = slices.ContainsFunc(reliable, d.pairUnique); !more {
 			d.guessing = true
 			more = slices.ContainsFunc(guesses, d.pairUnique)
 		}

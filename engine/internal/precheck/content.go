@@ -57,7 +57,7 @@ type quota struct {
 // checkLimits warns of each AWS limit that the plan exceeds. The warning names the last changed
 // resource that counts against the limit.
 func (s *pass) checkLimits() {
-	parts, culprits, packageSize := map[quota]map[string]int64{}, map[quota]*resource{}, s.packageSizes()
+	parts, lastChanged, packageSize := map[quota]map[string]int64{}, map[quota]*resource{}, s.packageSizes()
 	for _, r := range s.resources {
 		for _, u := range probe.Usages(r.Type, r.new) {
 			if staterow.HasSecret(u.Of) {
@@ -68,7 +68,7 @@ func (s *pass) checkLimits() {
 				q.owner = value.JSON(r.ref())
 			}
 			if r.written() {
-				culprits[q], u.Size = r, u.Size+packageSize(u.Asset)
+				lastChanged[q], u.Size = r, u.Size+packageSize(u.Asset)
 				if u.Asset != "" {
 					u.Size += r.layerSize(packageSize)
 				}
@@ -79,7 +79,7 @@ func (s *pass) checkLimits() {
 			parts[q][u.Part] = u.Size
 		}
 	}
-	for q, r := range culprits {
+	for q, r := range lastChanged {
 		var total int64
 		for _, size := range parts[q] {
 			total += size

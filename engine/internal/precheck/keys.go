@@ -27,8 +27,8 @@ func (r *resource) newKey() (probe.Key, bool) {
 	// A replacement that is created before the old resource is deleted conflicts with it if the
 	// unique value is unchanged. Names are excluded, because the planner checks replacements that
 	// keep their name.
-	asksAgain := r.created() && !key.IsName && !key.Adopts && !r.plan.Stack().Target.MayDeleteFirst(r.cloud.Router(), r.Change)
-	return key, asksAgain || r.OldType() != r.Type || !plan.Equal(nil, key.Values(r.old), key.Values(r.new))
+	conflictsWithOld := r.created() && !key.IsName && !key.Adopts && !r.plan.Stack().Target.MayDeleteFirst(r.cloud.Router(), r.Change)
+	return key, conflictsWithOld || r.OldType() != r.Type || !plan.Equal(nil, key.Values(r.old), key.Values(r.new))
 }
 
 // mayRefuse reports whether a unique value must be looked up in AWS even without Options.Predict,

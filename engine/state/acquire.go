@@ -68,12 +68,12 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	// the lock without knowing it, and would never release it.
 	writing, cancel := withResponseGrace(ctx)
 	defer cancel()
-	l, met, err := k.tryWriteLock(writing, opt)
-	if met == nil {
+	l, existing, err := k.tryWriteLock(writing, opt)
+	if existing == nil {
 		return l, nil, err
 	}
-	held := k.heldBy(opt, met.record)
-	old := met.record
+	held := k.heldBy(opt, existing.record)
+	old := existing.record
 	if old == nil || !old.Expired(held.Seen) {
 		return nil, held, nil
 	}
@@ -83,7 +83,7 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	// If the expired lock belongs to a destroy, it is the only sign that resources in state may
 	// have been deleted. Record that in pending.json before removing the lock, because this run may
 	// die before it holds the new one.
-	switch err := k.recordInterruptedDestroy(ctx, *old, met.etag); {
+	switch err := k.recordInterruptedDestroy(ctx, *old, existing.etag); {
 	case contended(err):
 		return nil, held, nil
 	// The state file or pending.json is unreadable. Warn and continue, because the user needs the
@@ -95,7 +95,7 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	}
 	writing, cancel = withResponseGrace(ctx)
 	defer cancel()
-	err = k.store.removeIf(writing, k.key(lockName), met.etag)
+	err = k.store.removeIf(writing, k.key(lockName), existing.etag)
 	switch {
 	case contended(err), errors.Is(err, errAbsent):
 		return nil, held, nil // another run won the race
@@ -105,10 +105,10 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	case err != nil:
 		return nil, nil, err
 	}
-	l, met, err = k.tryWriteLock(writing, opt)
+	l, existing, err = k.tryWriteLock(writing, opt)
 	switch {
-	case met != nil:
-		return nil, k.heldBy(opt, met.record), nil
+	case existing != nil:
+		return nil, k.heldBy(opt, existing.record), nil
 	case err != nil:
 		return nil, nil, err
 	}
@@ -150,22 +150,22 @@ func (k *Stack) tryWriteLock(ctx context.Context, opt LockOptions) (*Lock, *lock
 			return nil, nil, err
 		}
 		// The existing lock may be ours, written by a request whose response was lost.
-		met := &lockConflict{}
+		existing := &lockConflict{}
 		var readErr error
-		met.record, met.etag, readErr = k.peek(ctx)
+		existing.record, existing.etag, readErr = k.peek(ctx)
 		if readErr != nil && (ctx.Err() != nil || isTransient(readErr)) {
 			opt.Warn(fmt.Sprintf("S3 did not confirm whether the lock of %s %s in %s was acquired; if so, it expires at %s, or remove it with force-unlock",
 				opt.Subject, printable(k.Name), printable(k.Region), r.Expires.UTC().Format(time.RFC3339)))
 		}
 		switch {
-		case readErr == nil && met.record != nil && met.record.same(r):
-			etag = met.etag
+		case readErr == nil && existing.record != nil && existing.record.same(r):
+			etag = existing.etag
 		case !contended(err):
 			return nil, nil, err
 		case readErr != nil:
 			return nil, nil, readErr
 		default:
-			return nil, met, nil
+			return nil, existing, nil
 		}
 	}
 	return &Lock{stack: k, opt: opt, record: r, etag: etag, lost: make(chan struct{}), renewNow: make(chan struct{}), announcements: make(chan announcement)}, nil, nil

@@ -137,10 +137,10 @@ func (s *batchWriter[D]) end(ctx context.Context) {
 		return
 	}
 	s.mu.Lock()
-	busy, callOff := s.busy, s.cancelWrite
+	busy, cancelWrite := s.busy, s.cancelWrite
 	s.mu.Unlock()
 	if busy != nil {
-		callOff()
+		cancelWrite()
 		<-busy
 	}
 }

@@ -133,7 +133,7 @@ func newStore(cfg aws.Config, opt Options, region string, located bool, account 
 
 // warnOnce issues each kind of warning once per run.
 func (s *Store) warnOnce(kind, text string) {
-	if _, said := s.warned.LoadOrStore(kind, true); !said {
+	if _, warned := s.warned.LoadOrStore(kind, true); !warned {
 		s.warn(text)
 	}
 }

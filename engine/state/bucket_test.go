@@ -34,7 +34,7 @@ func TestOpenLooksUpRegionAndAccountConcurrently(t *testing.T) {
 	}
 }
 
-func TestOpenFindsTheBucketRegionOrAssumesTheCallers(t *testing.T) {
+func TestOpenFindsTheBucketRegionOrUsesTheConfiguredRegion(t *testing.T) {
 	constraint := func(text string) func(http.ResponseWriter, *http.Request, http.Handler) {
 		return func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 			w.Write([]byte(`<LocationConstraint xmlns="http://s3.amazonaws.com/doc/2006-03-01/">` + text + `</LocationConstraint>`))
@@ -336,7 +336,7 @@ func TestStoreHasItsOwnConnectionPool(t *testing.T) {
 	}
 }
 
-func TestDefaultBucketLookupStaysInTheCallersAWSPartition(t *testing.T) {
+func TestDefaultBucketLookupStaysInTheConfiguredAWSPartition(t *testing.T) {
 	c := newCloud(t)
 	signatures := make(chan string, 2)
 	c.on("HeadBucket", "", 0, 2, func(w http.ResponseWriter, r *http.Request, next http.Handler) {

@@ -98,7 +98,7 @@ func TestLockIsReleasedOnlyIfItsRunIsDead(t *testing.T) {
 
 // Releasing a dead run's lock records in the create-token ledger the latest time at which that run
 // could have created a resource.
-func TestReleasingADeadRunsLockRecordsItsEndTime(t *testing.T) {
+func TestReleasingTheLockOfADeadRunRecordsWhenTheRunEnded(t *testing.T) {
 	const owner = "runner@gha-1-1-abcdef01:1"
 	for _, tt := range []struct {
 		name  string

@@ -37,12 +37,12 @@ type MalformedError struct {
 }
 
 func (e *MalformedError) Error() string {
-	const most = 5
+	const maxProblems = 5
 	shown := e.Problems
 	more := ""
-	if len(shown) > most {
-		more = fmt.Sprintf(" and %d more", len(shown)-most)
-		shown = shown[:most]
+	if len(shown) > maxProblems {
+		more = fmt.Sprintf(" and %d more", len(shown)-maxProblems)
+		shown = shown[:maxProblems]
 	}
 	if strings.HasSuffix(e.Key, "/"+recordName) {
 		more += " (" + CodeMalformed + ")"

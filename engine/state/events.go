@@ -124,9 +124,9 @@ type Run struct {
 	ctx   context.Context // for background writes
 	abort context.CancelFunc
 
-	kick chan struct{}
-	done chan struct{} // closed by Finish
-	over chan struct{} // closed when the writer exits
+	kick         chan struct{}
+	done         chan struct{} // closed by Finish
+	writerExited chan struct{} // closed when the writer exits
 
 	mu       sync.Mutex
 	body     bytes.Buffer
@@ -144,7 +144,7 @@ func (k *Stack) StartRun(ctx context.Context, opt RunOptions) *Run {
 	ctx, abort := context.WithCancel(context.WithoutCancel(ctx))
 	r := &Run{
 		stack: k, opt: opt, ctx: ctx, abort: abort,
-		kick: make(chan struct{}, 1), done: make(chan struct{}), over: make(chan struct{}),
+		kick: make(chan struct{}, 1), done: make(chan struct{}), writerExited: make(chan struct{}),
 	}
 	go r.write()
 	r.Emit(Event{EventType: RunStarted, Command: opt.Command, Region: k.Region, EngineVersion: opt.Engine, Reason: opt.Caller})
@@ -193,13 +193,13 @@ func (r *Run) Finish(ctx context.Context, result string, counts *Counts, failure
 	r.Emit(Event{EventType: RunFinished, Result: result, Counts: counts, DurationMS: &ms, Error: failure})
 	close(r.done)
 	select {
-	case <-r.over:
+	case <-r.writerExited:
 	case <-time.After(eventGrace):
 	}
 	// Cancel any background write that is still in progress. The save below writes the whole
 	// history.
 	r.abort()
-	<-r.over
+	<-r.writerExited
 	var wg routine.Group
 	var saveErr error
 	wg.Go(func() { saveErr = r.save(ctx) })
@@ -216,7 +216,7 @@ func (r *Run) Finish(ctx context.Context, result string, counts *Counts, failure
 
 // write saves events in the background until Finish.
 func (r *Run) write() {
-	defer close(r.over)
+	defer close(r.writerExited)
 	var wait <-chan time.Time
 	for {
 		select {

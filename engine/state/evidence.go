@@ -102,8 +102,8 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 	case e.ledger.matchesOwnerTag(h):
 		return Verdict{Proof: ProvedByTag}
 	}
-	var licensed bool
-	if licensed, v.Own = e.ledger.provesOwnership(h); licensed {
+	var proved bool
+	if proved, v.Own = e.ledger.provesOwnership(h); proved {
 		return Verdict{Proof: ProvedByIntent}
 	}
 	unread(e.ledger.Err())
@@ -225,12 +225,12 @@ func (l *Ledger) matchesOwnerTag(h Holder) bool {
 // The first result reports whether such a create proves that the stack owns h, and the second
 // whether there is any such create. A create proves nothing if h has a different ownership tag,
 // regardless of when h was created.
-func (l *Ledger) provesOwnership(h Holder) (licensed, own bool) {
+func (l *Ledger) provesOwnership(h Holder) (proved, own bool) {
 	before := l.earlierRuns.Load()
 	for id, e := range before.sent {
 		if e.Type() == h.Type && (e.ByName() && e.Token == h.Name || Subject(id) == h.LogicalID && e.Called != "" && e.Called == h.Name) {
-			anothers := h.OwnerTag != "" && h.OwnerTag != e.OwnerTag(before.nonce, id)
-			if !anothers && e.matchesCreationTime(h.Created, before.abandonedAt) {
+			hasOtherTag := h.OwnerTag != "" && h.OwnerTag != e.OwnerTag(before.nonce, id)
+			if !hasOtherTag && e.matchesCreationTime(h.Created, before.abandonedAt) {
 				return true, true
 			}
 			own = true

@@ -162,7 +162,7 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	}
 }
 
-func TestParentsRunEventsProveThatANestedStackRetainedAResource(t *testing.T) {
+func TestEventsOfTheParentProveThatANestedStackRetainedAResource(t *testing.T) {
 	c, k := shop(t)
 	child := k.store.Stack("Shop~Child", "eu-west-1")
 	c.PutObject(bucket, shopKey+eventsFolder+"a.jsonl", []byte(

@@ -67,7 +67,7 @@ func (x *Exports) Peek(ctx context.Context, importer, name string) (e Export, fo
 	return x.lookup(ctx, importer, name, false)
 }
 
-func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) (e Export, found bool, err error) {
+func (x *Exports) lookup(ctx context.Context, importer, name string, repairIndex bool) (e Export, found bool, err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.loaded == nil {
@@ -83,7 +83,7 @@ func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) 
 		return e, false, x.wrapError("look up export "+name, err)
 	}
 	e, found = export(without(all, importer), name)
-	if found && mend && !x.staleStacks[e.ProducerStack] {
+	if found && repairIndex && !x.staleStacks[e.ProducerStack] {
 		x.patch(ctx, all, name, e)
 	}
 	return e, found, nil

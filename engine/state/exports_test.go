@@ -145,7 +145,7 @@ func TestExportsIndexWithANewerVersionIsRejected(t *testing.T) {
 	}
 }
 
-func TestUpdatingTheExportsIndexReplacesOnlyThatStacksExports(t *testing.T) {
+func TestExportsIndexUpdateReplacesOnlyTheExportsOfOneStack(t *testing.T) {
 	c := newCloud(t)
 	x := open(t, c.overHTTP(t)).Exports("eu-west-1")
 	do := func(stack string, r *Record) {

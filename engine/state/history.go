@@ -90,9 +90,8 @@ func (r *Record) resourcesWithRetainPolicy(at time.Time) (kept []Kept) {
 	return kept
 }
 
-// noncurrentVersions lists an object's noncurrent versions, newest first. most limits their number; 0 means no
-// limit.
-func (s *Store) noncurrentVersions(ctx context.Context, key string, most int) (versions []types.ObjectVersion, err error) {
+// noncurrentVersions lists an object's noncurrent versions, newest first. A limit of 0 lists them all.
+func (s *Store) noncurrentVersions(ctx context.Context, key string, limit int) (versions []types.ObjectVersion, err error) {
 	in := &s3.ListObjectVersionsInput{Bucket: &s.bucket, Prefix: &key, EncodingType: types.EncodingTypeUrl}
 	for {
 		out, err := s.client.ListObjectVersions(ctx, in)
@@ -102,7 +101,7 @@ func (s *Store) noncurrentVersions(ctx context.Context, key string, most int) (v
 		for _, v := range out.Versions { // newest first
 			found, err := url.QueryUnescape(aws.ToString(v.Key))
 			if err == nil && found == key && !aws.ToBool(v.IsLatest) {
-				if versions = append(versions, v); len(versions) == most {
+				if versions = append(versions, v); len(versions) == limit {
 					return versions, nil
 				}
 			}

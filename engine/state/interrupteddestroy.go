@@ -24,11 +24,11 @@ const Destroying = "destroy"
 //
 // Nothing is recorded if the lock file no longer has the given ETag. Pass Absent to skip that
 // check, for example if the caller holds the lock.
-func (k *Stack) recordInterruptedDestroy(ctx context.Context, lock LockRecord, still ETag) error {
+func (k *Stack) recordInterruptedDestroy(ctx context.Context, lock LockRecord, lockETag ETag) error {
 	if lock.Operation != Destroying {
 		return nil
 	}
-	err := k.addPendingDeletes(ctx, lock, still)
+	err := k.addPendingDeletes(ctx, lock, lockETag)
 	if err != nil {
 		return fmt.Errorf("save the progress of the interrupted destroy of stack %s in %s: %w; state may list deleted resources, "+
 			"so rerun destroy before deploying", k.Name, k.Region, err)
@@ -36,7 +36,7 @@ func (k *Stack) recordInterruptedDestroy(ctx context.Context, lock LockRecord, s
 	return nil
 }
 
-func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, still ETag) error {
+func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, lockETag ETag) error {
 	record, _, err := k.Read(ctx)
 	if err != nil || record == nil {
 		return err
@@ -68,8 +68,8 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, still ET
 	if deletes == nil {
 		return nil
 	}
-	if still != Absent {
-		if _, etag, err := k.peek(ctx); err != nil || etag != still {
+	if lockETag != Absent {
+		if _, etag, err := k.peek(ctx); err != nil || etag != lockETag {
 			// Another run may have taken over the lock and saved the state that was read above, so
 			// record nothing.
 			return err

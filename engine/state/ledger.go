@@ -175,7 +175,7 @@ func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error
 
 // enter adds an entry for the create i. If i.Keep is set and the ledger already has an entry for
 // the same create, enter updates that entry and keeps its token.
-func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
+func (d *ledgerDoc) enter(i Intent, withoutTag bool) (changed bool) {
 	if old, ok := d.sent[i.LogicalID]; ok && i.Keep && old.Answers(i) {
 		kept := old
 		kept.settings, kept.Repeated = old.withSettings(i.Settings), i.Repeated
@@ -203,7 +203,7 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	}
 	if e.Token == "" {
 		e.Token = randomHex(16)
-		if bare {
+		if withoutTag {
 			e.Token = untagged + e.Token[len(untagged):]
 		}
 	}

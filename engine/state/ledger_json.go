@@ -114,16 +114,16 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, sentKey, olderKey, clearsKey, plannedKey, settingsKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
 			continue
 		}
-		beside := func(ending string) string {
+		readExtra := func(ending string) string {
 			if b, ok := parseEntry(sent.Value(key + ending)); ok && b.Base == e.Base && b.FirstSentAt == e.FirstSentAt {
 				return b.Token
 			}
 			return "" // the extra entry is missing, or belongs to an earlier create
 		}
-		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
-		e.clears = beside(clearsKey)
-		e.Properties, e.older, e.planned = beside(sentKey), beside(olderKey), beside(plannedKey)
-		e.unpackSettings(beside(settingsKey))
+		e.Called, e.Retain, e.Undo = readExtra(calledKey), readExtra(retainKey) != "", readExtra(undoKey) != ""
+		e.clears = readExtra(clearsKey)
+		e.Properties, e.older, e.planned = readExtra(sentKey), readExtra(olderKey), readExtra(plannedKey)
+		e.unpackSettings(readExtra(settingsKey))
 		d.sent[key] = e
 	}
 	if d.abandonedAt = in.time("abandonedAt"); o.Has("abandonedAt") && d.abandonedAt <= 0 {
@@ -171,20 +171,20 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 	for _, id := range slices.Sorted(maps.Keys(d.sent)) {
 		e := d.sent[id]
 		sent.Set(id, e.object())
-		beside := func(ending, token string, so bool) {
-			if so {
+		writeExtra := func(ending, token string, present bool) {
+			if present {
 				sent.Set(id+ending, Entry{Base: e.Base, Token: token, FirstSentAt: e.FirstSentAt}.object())
 			}
 		}
-		beside(calledKey, e.Called, e.Called != "")
-		beside(retainKey, e.Token, e.Retain)
-		beside(undoKey, e.Token, e.Undo)
-		beside(sentKey, e.Properties, e.Properties != "")
-		beside(clearsKey, e.clears, e.clears != "")
-		beside(olderKey, e.older, e.older != "")
-		beside(plannedKey, e.planned, e.planned != "")
+		writeExtra(calledKey, e.Called, e.Called != "")
+		writeExtra(retainKey, e.Token, e.Retain)
+		writeExtra(undoKey, e.Token, e.Undo)
+		writeExtra(sentKey, e.Properties, e.Properties != "")
+		writeExtra(clearsKey, e.clears, e.clears != "")
+		writeExtra(olderKey, e.older, e.older != "")
+		writeExtra(plannedKey, e.planned, e.planned != "")
 		settings := e.packSettings()
-		beside(settingsKey, settings, settings != "")
+		writeExtra(settingsKey, settings, settings != "")
 	}
 	w.o.Set("sent", sent)
 	w.put("stateRecorded", true, d.recorded)

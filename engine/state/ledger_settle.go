@@ -171,7 +171,7 @@ func (l *Ledger) wasInState(logicalID string, e Entry) bool {
 // settle removes the entries of creates whose outcome is known, and records when this run's other
 // creates failed or the run stopped waiting for them. An earlier run's create counts as known if
 // its resource is in state, or was in state and has since been removed.
-func (d *ledgerDoc) settle(s Settlement, answered func(string, Entry) bool, now time.Time) (changed bool) {
+func (d *ledgerDoc) settle(s Settlement, wasInState func(string, Entry) bool, now time.Time) (changed bool) {
 	before := d.clone()
 	maps.DeleteFunc(d.sent, func(id string, e Entry) bool {
 		fate, named := s.Fates[id]
@@ -179,8 +179,8 @@ func (d *ledgerDoc) settle(s Settlement, answered func(string, Entry) bool, now 
 		if e.done(row) && s.Keep != nil && s.Keep(id, row) {
 			return false
 		}
-		letGo := !d.addedByThisRun[id] && row == nil && answered(id, e)
-		return e.done(row) || letGo || named && fate == FateOver || d.addedByThisRun[id] && fate == FateNothing
+		removedFromState := !d.addedByThisRun[id] && row == nil && wasInState(id, e)
+		return e.done(row) || removedFromState || named && fate == FateOver || d.addedByThisRun[id] && fate == FateNothing
 	})
 	for id, e := range d.sent {
 		if d.addedByThisRun[id] && s.Fates[id] == FateUnknown && e.FailedAt == 0 && !e.done(s.Record.Row(id)) {

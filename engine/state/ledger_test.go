@@ -504,7 +504,7 @@ func TestUnfinishedCreateProvesOwnershipAfterItsLogicalIDIsReused(t *testing.T) 
 	}
 }
 
-func TestRemovingAnotherRunsLockRecordsItsEndTime(t *testing.T) {
+func TestRemovingTheLockOfAnotherRunRecordsWhenThatRunEnded(t *testing.T) {
 	ledger := func(abandoned int64, base string) []byte {
 		return fmt.Appendf(nil, `{"ledgerVersion":1,"nonce":"n","abandonedAt":%d,"sent":{"A":{"base":%q,"token":"t","firstSentAt":5}}}`, abandoned, base)
 	}

@@ -123,10 +123,10 @@ type Lock struct {
 // Follows reports whether another run held the lock while this run was acquiring it. If so, objects
 // that were read during that time may be stale. The argument is the result of a [Stack.Presence]
 // call made during that time.
-func (l *Lock) Follows(beside Presence) bool {
+func (l *Lock) Follows(listing Presence) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.contended || beside.lock != Absent && beside.lock != l.etag
+	return l.contended || listing.lock != Absent && listing.lock != l.etag
 }
 
 // Lock acquires the stack's lock, or returns a *HeldError. Cancelling ctx stops the wait, but does
@@ -219,9 +219,9 @@ func (k *Stack) heldBy(opt LockOptions, r *LockRecord) *HeldError {
 //
 // It first records in the create-token ledger when the holder's run ended at the latest. If that
 // run was a destroy, it also records pending deletes. A failure to record either is only a warning.
-func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, there bool, err error) {
+func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, existed bool, err error) {
 	r, etag, readErr := k.peek(ctx)
-	there = r != nil || etag != Absent || readErr != nil
+	existed = r != nil || etag != Absent || readErr != nil
 	if r != nil || etag != Absent {
 		err := k.recordLockHolderEnd(ctx, r)
 		if r != nil {
@@ -233,9 +233,9 @@ func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, there bool
 	}
 	for _, key := range []string{k.key(lockName), k.legacyKey(lockName)} {
 		if err := k.store.remove(ctx, key); err != nil {
-			return r, there, fmt.Errorf("unlock stack %s in %s: %w", k.Name, k.Region, err)
+			return r, existed, fmt.Errorf("unlock stack %s in %s: %w", k.Name, k.Region, err)
 		}
 	}
 	k.store.Purge(ctx, k.key(lockName))
-	return r, there, nil // readErr is ignored, because an unreadable lock can still be removed
+	return r, existed, nil // readErr is ignored, because an unreadable lock can still be removed
 }

@@ -153,15 +153,15 @@ func commandLine(program, command, stack, region, profile, bucket, prefix string
 // printable removes characters that could control a terminal or a workflow log, and truncates long
 // names.
 func printable(s string) string {
-	const most = 200
+	const maxRunes = 200
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
 		}
 		return -1
 	}, s)
-	if r := []rune(s); len(r) > most {
-		s = string(r[:most]) + "…"
+	if r := []rune(s); len(r) > maxRunes {
+		s = string(r[:maxRunes]) + "…"
 	}
 	return s
 }

@@ -94,11 +94,11 @@ func (e *MigratingError) Remedy() string {
 func migrationKey(from string) string { return "_cdkd-migrating/" + from }
 
 func abbreviateKeys(keys []string) []string {
-	const most = 5
-	if len(keys) <= most {
+	const maxKeys = 5
+	if len(keys) <= maxKeys {
 		return keys
 	}
-	return append(slices.Clone(keys[:most]), fmt.Sprintf("and %d more", len(keys)-most))
+	return append(slices.Clone(keys[:maxKeys]), fmt.Sprintf("and %d more", len(keys)-maxKeys))
 }
 
 // Migrate copies all objects from one state bucket to another, which it creates if necessary. It is
@@ -144,14 +144,14 @@ func (m *migration) run(ctx context.Context, cfg aws.Config) (err error) {
 	if m.to, err = Open(ctx, cfg, Options{Bucket: m.opt.To, Account: account}); err != nil {
 		return err
 	}
-	there, err := m.to.content(ctx)
+	destination, err := m.to.content(ctx)
 	if is[*NoBucketError](err) {
 		m.to, err = nil, nil
 	}
 	if err != nil {
 		return err
 	}
-	missing, err := m.compare(ctx, before, there)
+	missing, err := m.compare(ctx, before, destination)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (m *migration) run(ctx context.Context, cfg aws.Config) (err error) {
 	if err := m.verify(ctx, before); err != nil {
 		return err
 	}
-	if _, begun := there[migrationKey(m.opt.From)]; begun || len(missing) > 0 {
+	if _, begun := destination[migrationKey(m.opt.From)]; begun || len(missing) > 0 {
 		if err := m.to.remove(ctx, migrationKey(m.opt.From)); err != nil {
 			return err
 		}
@@ -226,12 +226,12 @@ func (c content) checkUnlocked(bucket string) error {
 }
 
 // compare returns the keys to copy: those that the new bucket does not have.
-func (m *migration) compare(ctx context.Context, source, there content) (missing []string, err error) {
+func (m *migration) compare(ctx context.Context, source, destination content) (missing []string, err error) {
 	// Objects with different ETags are compared by content, because encryption alone can change an
 	// ETag.
 	var unlike []string
 	for _, key := range slices.Sorted(maps.Keys(source)) {
-		switch have, ok := there[key]; {
+		switch have, ok := destination[key]; {
 		case !ok:
 			missing = append(missing, key)
 		case have.etag != source[key].etag:
@@ -328,7 +328,7 @@ func (m *migration) verify(ctx context.Context, copied content) error {
 	if !maps.Equal(now, copied) {
 		return fmt.Errorf("%s changed during the copy; stop all runs that use it and migrate again", m.opt.From)
 	}
-	there, err := m.to.content(ctx)
+	destination, err := m.to.content(ctx)
 	if err != nil {
 		return err
 	}
@@ -336,7 +336,7 @@ func (m *migration) verify(ctx context.Context, copied content) error {
 		if m.superseded[key] {
 			continue
 		}
-		if have, ok := there[key]; !ok || have.size != want.size {
+		if have, ok := destination[key]; !ok || have.size != want.size {
 			return fmt.Errorf("%s is missing or different in %s after the copy; migrate again", key, m.opt.To)
 		}
 	}

@@ -42,13 +42,13 @@ func (s *Store) allNoncurrentVersions(ctx context.Context) (map[string][]types.O
 // Some objects, such as rollback journals, keep no noncurrent versions. They count as outdated in
 // the old bucket if their stack's state file does.
 func (m *migration) supersede(ctx context.Context, missing, differing []string) (copied, disputed []string, err error) {
-	pasts, err := m.to.allNoncurrentVersions(ctx)
+	noncurrent, err := m.to.allNoncurrentVersions(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	var asked []string
 	for _, key := range missing {
-		if pasts[key] == nil {
+		if noncurrent[key] == nil {
 			copied = append(copied, key)
 		} else {
 			asked = append(asked, key)
@@ -56,7 +56,7 @@ func (m *migration) supersede(ctx context.Context, missing, differing []string) 
 	}
 	asked = append(asked, differing...)
 	had, errs := make([]bool, len(asked)), make([]error, len(asked))
-	parallel(len(asked), func(i int) { had[i], errs[i] = m.wasCopied(ctx, asked[i], pasts[asked[i]]) })
+	parallel(len(asked), func(i int) { had[i], errs[i] = m.wasCopied(ctx, asked[i], noncurrent[asked[i]]) })
 	if err := errors.Join(errs...); err != nil {
 		return nil, nil, err
 	}

@@ -92,7 +92,7 @@ func (l *Lock) renew(ctx context.Context) {
 		defer tick.Stop()
 		warned, operation := false, l.Record().Operation
 		for {
-			hurried, answer := false, chan error(nil)
+			onDemand, answer := false, chan error(nil)
 			select {
 			case <-stopping.Done():
 				return
@@ -100,7 +100,7 @@ func (l *Lock) renew(ctx context.Context) {
 			case a := <-l.announcements:
 				operation, answer = a.operation, a.answer
 			case <-l.renewNow:
-				if hurried = true; !l.Record().Expired(time.Now()) {
+				if onDemand = true; !l.Record().Expired(time.Now()) {
 					continue // another call to Assure has just had the lock renewed
 				}
 			}
@@ -120,7 +120,7 @@ func (l *Lock) renew(ctx context.Context) {
 				return
 			case err == nil:
 				warned = false
-			case hurried:
+			case onDemand:
 				l.warn("the lock of %s %s in %s has expired and could not be renewed; no new operations will start: %v", err)
 				l.markLost()
 				return

@@ -45,7 +45,7 @@ type Saver struct {
 	awaited       int           // callers waiting in Flush
 	expectedSaves int           // outstanding Expect calls
 	expecting     bool          // the next write is waiting for a save that Expect announced
-	hurry         func()        // ends the batching delay; nil if there is none
+	cancelDelay   func()        // ends the batching delay; nil if there is none
 	cancelWrite   func()        // cancels the write in progress
 	err           error         // the latest write's error; a conflict is permanent
 	writeDone     chan struct{} // closed after the next write; nil without waiters
@@ -100,7 +100,7 @@ func (s *Saver) enqueue(next *Record) error {
 // Expect announces that Save is about to be called, so that the next write can wait briefly to
 // include it. Call the returned function after that Save, or once it is clear that there will be
 // none.
-func (s *Saver) Expect() (came func()) {
+func (s *Saver) Expect() (done func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.expectedSaves++
@@ -181,8 +181,8 @@ func (s *Saver) Wrote(ctx context.Context, ok func(*Record) bool) error {
 
 // endDelay ends the batching delay. The caller holds s.mu.
 func (s *Saver) endDelay() {
-	if s.hurry != nil {
-		s.hurry()
+	if s.cancelDelay != nil {
+		s.cancelDelay()
 	}
 }
 
@@ -197,14 +197,14 @@ func (s *Saver) gather(follows bool) {
 	if s.expecting = follows && s.expectedSaves > 0; s.expecting {
 		limit = max(limit, s.opt.Patience)
 	}
-	wait, hurry := context.WithTimeout(s.writing, limit)
-	s.hurry = hurry
+	wait, cancelDelay := context.WithTimeout(s.writing, limit)
+	s.cancelDelay = cancelDelay
 	s.mu.Unlock()
 	<-wait.Done()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.hurry = nil
-	hurry()
+	s.cancelDelay = nil
+	cancelDelay()
 }
 
 // Discard drops the queued save and waits for the write in progress. Call it before deleting the
@@ -219,11 +219,11 @@ func (s *Saver) Discard(ctx context.Context) error {
 // End drops the queued save, cancels the write in progress and waits for the writer to exit.
 func (s *Saver) End() {
 	s.mu.Lock()
-	busy, callOff := s.busy, s.cancelWrite
+	busy, cancelWrite := s.busy, s.cancelWrite
 	s.next = nil
 	s.mu.Unlock()
 	if busy != nil {
-		callOff()
+		cancelWrite()
 		<-busy
 	}
 }

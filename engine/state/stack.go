@@ -313,9 +313,9 @@ func (s *Store) legacyRegions(ctx context.Context, stacks []string) []string {
 // parallel calls f for 0 to n-1, a few at a time, and returns when all are
 // done.
 func parallel(n int, f func(int)) {
-	const most = 16
+	const maxConcurrent = 16
 	var wg routine.Group
-	slots := make(chan struct{}, most)
+	slots := make(chan struct{}, maxConcurrent)
 	for i := range n {
 		slots <- struct{}{}
 		wg.Go(func() {

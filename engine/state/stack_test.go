@@ -24,7 +24,7 @@ func TestStateKeyUsesThePrefixVerbatim(t *testing.T) {
 	}
 }
 
-func TestOneListingFindsAStacksObjects(t *testing.T) {
+func TestOneListingFindsAllObjectsOfAStack(t *testing.T) {
 	c, k := shop(t)
 	for _, tt := range []struct {
 		name string

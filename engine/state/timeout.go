@@ -87,7 +87,7 @@ func (p timeoutClient) watch(ctx context.Context, length int64, answered <-chan 
 	end := time.Now().Add(attemptTimeout + sending)
 	limit := time.NewTimer(time.Until(end))
 	defer limit.Stop()
-	draining, lapses := p.draining, int64(-1)
+	draining, earlierTimeouts := p.draining, int64(-1)
 	for {
 		select {
 		case <-answered:
@@ -95,11 +95,11 @@ func (p timeoutClient) watch(ctx context.Context, length int64, answered <-chan 
 		case <-ctx.Done():
 			return
 		case <-draining:
-			draining, lapses = nil, p.timeouts.Load()
-			limit.Reset(min(time.Until(end), drainingTimeout+time.Duration(lapses)*timeoutStep+sending))
+			draining, earlierTimeouts = nil, p.timeouts.Load()
+			limit.Reset(min(time.Until(end), drainingTimeout+time.Duration(earlierTimeouts)*timeoutStep+sending))
 		case <-limit.C:
 			// Requests that time out together lengthen later timeouts by only one step.
-			p.timeouts.CompareAndSwap(lapses, lapses+1)
+			p.timeouts.CompareAndSwap(earlierTimeouts, earlierTimeouts+1)
 			giveUp()
 			return
 		}

@@ -43,15 +43,15 @@ const (
 )
 
 // nextAction picks the action for a change whose references to other resources have been resolved.
-func nextAction(c *plan.Change, is condition) action {
+func nextAction(c *plan.Change, cond condition) action {
 	switch {
-	case is == cascaded:
+	case cond == cascaded:
 		return recreate
 	case c.Action == plan.Replace: // do not wait for the old resource, which may never stabilize
 		return replace
-	case is == repairable && c.Action == plan.Update && !c.MetadataOnly():
+	case cond == repairable && c.Action == plan.Update && !c.MetadataOnly():
 		return updateThenAwait
-	case is != stable:
+	case cond != stable:
 		return await
 	case c.Action == plan.NoChange:
 		return keep
@@ -134,16 +134,16 @@ func (g *Template) replan(ctx context.Context, planned *plan.Change, row *state.
 	return c, err
 }
 
-func (g *Template) perform(ctx context.Context, def step.Definition, is condition) error {
+func (g *Template) perform(ctx context.Context, def step.Definition, cond condition) error {
 	c, row := def.Change, g.sentRow(def.Change.LogicalID)
-	if is != cascaded && g.plan.RevertsInPlace(c) {
+	if cond != cascaded && g.plan.RevertsInPlace(c) {
 		if original, err := g.findRestorable(ctx, def); err != nil {
 			return g.report.Fail(c, row.PhysicalID, err)
 		} else if original != nil {
 			return g.restore(ctx, def, original, row)
 		}
 	}
-	switch nextAction(c, is) {
+	switch nextAction(c, cond) {
 	case await:
 		if recreated, err := g.stabilize(ctx, c, def.Resolved); recreated || err != nil {
 			return err

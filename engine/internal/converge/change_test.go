@@ -11,7 +11,7 @@ func TestNextActionFollowsPlanUnlessResourceIsUnstableOrDeleted(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change plan.Change
-		is     condition
+		cond   condition
 		want   action
 	}{
 		{"unchanged", plan.Change{Action: plan.NoChange}, stable, keep},
@@ -25,7 +25,7 @@ func TestNextActionFollowsPlanUnlessResourceIsUnstableOrDeleted(t *testing.T) {
 		{"an update that may repair the resource comes first", plan.Change{Action: plan.Update}, repairable, updateThenAwait},
 		{"a policy-only change waits for the resource", policiesOnly, repairable, await},
 	} {
-		if got := nextAction(&tt.change, tt.is); got != tt.want {
+		if got := nextAction(&tt.change, tt.cond); got != tt.want {
 			t.Errorf("%s: action %d, want %d", tt.name, got, tt.want)
 		}
 	}

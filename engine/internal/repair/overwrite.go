@@ -40,16 +40,16 @@ func (r *Repairer) RecordOverwrites() {
 	}
 }
 
-// RecordOverwrite records that a resource was overwritten with by.Properties. This is stored as a
-// pending update, so that the next deploy reapplies the resource's own properties.
-func (r *Repairer) RecordOverwrite(logicalID string, by *state.Resource) {
+// RecordOverwrite records that a resource was overwritten with overwriter.Properties. This is
+// stored as a pending update, so that the next deploy reapplies the resource's own properties.
+func (r *Repairer) RecordOverwrite(logicalID string, overwriter *state.Resource) {
 	row := r.inventory.Row(logicalID)
-	if value.Equal(row.Properties, by.Properties) {
+	if value.Equal(row.Properties, overwriter.Properties) {
 		return
 	}
 	r.inventory.Apply(inventory.PartlyApplied{Op: state.OpenOperation{
 		LogicalID: logicalID, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, Stage: state.StageSent,
-		PhysicalID: row.PhysicalID, Previous: row, Properties: by.Properties, ProvisionedBy: row.ProvisionedBy,
+		PhysicalID: row.PhysicalID, Previous: row, Properties: overwriter.Properties, ProvisionedBy: row.ProvisionedBy,
 		StartedAt: time.Now().UnixMilli(), RoleARN: r.stack.Run.Env.Config.RoleARN,
 	}})
 }

@@ -102,14 +102,14 @@ func (p createdPolicy) mustStay(in inventory.Instance) error {
 }
 
 // restoreOverwritten restores the properties of the resources in logicalIDs. The deploy overwrote
-// them with by.Properties when it created the same AWS resource under another logical ID.
-func (p createdPolicy) restoreOverwritten(ctx context.Context, by *state.Resource, logicalIDs []string) (_ converge.Decision, skipped error) {
+// them with overwriter.Properties when it created the same AWS resource under another logical ID.
+func (p createdPolicy) restoreOverwritten(ctx context.Context, overwriter *state.Resource, logicalIDs []string) (_ converge.Decision, skipped error) {
 	g := p.goal
 	for _, id := range logicalIDs {
 		row := g.inv.Row(id)
-		g.repairer.RecordOverwrite(id, by)
+		g.repairer.RecordOverwrite(id, overwriter)
 		actual := row.Clone()
-		actual.Properties = by.Properties
+		actual.Properties = overwriter.Properties
 		op := &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row}
 		err := g.revert(ctx, step.Revert{Operation: op, Row: actual, Unsure: true})
 		if err == nil {

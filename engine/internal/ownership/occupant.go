@@ -86,7 +86,7 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		// If the resource is attached to something outside the stack, such as a shared role,
 		// another deployment of this app would write the same generated name and content there.
 		// Neither proves ownership then.
-		shared := facts.Exclusive && p.RejectsAdoption() && !p.familyHasHost(s)
+		shared := facts.Exclusive && p.RejectsAdoption() && !p.stackOrParentHasHost(s)
 		// If own is true, any existing content counts as this stack's. It is then read only so that
 		// a rollback can restore it.
 		own := generated && !shared || resumed
@@ -176,10 +176,10 @@ func (p *Prover) hasHost(s slot) bool {
 	return false
 }
 
-// familyHasHost reports whether the stack or one of its parents has the resource that s is on, such
+// stackOrParentHasHost reports whether the stack or one of its parents has the resource that s is on, such
 // as the bucket of a bucket policy.
-func (p *Prover) familyHasHost(s slot) bool {
-	return p != nil && (p.hasHost(s) || p.Parent.familyHasHost(s))
+func (p *Prover) stackOrParentHasHost(s slot) bool {
+	return p != nil && (p.hasHost(s) || p.Parent.stackOrParentHasHost(s))
 }
 
 // sameContent reports whether the wanted properties match those found in AWS, so that overwriting

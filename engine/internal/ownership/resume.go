@@ -18,9 +18,9 @@ import (
 
 // FindEarlier checks whether an earlier run already created the resource that req is about to
 // create. It returns the physical ID, or "" if the create should be sent. Call it after
-// [Intents.Admit]. misfit reports whether a resource differs from the template in a way that no
+// [Intents.Admit]. needsReplacement reports whether a resource differs from the template in a way that no
 // update can fix.
-func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, misfit func(physicalID string) bool) (string, error) {
+func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, needsReplacement func(physicalID string) bool) (string, error) {
 	driver, entry := p.Cloud.Router().Driver(c.Type), p.Stack.Inventory.EarlierCreate(c.LogicalID)
 	switch {
 	case p.Intents.Resumes(c):
@@ -32,7 +32,7 @@ func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.
 			return "", nil
 		}
 		held, err := driver.Lookup(ctx, req)
-		if err != nil || held == nil || held.Tags[provider.OwnerTagKey] != req.OwnerTag || !misfit(held.PhysicalID) {
+		if err != nil || held == nil || held.Tags[provider.OwnerTagKey] != req.OwnerTag || !needsReplacement(held.PhysicalID) {
 			return "", err
 		}
 		return held.PhysicalID, nil

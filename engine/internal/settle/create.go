@@ -155,9 +155,9 @@ func (r *resolver) destroyedWithParent(part *state.Resource) bool {
 	if !restype.IsPart(part.ResourceType) {
 		return false
 	}
-	doomed := instancesOf(r.prover.RowsToDestroy())
-	return likelyDependencies(part, doomed) != nil ||
-		slices.ContainsFunc(doomed, func(host inventory.Instance) bool { return r.prover.DeletedWith(part, host.Row) })
+	toDelete := instancesOf(r.prover.RowsToDestroy())
+	return likelyDependencies(part, toDelete) != nil ||
+		slices.ContainsFunc(toDelete, func(host inventory.Instance) bool { return r.prover.DeletedWith(part, host.Row) })
 }
 
 // superseded returns the outcome of a pending create that succeeded, but whose logical ID now has a

@@ -18,8 +18,8 @@ import (
 // that the same cleanup deletes. An error means that the run was stopped.
 func (u *Unconfirmed) RecoverForDeploy(ctx context.Context, deposed []inventory.Instance) (recovered []string, stopped error) {
 	policy := recoveryPolicy{
-		doomed:  u.prover.RowsToDelete,
-		deposed: deposed,
+		toDelete: u.prover.RowsToDelete,
+		deposed:  deposed,
 		reclaim: func(key string, entry state.Entry) bool {
 			return u.repairer.ReclaimSlot(ctx, key, entry, u.prover.RowsToDelete())
 		},
@@ -44,8 +44,8 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 		report.Unaddressed("", "", "", "could not check for untracked resources from earlier runs: "+err.Error(), run.Remedy(err))
 	}
 	policy := recoveryPolicy{
-		doomed:  u.prover.RowsToDestroy,
-		reclaim: func(string, state.Entry) bool { return false },
+		toDelete: u.prover.RowsToDestroy,
+		reclaim:  func(string, state.Entry) bool { return false },
 		unknown: func(key, typ, problem, remedy string) {
 			switch {
 			// The create is also a pending operation, and is reported as such.
@@ -75,9 +75,9 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 // A recoveryPolicy holds the differences between a deploy and a destroy in handling resources that
 // a killed run may have created.
 type recoveryPolicy struct {
-	// doomed returns the state entries of the resources that this run deletes, including those that
+	// toDelete returns the state entries of the resources that this run deletes, including those that
 	// have just been found.
-	doomed func() map[string]*state.Resource
+	toDelete func() map[string]*state.Resource
 	// deposed lists the replaced resources that this run deletes.
 	deposed []inventory.Instance
 
@@ -111,7 +111,7 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 	if err != nil && u.stack.StopCause() != nil {
 		return true
 	}
-	if v.Candidate != "" && likelyDependencies(v.Row, append(instancesOf(policy.doomed()), policy.deposed...)) != nil {
+	if v.Candidate != "" && likelyDependencies(v.Row, append(instancesOf(policy.toDelete()), policy.deposed...)) != nil {
 		// The match is unproven, but deleting it is safe because its parent resource is being
 		// deleted anyway.
 		v.Status, err = ownership.Ours, nil
@@ -124,7 +124,7 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 		u.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: key, Fate: state.FateOver})
 	// If the resource exists, it is about to be deleted with its parent. Its create-token ledger
 	// entry stays in case that delete fails.
-	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, append(instancesOf(policy.doomed()), policy.deposed...)):
+	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, append(instancesOf(policy.toDelete()), policy.deposed...)):
 	case v.Status == ownership.Unknown:
 		problem := fmt.Sprintf("an earlier run started creating %s (%s) but saved no ID; cannot determine whether it exists", state.Subject(key), v.Description)
 		if err != nil {
@@ -148,10 +148,10 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 	return false
 }
 
-// parentGone reports whether the parent of a create's resource no longer exists or is in doomed,
+// parentGone reports whether the parent of a create's resource no longer exists or is in toDelete,
 // the resources about to be deleted. That must be true of every physical resource under the
 // parent's logical ID. Any result of the create is then deleted along with its parent.
-func (u *Unconfirmed) parentGone(ctx context.Context, entry state.Entry, doomed []inventory.Instance, visited ...string) bool {
+func (u *Unconfirmed) parentGone(ctx context.Context, entry state.Entry, toDelete []inventory.Instance, visited ...string) bool {
 	// The chain of parents can form a cycle if logical IDs were reused.
 	if entry.Parent == "" || slices.Contains(visited, entry.Parent) {
 		return false
@@ -161,7 +161,7 @@ func (u *Unconfirmed) parentGone(ctx context.Context, entry state.Entry, doomed 
 		return false
 	}
 	for _, in := range append(instancesOf(v.Rows()), v.Deposed()...) {
-		if state.Subject(in.LogicalID) == entry.Parent && !slices.ContainsFunc(doomed, in.Same) {
+		if state.Subject(in.LogicalID) == entry.Parent && !slices.ContainsFunc(toDelete, in.Same) {
 			return false
 		}
 	}
@@ -169,7 +169,7 @@ func (u *Unconfirmed) parentGone(ctx context.Context, entry state.Entry, doomed 
 		if fate, _ := v.Fate(key); state.Subject(key) != entry.Parent || fate == state.FateOver {
 			continue
 		}
-		if found, _ := u.find(ctx, key, parent); found.Status != ownership.Absent && !u.parentGone(ctx, parent, doomed, append(visited, entry.Parent)...) {
+		if found, _ := u.find(ctx, key, parent); found.Status != ownership.Absent && !u.parentGone(ctx, parent, toDelete, append(visited, entry.Parent)...) {
 			return false
 		}
 	}

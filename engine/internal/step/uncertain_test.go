@@ -53,11 +53,11 @@ func TestUpdateConvergesAfterAnyPartialUpdate(t *testing.T) {
 			return set
 		}
 		for n := range 8 * 8 * 8 * 8 {
-			recorded, sent, want, took := n&7, n>>3&7, n>>6&7, n>>9
+			recorded, sent, want, applied := n&7, n>>3&7, n>>6&7, n>>9
 			previous := read(mergePrevious(write(recorded), write(sent), write(want)))
-			there := recorded&^took | sent&took
-			if got := there&^(previous&^want) | want&^previous; got != want {
-				t.Fatalf("%s: recorded %03b, sent %03b, and AWS has %03b: an update from %03b to %03b ends at %03b", form, recorded, sent, there, previous, want, got)
+			inAWS := recorded&^applied | sent&applied
+			if got := inAWS&^(previous&^want) | want&^previous; got != want {
+				t.Fatalf("%s: recorded %03b, sent %03b, and AWS has %03b: an update from %03b to %03b ends at %03b", form, recorded, sent, inAWS, previous, want, got)
 			}
 		}
 	}

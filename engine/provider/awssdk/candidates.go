@@ -237,11 +237,11 @@ func scheduleGroups(ctx context.Context, r *provider.Request, _ time.Time) (cand
 // with. List calls do not return that token, so the token function reads it. A resource that has no
 // token or no longer exists is skipped.
 func appendWithToken(all candidates, id *string, gone string, token func() (*string, error)) (candidates, error) {
-	said, err := token()
-	if err != nil || aws.ToString(said) == "" {
+	clientToken, err := token()
+	if err != nil || aws.ToString(clientToken) == "" {
 		return all, ignoreNotFound(err, []string{gone})
 	}
-	return append(all, provider.Candidate{PhysicalID: *id, Token: *said}), nil
+	return append(all, provider.Candidate{PhysicalID: *id, Token: *clientToken}), nil
 }
 
 // before reports whether t is known and earlier than since.

@@ -175,8 +175,8 @@ var distributionID = regexp.MustCompile(`\b[A-Z0-9]{12,16}\b`)
 // earlier attempt of this create produced it, and it is returned as the result.
 func recoverDistribution(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	var id string
-	if said, ok := errors.AsType[smithy.APIError](refusal); ok {
-		id = distributionID.FindString(said.ErrorMessage())
+	if apiErr, ok := errors.AsType[smithy.APIError](refusal); ok {
+		id = distributionID.FindString(apiErr.ErrorMessage())
 	}
 	if id == "" || r.Token == "" {
 		return provider.Created{}, refusal

@@ -42,15 +42,15 @@ func completeDistribution(c *types.DistributionConfig) {
 	}
 	// A multi-tenant distribution rejects many standard settings, so their defaults are set only
 	// for other distributions.
-	single := c.ConnectionMode != types.ConnectionModeTenantOnly
+	singleTenant := c.ConnectionMode != types.ConnectionModeTenantOnly
 	if c.DefaultCacheBehavior != nil {
-		completeBehavior((*behavior)(c.DefaultCacheBehavior), single)
+		completeBehavior((*behavior)(c.DefaultCacheBehavior), singleTenant)
 	}
 	if c.CacheBehaviors != nil {
 		for i := range c.CacheBehaviors.Items {
 			b := &c.CacheBehaviors.Items[i]
 			same := ofCacheBehavior(b)
-			completeBehavior(same, single)
+			completeBehavior(same, singleTenant)
 			b.AllowedMethods, b.TrustedKeyGroups, b.TrustedSigners = same.AllowedMethods, same.TrustedKeyGroups, same.TrustedSigners
 			b.ForwardedValues, b.MinTTL, b.SmoothStreaming, b.Compress = same.ForwardedValues, same.MinTTL, same.SmoothStreaming, same.Compress
 			b.LambdaFunctionAssociations, b.FunctionAssociations = same.LambdaFunctionAssociations, same.FunctionAssociations
@@ -70,7 +70,7 @@ func completeDistribution(c *types.DistributionConfig) {
 			orElse(&e.ErrorCachingMinTTL, int64(300))
 		}
 	}
-	if !single {
+	if !singleTenant {
 		return
 	}
 	orElse(&c.Aliases, types.Aliases{Quantity: aws.Int32(0)})
@@ -107,8 +107,8 @@ func ofCacheBehavior(b *types.CacheBehavior) *behavior {
 	}
 }
 
-func completeBehavior(b *behavior, single bool) {
-	if single {
+func completeBehavior(b *behavior, singleTenant bool) {
+	if singleTenant {
 		orElse(&b.AllowedMethods, types.AllowedMethods{})
 		orElse(&b.TrustedSigners, types.TrustedSigners{})
 		orElse(&b.SmoothStreaming, false)

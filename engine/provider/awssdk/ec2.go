@@ -189,8 +189,8 @@ func deleteAfterLambdaENIs(ctx context.Context, r *provider.Request, filterName 
 			return state, listInterfaces(out.NetworkInterfaces), nil
 		},
 	}
-	if waited := left.Wait(ctx, r); waited != nil {
-		return waited
+	if waitErr := left.Wait(ctx, r); waitErr != nil {
+		return waitErr
 	}
 	if seen {
 		err = remove()

@@ -143,9 +143,9 @@ func releaseAddress(ctx context.Context, r *provider.Request) error {
 	if !provider.HasCode(err, "InvalidIPAddress.InUse", "AuthFailure") {
 		return err
 	}
-	a, described := describeAddress(ctx, r, allocationID(r))
-	if described != nil {
-		return described
+	a, describeErr := describeAddress(ctx, r, allocationID(r))
+	if describeErr != nil {
+		return describeErr
 	}
 	if a.InstanceId != nil {
 		if err := disassociateAddress(ctx, r); err != nil {

@@ -29,13 +29,13 @@ var createSecurityGroupInput = bindTagged[ec2.CreateSecurityGroupInput](types.Re
 
 // uniqueName generates a name for a resource that is identified by ID. The name ends with part of
 // the client token, so that a replacement does not collide with the old resource.
-func uniqueName(r *provider.Request, most int) string {
+func uniqueName(r *provider.Request, maxLength int) string {
 	name := strings.ReplaceAll(r.Stack.Name, "~", "-") + "-" + r.LogicalID
 	suffix := ""
 	if r.Token != "" {
 		suffix = "-" + r.Token[:min(12, len(r.Token))]
 	}
-	return name[:min(len(name), most-len(suffix))] + suffix
+	return name[:min(len(name), maxLength-len(suffix))] + suffix
 }
 
 // A new security group allows all outbound and no inbound traffic. Declared egress rules replace
@@ -132,12 +132,12 @@ func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityG
 	if err != nil {
 		return nil, nil, err
 	}
-	open := defaultEgress(live)
-	if err := egress.change(ctx, r, group, open, nil); err != nil {
+	allowAll := defaultEgress(live)
+	if err := egress.change(ctx, r, group, allowAll, nil); err != nil {
 		return nil, nil, err
 	}
-	if open != nil && r.Fresh != nil && !r.Fresh(group) {
-		revoked = open
+	if allowAll != nil && r.Fresh != nil && !r.Fresh(group) {
+		revoked = allowAll
 		r.Notice("it replaces the default allow-all egress rule of " + group)
 	}
 	out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AuthorizeSecurityGroupEgress, createEgressInput)
@@ -145,8 +145,8 @@ func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityG
 		return out.SecurityGroupRules, revoked, nil
 	}
 	if !provider.Ambiguous(err) {
-		if closed := egress.change(ctx, r, group, nil, revoked); closed != nil {
-			err = fmt.Errorf("%w; the default allow-all egress rule of %s was revoked and not restored: %v", err, group, closed)
+		if restoreErr := egress.change(ctx, r, group, nil, revoked); restoreErr != nil {
+			err = fmt.Errorf("%w; the default allow-all egress rule of %s was revoked and not restored: %v", err, group, restoreErr)
 		}
 	}
 	return nil, nil, err

@@ -262,12 +262,12 @@ func readInstance(ctx context.Context, r *provider.Request) (*value.Object, erro
 	if len(groups) > 0 && !r.Properties.Has("NetworkInterfaces") {
 		props.Set("SecurityGroupIds", list(groups))
 	}
-	asked := []types.InstanceAttributeName{
+	attributeNames := []types.InstanceAttributeName{
 		types.InstanceAttributeNameDisableApiTermination, types.InstanceAttributeNameInstanceInitiatedShutdownBehavior, types.InstanceAttributeNameUserData,
 	}
-	responses := make([]*ec2.DescribeInstanceAttributeOutput, len(asked))
+	responses := make([]*ec2.DescribeInstanceAttributeOutput, len(attributeNames))
 	err = forEach(ctx, []int{0, 1, 2}, func(ctx context.Context, n int) (err error) {
-		responses[n], err = ec2Client(r.Session).DescribeInstanceAttribute(ctx, &ec2.DescribeInstanceAttributeInput{InstanceId: &r.PhysicalID, Attribute: asked[n]})
+		responses[n], err = ec2Client(r.Session).DescribeInstanceAttribute(ctx, &ec2.DescribeInstanceAttributeInput{InstanceId: &r.PhysicalID, Attribute: attributeNames[n]})
 		return err
 	})
 	if err != nil {

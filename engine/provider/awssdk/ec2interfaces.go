@@ -27,9 +27,9 @@ func withInterfaces(ctx context.Context, r *provider.Request, err error, filters
 }
 
 func listInterfaces(all []types.NetworkInterface) string {
-	const most = 5
+	const maxListed = 5
 	var names []string
-	for _, n := range all[:min(len(all), most)] {
+	for _, n := range all[:min(len(all), maxListed)] {
 		name, user := aws.ToString(n.NetworkInterfaceId), aws.ToString(n.Description)
 		if n.Attachment != nil {
 			user = strings.TrimSpace(user + " " + aws.ToString(n.Attachment.InstanceId))
@@ -39,8 +39,8 @@ func listInterfaces(all []types.NetworkInterface) string {
 		}
 		names = append(names, name)
 	}
-	if len(all) > most {
-		names = append(names, fmt.Sprintf("and %d more", len(all)-most))
+	if len(all) > maxListed {
+		names = append(names, fmt.Sprintf("and %d more", len(all)-maxListed))
 	}
 	return strings.Join(names, ", ")
 }

@@ -90,7 +90,7 @@ func changeAllocations(ctx context.Context, r *provider.Request) error {
 }
 
 // disassociate removes the Elastic IPs that satisfy the predicate from a NAT gateway.
-func disassociate(ctx context.Context, r *provider.Request, goes func(allocationID string) bool) error {
+func disassociate(ctx context.Context, r *provider.Request, isRemoved func(allocationID string) bool) error {
 	g, err := describeNAT(ctx, r)
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func disassociate(ctx context.Context, r *provider.Request, goes func(allocation
 		return err
 	}
 	for _, a := range g.NatGatewayAddresses {
-		if a.AssociationId != nil && goes(aws.ToString(a.AllocationId)) {
+		if a.AssociationId != nil && isRemoved(aws.ToString(a.AllocationId)) {
 			in.AssociationIds = append(in.AssociationIds, *a.AssociationId)
 		}
 	}

@@ -150,8 +150,8 @@ func describeStableVPC(ctx context.Context, r *provider.Request) (v *types.Vpc, 
 			return "settled", "", nil
 		},
 	}
-	if waited := w.Wait(ctx, r); waited != nil {
-		return nil, waited
+	if waitErr := w.Wait(ctx, r); waitErr != nil {
+		return nil, waitErr
 	}
 	return v, err
 }

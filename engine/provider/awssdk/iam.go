@@ -145,9 +145,9 @@ func inlinePolicy() provider.Resource {
 			// An interrupted rename may have put the policy under a name that is neither the
 			// physical ID nor the desired name. Nothing else would delete that policy.
 			if sent := text(r.Previous, "PolicyName"); r.Unsure && sent != "" && sent != name && sent != r.PhysicalID {
-				half := *r
-				half.PhysicalID = sent
-				if err := remove(ctx, &half, r.Previous); err != nil {
+				interrupted := *r
+				interrupted.PhysicalID = sent
+				if err := remove(ctx, &interrupted, r.Previous); err != nil {
 					return provider.Updated{}, err
 				}
 			}

@@ -210,10 +210,10 @@ func updateStream(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 
 // putRetention sets the retention period. The API has separate calls to increase and decrease it.
 func putRetention(ctx context.Context, r *provider.Request) error {
-	const least = 24
+	const defaultHours = 24
 	hours := func(o *value.Object) (int64, bool) {
 		if !o.Has("RetentionPeriodHours") {
-			return least, true
+			return defaultHours, true
 		}
 		n, ok := value.Integer(o.Value("RetentionPeriodHours"))
 		return n, ok && n == int64(int32(n))

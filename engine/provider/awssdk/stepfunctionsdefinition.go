@@ -45,8 +45,8 @@ func definitionFromS3(ctx context.Context, r *provider.Request) (string, error) 
 		return "", fmt.Errorf("read the definition at s3://%s/%s: %w", *in.Bucket, *in.Key, err)
 	}
 	defer out.Body.Close()
-	const most = 5 << 20 // five times the maximum definition size
-	raw, err := io.ReadAll(io.LimitReader(out.Body, most))
+	const maxBytes = 5 << 20 // five times the maximum definition size
+	raw, err := io.ReadAll(io.LimitReader(out.Body, maxBytes))
 	if err != nil {
 		return "", fmt.Errorf("read the definition at s3://%s/%s: %w", *in.Bucket, *in.Key, err)
 	}

@@ -42,7 +42,7 @@ func TestEveryErrorTypeHasAPageOrAnExemption(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there := map[string]bool{}
+	declared := map[string]bool{}
 	err = filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
@@ -65,7 +65,7 @@ func TestEveryErrorTypeHasAPageOrAnExemption(t *testing.T) {
 				continue
 			}
 			name = f.Name.Name + "." + name
-			there[name] = true
+			declared[name] = true
 			if decided := strings.Contains(string(table), "run.Is[*"+name+"]") && !strings.Contains(string(table), `{"", result.ReasonTemplate, run.Is[*`+name+`]}`) &&
 				!strings.Contains(string(table), `{"", result.ReasonResource, run.Is[*`+name+`]}`); decided == (pageExemptions[name] != "") {
 				t.Errorf("%s (%s): has a page in docs/errors: %t; want either a page in kinds.go or an exemption here", name, path, decided)
@@ -77,7 +77,7 @@ func TestEveryErrorTypeHasAPageOrAnExemption(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name := range pageExemptions {
-		if !there[name] {
+		if !declared[name] {
 			t.Errorf("the exempted type %s does not exist", name)
 		}
 	}

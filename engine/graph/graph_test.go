@@ -198,7 +198,7 @@ func TestTasksRunAfterTheirDependencies(t *testing.T) {
 		after := Edges{}
 		var mu sync.Mutex
 		var done []string
-		most, running := 0, 0
+		peak, running := 0, 0
 		for i := range n {
 			id := fmt.Sprintf("r%02d", i)
 			for range rnd.IntN(4) {
@@ -209,7 +209,7 @@ func TestTasksRunAfterTheirDependencies(t *testing.T) {
 			tasks = append(tasks, Task{ID: id, Run: func(context.Context) error {
 				mu.Lock()
 				running++
-				most = max(most, running)
+				peak = max(peak, running)
 				mu.Unlock()
 				mu.Lock()
 				defer mu.Unlock()
@@ -228,8 +228,8 @@ func TestTasksRunAfterTheirDependencies(t *testing.T) {
 				t.Fatalf("round %d: %s: %v; want Succeeded", round, id, o)
 			}
 		}
-		if most > 3 {
-			t.Fatalf("%d ran at once, the limit is 3", most)
+		if peak > 3 {
+			t.Fatalf("%d ran at once, the limit is 3", peak)
 		}
 	}
 }
@@ -238,7 +238,7 @@ func TestTasksRunAfterTheirDependencies(t *testing.T) {
 func TestRunLimitsEachAPISeparately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
-		calling, most := map[string]int{}, map[string]int{}
+		calling, peak := map[string]int{}, map[string]int{}
 		all := 0
 		var tasks []Task
 		for i := range 24 {
@@ -246,7 +246,7 @@ func TestRunLimitsEachAPISeparately(t *testing.T) {
 			tasks = append(tasks, Task{ID: fmt.Sprintf("r%02d", i), API: api, Run: func(context.Context) error {
 				mu.Lock()
 				calling[api]++
-				most[api] = max(most[api], calling[api])
+				peak[api] = max(peak[api], calling[api])
 				all = max(all, calling["sqs"]+calling["s3"])
 				mu.Unlock()
 				time.Sleep(time.Second)
@@ -258,8 +258,8 @@ func TestRunLimitsEachAPISeparately(t *testing.T) {
 		}
 		start := time.Now()
 		Run(t.Context(), tasks, nil, Options{Share: NewShare(7, 4)})
-		if most["sqs"] != 4 || most["s3"] < 3 || most["s3"] > 4 || all != 7 {
-			t.Errorf("at once %v, want 4 of each at most, and in all %d, want 7", most, all)
+		if peak["sqs"] != 4 || peak["s3"] < 3 || peak["s3"] > 4 || all != 7 {
+			t.Errorf("at once %v, want 4 of each at most, and in all %d, want 7", peak, all)
 		}
 		if took := time.Since(start); took != 4*time.Second {
 			t.Errorf("took %s: an API that is busy held up the other", took)

@@ -10,7 +10,7 @@ import (
 // such as a nested stack, does not count against the limits, because it may itself wait for tasks
 // that need the capacity.
 type Share struct {
-	limit, each int
+	limit, perAPI int
 
 	mu        sync.Mutex
 	running   int
@@ -52,10 +52,10 @@ func (s *Share) Throttled(api string) {
 	})
 }
 
-// NewShare returns a Share. limit is the maximum number of concurrent tasks in total, and each is
+// NewShare returns a Share. limit is the maximum number of concurrent tasks in total, and perAPI is
 // the maximum for one API. 0 means no limit.
-func NewShare(limit, each int) *Share {
-	return &Share{limit: limit, each: each, calling: map[string]int{}, throttled: map[string]*reducedLimit{}, queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{})}
+func NewShare(limit, perAPI int) *Share {
+	return &Share{limit: limit, perAPI: perAPI, calling: map[string]int{}, throttled: map[string]*reducedLimit{}, queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{})}
 }
 
 // queue records the tasks that a run is waiting to start. When several runs wait for the same API,
@@ -87,7 +87,7 @@ func (s *Share) acquire(run *schedule, t Task) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.limit > 0 && s.running >= s.limit || s.each > 0 && s.calling[t.API] >= s.each {
+	if s.limit > 0 && s.running >= s.limit || s.perAPI > 0 && s.calling[t.API] >= s.perAPI {
 		return false
 	}
 	if n := s.throttled[t.API]; n != nil && s.calling[t.API] >= n.limit {

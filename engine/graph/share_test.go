@@ -14,7 +14,7 @@ import (
 func TestConcurrencyLimitsApplyAcrossRuns(t *testing.T) {
 	for name, c := range map[string]struct {
 		limit, each int
-		most        map[string]int // peak concurrency, in total and by API
+		wantPeak    map[string]int // peak concurrency, in total and by API
 		took        time.Duration
 	}{
 		"total limit":   {3, 0, map[string]int{"": 3}, 4 * time.Second},
@@ -25,13 +25,13 @@ func TestConcurrencyLimitsApplyAcrossRuns(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				share := NewShare(c.limit, c.each)
 				var mu sync.Mutex
-				running, most := map[string]int{}, map[string]int{}
+				running, peak := map[string]int{}, map[string]int{}
 				count := func(api string, n int) {
 					mu.Lock()
 					defer mu.Unlock()
 					for _, of := range []string{"", api} {
 						running[of] += n
-						most[of] = max(most[of], running[of])
+						peak[of] = max(peak[of], running[of])
 					}
 				}
 				resources := func() (tasks []Task) {
@@ -58,9 +58,9 @@ func TestConcurrencyLimitsApplyAcrossRuns(t *testing.T) {
 					}}}, nil, Options{Share: share})
 				})
 				wg.Wait()
-				for of, want := range c.most {
-					if most[of] != want {
-						t.Errorf("at once %d of %q, want %d", most[of], of, want)
+				for of, want := range c.wantPeak {
+					if peak[of] != want {
+						t.Errorf("at once %d of %q, want %d", peak[of], of, want)
 					}
 				}
 				if took := time.Since(start); took != c.took {
@@ -99,7 +99,7 @@ func TestRunWaitingOnTheConcurrencyLimitCanBeStopped(t *testing.T) {
 func TestThrottlingReducesConcurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, task := NewShare(0, 10), Task{API: "a"}
-		takes := func() (n int) {
+		freeCapacity := func() (n int) {
 			for s.acquire(nil, task) {
 				n++
 			}
@@ -115,17 +115,17 @@ func TestThrottlingReducesConcurrency(t *testing.T) {
 		for range 8 {
 			s.release(task)
 		}
-		if n := takes(); n != 4 || !s.acquire(nil, Task{API: "b"}) {
+		if n := freeCapacity(); n != 4 || !s.acquire(nil, Task{API: "b"}) {
 			t.Errorf("%d at once, want 4, and others as before", n)
 		}
 		time.Sleep(throttleCooldown - time.Second)
 		s.Throttled("a")
 		time.Sleep(throttleCooldown - time.Second)
-		if n := takes(); n != 1 {
+		if n := freeCapacity(); n != 1 {
 			t.Errorf("%d at once, want 1", n)
 		}
 		<-s.changed()
-		if n := takes(); n != 10 {
+		if n := freeCapacity(); n != 10 {
 			t.Errorf("%d at once, want 10", n)
 		}
 	})

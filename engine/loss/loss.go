@@ -123,10 +123,10 @@ func propertyLossReason(typ string, p plan.PropertyChange) string {
 	return ""
 }
 
-func retentionPeriod(v any, there bool, standard float64) float64 {
+func retentionPeriod(v any, present bool, standard float64) float64 {
 	text, _ := value.Text(v)
 	n, err := strconv.ParseFloat(text, 64)
-	if !there || err != nil || n == 0 && standard == catalog.Forever {
+	if !present || err != nil || n == 0 && standard == catalog.Forever {
 		return standard
 	}
 	return n

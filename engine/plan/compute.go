@@ -212,9 +212,9 @@ func (r *row) difference(name string) (PropertyChange, bool) {
 // a queue name from a NoEcho parameter is "***" both in state and in the plan, but a different name
 // would replace the queue. Types that publish a new version on every change are exempt, because
 // replacing them is harmless.
-func (r *row) incomparable(name string, old, new side, open bool) bool {
+func (r *row) incomparable(name string, old, new side, undecided bool) bool {
 	other, masked := replaceMasks(new.v)
-	return open && masked && catalog.Of(r.Type).Replacement.AllExcept == nil &&
+	return undecided && masked && catalog.Of(r.Type).Replacement.AllExcept == nil &&
 		judge(r.Type, r.shape, name, old, side{other, new.has}) == replaces
 }
 

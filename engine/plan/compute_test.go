@@ -326,7 +326,7 @@ func TestComputeJoinsAllErrors(t *testing.T) {
 	}
 }
 
-func TestProviderSelectionSeesStateOnlyIfTheTypeIsUnchanged(t *testing.T) {
+func TestTypeChangeSelectsTheProviderAsForANewResource(t *testing.T) {
 	got := map[string]bool{}
 	compute(t, Input{
 		Current: recordOf(t, "U", "AWS::SNS::Topic", `{}`, "T", "AWS::SNS::Topic", `{}`, "N", "AWS::SNS::Topic", `{}`, "D", "AWS::SNS::Topic", `{}`),

@@ -47,8 +47,8 @@ func reads(v any, producer *Change) bool {
 		text, _ := arg.(string)
 		switch {
 		case name == "Fn::GetAtt" && len(list) > 1:
-			attribute, told := list[1].(string)
-			return text == producer.LogicalID && (!told || producer.Moves(attribute))
+			attribute, isLiteral := list[1].(string)
+			return text == producer.LogicalID && (!isLiteral || producer.Moves(attribute))
 		case name == "Ref", name == "Fn::GetAtt":
 			return moves(text)
 		case name == "Fn::Sub":

@@ -20,8 +20,8 @@ func normalize(typ string, properties *value.Object) *value.Object {
 // WithoutDefaults omits create-only properties that are set to their defaults, so that adding or
 // removing one does not cause a replacement. It does not modify its argument.
 func WithoutDefaults(typ string, properties *value.Object) *value.Object {
-	for name, otherwise := range catalog.Of(typ).CreateDefaults {
-		if text, _ := value.Text(properties.Value(name)); text == otherwise {
+	for name, defaultText := range catalog.Of(typ).CreateDefaults {
+		if text, _ := value.Text(properties.Value(name)); text == defaultText {
 			properties = properties.Clone()
 			properties.Delete(name)
 		}

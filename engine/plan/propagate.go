@@ -41,17 +41,17 @@ func (r *row) propagateFrom(producer *row) bool {
 		written = r.want.Properties
 	}
 	for _, property := range written.Keys() {
-		fed := slices.ContainsFunc(r.want.References[property], func(ref Reference) bool {
+		affected := slices.ContainsFunc(r.want.References[property], func(ref Reference) bool {
 			return ref.LogicalID == producer.LogicalID && producer.Moves(ref.Attribute)
 		})
-		if !fed || !r.Desired.Has(property) {
+		if !affected || !r.Desired.Has(property) {
 			// The producer's change does not affect this property, or a condition has removed the
 			// property.
 			continue
 		}
-		ahead, whole := unresolve(r.Desired.Value(property), written.Value(property), producer.Change)
+		predicted, whole := unresolve(r.Desired.Value(property), written.Value(property), producer.Change)
 		if r.record == nil || r.record.ResourceType != r.Type {
-			r.setPredicted(property, ahead)
+			r.setPredicted(property, predicted)
 			continue
 		}
 		v := judgeDependent(r.Type, r.shape, property, written.Value(property), producer.Change)
@@ -68,8 +68,8 @@ func (r *row) propagateFrom(producer *row) bool {
 			r.Properties = append(r.Properties, p)
 			i = len(r.Properties) - 1
 		} else if p := &r.Properties[i]; !p.Propagated && !p.Carried {
-			r.setPredicted(property, ahead)
-			p.New, p.Unresolved, p.Stale = ahead, p.Unresolved || Unresolved(ahead), p.Stale || !whole
+			r.setPredicted(property, predicted)
+			p.New, p.Unresolved, p.Stale = predicted, p.Unresolved || Unresolved(predicted), p.Stale || !whole
 			if v >= mayReplace && !p.Replaces && !p.MayReplace {
 				p.MayReplace, changed = true, true
 			}

@@ -25,9 +25,9 @@ func TestReplacementsThatCloudFormationWouldNotMakeAreFlagged(t *testing.T) {
 		for name := range shape.Properties {
 			_, conditional := entry.Replacement.If[name]
 			replaces := shape.Settable(name) && (conditional || entry.Replacement.Replaces(name))
-			against := replaces && shape.Replaces(name) == schema.InPlace && !slices.Contains(documented, typ+" "+name)
-			if listed := slices.Contains(entry.Unchangeable.Properties, name); listed != against {
-				t.Errorf("%s %s: updatable in the schema: %t, listed as unchangeable: %t", typ, name, against, listed)
+			contradictsSchema := replaces && shape.Replaces(name) == schema.InPlace && !slices.Contains(documented, typ+" "+name)
+			if listed := slices.Contains(entry.Unchangeable.Properties, name); listed != contradictsSchema {
+				t.Errorf("%s %s: updatable in the schema: %t, listed as unchangeable: %t", typ, name, contradictsSchema, listed)
 			}
 		}
 	}

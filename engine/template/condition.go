@@ -98,11 +98,11 @@ func (e *evaluation) logic(name string, arg any, at *place) (any, error) {
 		}
 		return equal(side[0], side[1]), nil
 	}
-	least, most := 2, 10
+	minArgs, maxArgs := 2, 10
 	if name == "Fn::Not" {
-		least, most = 1, 1
+		minArgs, maxArgs = 1, 1
 	}
-	list, err := args(arg, least, most)
+	list, err := args(arg, minArgs, maxArgs)
 	if err != nil {
 		return nil, err
 	}

@@ -78,12 +78,12 @@ func (p *Parameter) violates(text string) (string, error) {
 
 // limits checks the number n against the bounds that a parameter declares, such as MinValue and
 // MaxValue. It uses arbitrary precision, because a Number parameter may hold a long identifier.
-func limits(d *value.Object, n, least, most, below, above string) (string, error) {
+func limits(d *value.Object, n, minKey, maxKey, below, above string) (string, error) {
 	got, ok := new(big.Rat).SetString(strings.TrimSpace(n))
 	if !ok {
 		return "is not a number", nil
 	}
-	for i, member := range []string{least, most} {
+	for i, member := range []string{minKey, maxKey} {
 		v, ok := d.Get(member)
 		if !ok {
 			continue

@@ -60,18 +60,18 @@ func (e *evaluation) dynamic(text string) (pieces []any, err error) {
 
 func (e *evaluation) token(whole, inner string) (any, error) {
 	service, reference, _ := strings.Cut(inner, ":")
-	always := false // whether every value from this service is a secret
+	alwaysSecret := false // whether every value from this service is a secret
 	switch service {
 	case "ssm":
 	case "ssm-secure", "secretsmanager":
-		always = true
+		alwaysSecret = true
 	default:
 		return nil, fmt.Errorf("%s: unknown dynamic reference service %q; expected secretsmanager, ssm or ssm-secure", whole, service)
 	}
 	if reference == "" {
 		return nil, fmt.Errorf("%s is missing a name", whole)
 	}
-	if always && e.preview {
+	if alwaysSecret && e.preview {
 		return marked{stored: whole, hidden: true}, nil
 	}
 	key := e.region + "/" + inner
@@ -89,7 +89,7 @@ func (e *evaluation) token(whole, inner string) (any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", whole, err)
 		}
-		known = resolvedToken{text, isSecret || always}
+		known = resolvedToken{text, isSecret || alwaysSecret}
 		e.s.tokens.Store(key, known)
 	}
 	t := known.(resolvedToken)

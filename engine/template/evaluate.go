@@ -199,17 +199,17 @@ func (e *evaluation) call(name string, arg any, at *place) (any, error) {
 	return nil, errors.New("unknown function")
 }
 
-// args checks that arg is a list whose length is between least and most, and returns its elements
+// args checks that arg is a list whose length is between minLen and maxLen, and returns its elements
 // unevaluated.
-func args(arg any, least, most int) ([]any, error) {
+func args(arg any, minLen, maxLen int) ([]any, error) {
 	list, ok := arg.([]any)
 	if !ok {
 		return nil, fmt.Errorf("expected a list, got %s", value.Kind(arg))
 	}
-	if len(list) < least || len(list) > most {
-		want := fmt.Sprint(least)
-		if most > least {
-			want = fmt.Sprintf("%d to %d", least, most)
+	if len(list) < minLen || len(list) > maxLen {
+		want := fmt.Sprint(minLen)
+		if maxLen > minLen {
+			want = fmt.Sprintf("%d to %d", minLen, maxLen)
 		}
 		return nil, fmt.Errorf("expected a list of %s, got a list of %d", want, len(list))
 	}

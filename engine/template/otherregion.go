@@ -24,13 +24,13 @@ func (e *evaluation) receive(v any, region string, at *place) error {
 	section, rest, _ := strings.Cut(at.String(), ".")
 	id, _, _ := strings.Cut(rest, ".")
 	r := e.s.resources[id]
-	goesOn := section == "Outputs" || r != nil && (r.Type == "AWS::CloudFormation::Stack" ||
+	resolvedAgain := section == "Outputs" || r != nil && (r.Type == "AWS::CloudFormation::Stack" ||
 		r.Type == "AWS::CloudFormation::CustomResource" || strings.HasPrefix(r.Type, "Custom::"))
 	for _, reference := range token.FindAllString(value.JSON(v), -1) {
 		if strings.Contains(reference, ":arn:") {
 			continue
 		}
-		if goesOn {
+		if resolvedAgain {
 			return e.ambiguous(reference, region)
 		}
 		e.s.received.Store(received{id, reference}, region)

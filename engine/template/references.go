@@ -83,7 +83,7 @@ func (s *Scope) Reads(v any) (all []Reference) {
 // Parameters returns the parameters that a template value depends on, directly or through
 // conditions. It ignores the Fn::If branches that do not apply.
 func (s *Scope) Parameters(v any) []string {
-	d := &dependence{s: s, asked: map[string]bool{}}
+	d := &dependence{s: s, visited: map[string]bool{}}
 	d.value(v)
 	return d.parameters
 }
@@ -92,7 +92,7 @@ func (s *Scope) Parameters(v any) []string {
 // values from other stacks and, if v uses Fn::FindInMap, all mappings. Each key identifies a
 // source, such as Parameters.Stage. Secrets appear as dynamic references or masks.
 func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
-	d := &dependence{s: s, asked: map[string]bool{}}
+	d := &dependence{s: s, visited: map[string]bool{}}
 	d.value(v)
 	e, all := &evaluation{context: ctx, s: s, preview: true}, map[string]any{}
 	for _, name := range d.parameters {
@@ -100,7 +100,7 @@ func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
 			all["Parameters."+name] = resolve(given).Stored
 		}
 	}
-	for name := range d.asked {
+	for name := range d.visited {
 		all["Conditions."+name] = s.conditions[name].value
 	}
 	if s.t.Mappings.Len() > 0 && strings.Contains(value.JSON(v), `"Fn::FindInMap"`) {
@@ -175,14 +175,14 @@ func (e *evaluation) decided(v any) any {
 
 // ConditionParameters returns the parameters that a condition depends on.
 func (s *Scope) ConditionParameters(name string) []string {
-	d := &dependence{s: s, asked: map[string]bool{}}
+	d := &dependence{s: s, visited: map[string]bool{}}
 	d.condition(name)
 	return d.parameters
 }
 
 type dependence struct {
 	s          *Scope
-	asked      map[string]bool // visited conditions
+	visited    map[string]bool // visited conditions
 	parameters []string
 }
 
@@ -200,10 +200,10 @@ func (d *dependence) value(v any) {
 }
 
 func (d *dependence) condition(name string) {
-	if d.asked[name] {
+	if d.visited[name] {
 		return
 	}
-	d.asked[name] = true
+	d.visited[name] = true
 	written := d.s.t.Conditions.Value(name)
 	d.value(written)
 	d.named(written)

@@ -198,20 +198,20 @@ func (e *evaluation) concat(parts []any) (any, error) {
 
 func joinPieces(pieces []any) any {
 	var all marked
-	secretive, masked := false, false
+	hasSecret, masked := false, false
 	for _, piece := range pieces {
 		m, ok := piece.(marked)
 		if !ok {
 			m = marked{clear: piece.(string), stored: piece.(string)}
 		}
-		secretive = secretive || ok
+		hasSecret = hasSecret || ok
 		masked = masked || ok && m.stored == secret.Masked
 		all.clear += m.clear
 		all.stored += m.stored
 		all.noEcho = all.noEcho || m.noEcho
 		all.hidden = all.hidden || m.hidden
 	}
-	if !secretive {
+	if !hasSecret {
 		return all.clear
 	}
 	// If one piece is masked, mask the whole string. A "***" inside a longer string would later be

@@ -128,8 +128,8 @@ func (s *Surface) mask(value string) {
 	}
 }
 
-// announceMask registers a new mask with the runner. It skips very short values, which the runner
-// would remove from the entire log.
+// announceMask registers a secret with the runner's ::add-mask:: command. It skips very short
+// values, because the runner would also hide them inside unrelated words throughout the log.
 func (s *Surface) announceMask(value string) {
 	if s.step && len(value) >= shortestMask {
 		s.command("add-mask", value, nil)

@@ -156,8 +156,8 @@ func (o *outlet) run() {
 	}
 }
 
-// close waits until all output is forwarded. After the run is cancelled (hurry is closed), it waits
-// at most finalFlushTimeout, and may return during a write.
+// close waits until all output is forwarded. After the run is cancelled, it waits at most
+// finalFlushTimeout, and may return during a write.
 func (o *outlet) close() {
 	o.mu.Lock()
 	o.closed = true

@@ -197,8 +197,8 @@ func checkCombinations(c Command, in *Inputs, interactive bool) (faults []Fault)
 	case c.MaxStacks > 0 && n > c.MaxStacks:
 		faults = append(faults, Fault{Input: "stacks", Given: strconv.Itoa(n), Want: fmt.Sprintf("%s takes %d at a time", c.Name, c.MaxStacks)})
 	}
-	// For a command that requires a stack name, such as "events prune", the input "all" does not
-	// select stacks and so is no conflict.
+	// The input "all" conflicts with stack names only if it selects stacks. It has another meaning
+	// for commands that require a stack name, such as "events prune".
 	if in.All && n > 0 && c.MinStacks == 0 {
 		faults = append(faults, Fault{Input: "all", Want: "set either all or stacks, not both"})
 	}

@@ -159,8 +159,8 @@ func (c *client) post(ctx context.Context, pr PullRequest, opt Options, own repo
 		// This job was rerun for an earlier commit. Keep the plan for the current head.
 		case head != "" && p.Head == head && own.Head != head:
 			return p.comments[0], nil
-		// The main step of this run already posted its real outcome. Do not replace it with the
-		// "cancelled" that the Action's post step reports.
+		// The Action's post step is reporting "cancelled", but its main step has already posted
+		// this run's real outcome. Keep that comment.
 		case own.Outcome == result.Cancelled && p.Outcome != result.Cancelled && p.Run == own.Run:
 			return p.comments[0], nil
 		case shared || opt.Repost || p.Job() != own.Job():

@@ -21,8 +21,8 @@ func (h *History) undeployed(ctx context.Context, record state.Deployments) (num
 			numbers = append(numbers, number)
 		}
 	}
-	// Read the merge queue before looking up merged commits. A pull request that leaves the queue
-	// in between is then still found by its commit.
+	// Read the merge queue before looking up merged commits. A pull request that is merged between
+	// the two reads is then still found by its commit.
 	queued := h.queued(ctx)
 	for _, commit := range h.commitsSince(ctx, record) {
 		pull, err := h.mergeOf(ctx, commit)
@@ -89,12 +89,13 @@ func (h *History) undeployedInRun(ctx context.Context, run *result.Run) (all []i
 	return slices.Compact(all), nil
 }
 
-// A Review holds the plans on one pull request that count as reviewed. A plan counts if it was
-// posted before the merge, is for the pull request's last commit, and was not truncated.
+// A Review holds the plans on one pull request that count as reviewed. A plan counts if it is for
+// the pull request's last commit, was not posted or edited after the merge, was not truncated, and
+// is not merely a comparison of templates.
 type Review struct {
 	review.Shown
 	// Ignored has a message for each posted plan that does not count as reviewed, or one message if
-	// no plan was posted.
+	// the pull request has no complete plan comment.
 	Ignored []string
 }
 

@@ -12,9 +12,10 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 )
 
-// ReplaceResults overwrites the pull request's per-job result comments with own, if they are about
-// any of own's stacks. It does so whatever their App and Key, and leaves plan comments unchanged.
-// Each comment keeps the identity of the job that posted it, so that job's next run edits it again.
+// ReplaceResults replaces the results that jobs posted on the pull request with own, this job's
+// report. It overwrites each per-job result comment that has a stack in common with own, regardless
+// of its App and Key. Plans are left unchanged. Each comment still belongs to the job that posted
+// it, whose next run edits it again.
 //
 // It returns the URL of one overwritten comment, or "" if there was none.
 func ReplaceResults(ctx context.Context, getenv func(string) string, opt Options, own report.Section) (url string, err error) {

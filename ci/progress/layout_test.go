@@ -113,8 +113,8 @@ func TestProgressTableShrinksColumnsAndRowsToFit(t *testing.T) {
 	}
 }
 
-// The table is erased by moving the cursor up by its number of lines. That fails if a line wraps or
-// if the table is taller than the terminal.
+// The table is erased by moving the cursor up by its number of lines. That fails if a line reaches
+// the last column, where it can wrap, or if the table is taller than the terminal.
 func TestProgressTableFitsEveryTerminalSize(t *testing.T) {
 	table := table()
 	for i := range 12 {

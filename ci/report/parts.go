@@ -101,8 +101,8 @@ func Join(parts []Part) (Section, bool) {
 }
 
 // Supersedes reports whether s makes old, a section from another workflow run of the same job,
-// obsolete. It does if the two have a stack in common, and old is for another commit or did not
-// succeed.
+// obsolete. That is the case if old has no stack with a known account, or if the two have a stack
+// in common, and old is for another commit or did not succeed.
 func (s Section) Supersedes(old Section) bool {
 	switch {
 	case old.Leg != s.Leg || old.Run == s.Run:

@@ -23,7 +23,8 @@ import (
 // A Section is one job's part of a pull request's comment. The jobs of a matrix share the comment:
 // each replaces its own section and keeps the others'.
 type Section struct {
-	// Leg identifies a matrix job. It is a hash of the inputs that select stacks and state.
+	// Leg is a hash of the inputs that select stacks and state. Together with Targets, it
+	// identifies a job of a matrix.
 	Leg  string `json:"leg"`
 	Name string `json:"name,omitempty"` // the sort key
 	Head string `json:"head,omitempty"` // the commit that the section describes
@@ -145,7 +146,9 @@ func Compose(sections []Section, head string, limit int, rest string) string {
 	for _, s := range sections {
 		overhead -= len(s.Body)
 	}
-	overhead += 16 * len(sections) // the encoded fields grow when Truncated is set
+	// Reserve room for the Truncated field, which is added to the encoded fields of each section
+	// that is cut.
+	overhead += 16 * len(sections)
 	for i, most := range shares(sections, limit-overhead) {
 		if s := &sections[i]; len(s.Body) > most {
 			s.Body, s.Truncated = Fit(s.Body, most, rest), true

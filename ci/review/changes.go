@@ -54,8 +54,8 @@ func fingerprint(s *result.Stack, scope, form string) []byte {
 // some reviewed plan with the same new value. The old value may differ, because other pull requests
 // may have been deployed since the review.
 //
-// If the latest deploy ran outside a workflow, only an equal plan is accepted. Ignoring old values
-// could then overwrite that deploy's changes without review.
+// If the latest deploy ran outside a workflow, only an equal plan is accepted. If old values were
+// ignored, this deploy could overwrite that deploy's changes without review.
 func Unreviewed(s *result.Stack, pulls []Shown) ([]string, error) {
 	seen := map[string]bool{}
 	for _, pull := range pulls {

@@ -16,8 +16,9 @@ import (
 type fact struct {
 	label string
 	// forms lists the encodings of the fact, any of which may match a reviewed plan. forms[0] is
-	// how the current plan encodes it. The others are how an earlier plan encoded it if the value
-	// was unknown then, such as the ARN of a resource that did not exist yet.
+	// how the current plan encodes it. The others are the encodings that an earlier plan may have
+	// used if it did not know the value yet, such as the ARN of a resource that had not been
+	// created.
 	forms []string
 	parts []fact // smaller facts that together are equivalent to this one
 }
@@ -61,8 +62,9 @@ func resourceFacts(p *plan.Plan, c *plan.Change) (facts []fact) {
 		return valueAt(resource+form(name), v, p.Expressions["Resources."+c.LogicalID+"."+name])
 	}
 	switch action := string(c.Action); {
-	// Deleting an old revision, such as a Lambda version, needs no review. Which revision is
-	// deleted depends on the order in which pull requests are deployed.
+	// Deleting an old revision, such as a Lambda version, needs no review if the plan creates its
+	// successor. Which revision is deleted depends on the order in which pull requests are
+	// deployed.
 	case c.Gone() && plan.HasHashedLogicalID(c.Type) && hasSuccessor(p, c):
 	case c.Gone():
 		add(action, action, c.PhysicalID, c.DeletionPolicy)

@@ -53,7 +53,9 @@ func Of(run *result.Run, scope string) ([]Plan, error) {
 	var out []Plan
 	for _, s := range run.Stacks {
 		if s.Plan == nil || !s.Plan.Approvable() || s.Plan.FromTemplates {
-			continue // nothing to approve, or only templates were compared
+			// Skip stacks with nothing to approve. Also skip comparisons of templates, which do not
+			// predict what a deploy would do.
+			continue
 		}
 		digest, err := pbkdf2.Key(sha256.New, s.Plan.Digest(), []byte("cdkd-action plan 1\n"+strings.ToLower(scope)), rounds, 16)
 		if err != nil {

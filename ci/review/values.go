@@ -66,9 +66,9 @@ func (v newValue) fact(label string) fact {
 	return f
 }
 
-// subsets returns every subset of an expression's inputs, starting with the full set, because the
-// reviewed plan may have known only some of them. For more than 8 inputs, it returns only the full
-// and the empty set.
+// subsets returns every subset of inputs, the values that a template expression reads, starting
+// with the full set. Any subset may match, because only some of the values may have been known when
+// the plan was reviewed. For more than 8 inputs, it returns only the full and the empty set.
 func subsets(inputs map[string]any) []map[string]any {
 	const limit = 8
 	all := []map[string]any{inputs}

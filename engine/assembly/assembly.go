@@ -30,9 +30,9 @@ type Assembly struct {
 
 // A Stack is one stack of an assembly.
 type Stack struct {
-	// ID identifies the stack within the assembly. It is normally Name. If stacks in several
-	// environments have the same Name, it is the DisplayName, or the ArtifactID if the DisplayName
-	// equals Name too.
+	// ID identifies the stack within the assembly. It is normally Name. Stacks in different
+	// environments can share a Name, and then each uses its DisplayName. If that is the same as
+	// Name, the stack uses its ArtifactID.
 	ID          string
 	ArtifactID  string
 	Name        string

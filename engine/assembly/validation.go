@@ -92,9 +92,10 @@ func (r *reader) addViolation(p pluginReport, v violation) {
 	}
 }
 
-// level converts a violation's severity to a message level. As in the cdk CLI, a violation is an
-// error only if the plugin concluded "failure". In that case the errors are the violations of
-// severity error, fatal or custom, or all violations if none is rated error or fatal.
+// level converts a violation's severity to a message level. As in the cdk CLI, a violation can be
+// an error only if the plugin concluded "failure". The errors are then the violations rated
+// "error", "fatal" or "custom" (a severity that the plugin defines). If the failed report has no
+// "error" or "fatal" violation, all its violations are errors.
 func (p pluginReport) level(v violation) Level {
 	severe := func(v violation) bool { return v.Severity == "error" || v.Severity == "fatal" }
 	switch {

@@ -21,8 +21,8 @@ import (
 const (
 	partSize        = 5 << 20 // S3's minimum part size; 10,000 parts allow an asset of 50 GB
 	concurrentParts = 4
-	// abortTimeout limits AbortMultipartUpload. It is short because a cancelled run has little time
-	// to exit.
+	// abortTimeout limits AbortMultipartUpload. It must fit in the time that a cancelled run has to
+	// exit.
 	abortTimeout = 2 * time.Second
 )
 

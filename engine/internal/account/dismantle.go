@@ -19,8 +19,8 @@ import (
 type DismantleOptions struct {
 	Force       bool // delete asset storage even if state refers to it
 	StateBucket bool // also delete the state bucket
-	// SharedByNone says what to do if another state bucket of the account cannot be read: assume
-	// that it does not use this asset storage, instead of failing.
+	// SharedByNone assumes that another state bucket of the account does not use this asset storage
+	// if that bucket cannot be read. By default an unreadable bucket is an error.
 	SharedByNone bool
 	Consent      func(Dismantled) bool
 }

@@ -26,8 +26,8 @@ const defaultRetention = 30 * 24 * time.Hour
 type GCOptions struct {
 	OlderThan time.Duration // 0 means 30 days
 	DryRun    bool          // only list the assets
-	// SharedByNone says what to do if another state bucket of the account cannot be read: assume
-	// that it does not use this asset storage, instead of failing.
+	// SharedByNone assumes that another state bucket of the account does not use this asset storage
+	// if that bucket cannot be read. By default an unreadable bucket is an error.
 	SharedByNone bool
 	Consent      func(Collected) bool
 }

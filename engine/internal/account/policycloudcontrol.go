@@ -39,7 +39,7 @@ func (b *policyBuilder) addCloudControl(ctx context.Context, t *app.Target, type
 	}
 	if b.opt.For == permission.Deploy || b.opt.For == permission.Destroy {
 		// If a create is interrupted, the next run lists the type's resources to find the one with
-		// this stack's ownership tag.
+		// that create's ownership tag.
 		if slices.ContainsFunc(run.SortedKeys(types), restype.Taggable) {
 			api, operations = append(api, "cloudformation:ListResources"), append(operations, "list")
 		}

@@ -139,8 +139,9 @@ func (b *policyBuilder) addSDK(t *app.Target, r *template.Resource) {
 	case permission.Export:
 		b.addHandover(t, r.Type, actions.Deploy)
 	case permission.Plan:
-		// Allow the provider's lookup by name, which applies to generated names too. addPrechecks
-		// allows the lookups for names that the template declares.
+		// A plan checks whether a new resource's name is already taken. For a type with a Lookup,
+		// it checks generated names too, so allow that read here. addPrechecks covers only the
+		// names that the template declares.
 		if driver := b.router.Driver(r.Type); driver != nil && driver.Resource().Lookup != nil {
 			b.policy.Allow("", readActions(actions.Plan), permission.Anything)
 		}

@@ -13,8 +13,8 @@ import (
 )
 
 // LoadMoves works out which resources the mapping file moves to another logical ID or stack, and
-// the state that results, so that plans can start from that state. It writes nothing. It also picks
-// up moves that an earlier run left unfinished, which it finds in the state files in recorded.
+// the state that results, so that plans can start from that state. It also searches the given state
+// files (recorded) for moves that an earlier run left unfinished. It writes nothing.
 func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, recorded []state.Surveyed) error {
 	account, err := a.Env.Account(ctx)
 	if err != nil {

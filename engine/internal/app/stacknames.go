@@ -62,8 +62,8 @@ func CheckNames(env *run.Env, names ...string) error {
 // CheckStackNames is like CheckNames, but also treats NoEcho parameter values as secrets.
 func CheckStackNames(env *run.Env, stacks []*assembly.Stack, parameters map[string]string) error {
 	var names []string
-	// Keep the NoEcho values out of the run's own set of secrets, because commands that only list
-	// stacks do not use the values.
+	// Use a separate set instead of the run's own secrets, because this check also runs for
+	// commands such as list, which never use parameter values.
 	var noEcho secret.Set
 	for _, s := range stacks {
 		names = append(names, s.Name)

@@ -7,13 +7,14 @@ type Data int
 
 // The classes of data store. Use Durable when adding a type.
 const (
-	// Durable stores, such as databases, need approval to be replaced or removed.
+	// Durable stores, such as databases, need approval to be replaced. If the deploy has data
+	// protection (ProtectData) turned on, they also need approval to be removed from the app.
 	Durable Data = iota + 1
 	// Removable stores, such as log groups, hold only logs or content from the template. They need
 	// approval to be replaced, but not to be removed from the app.
 	Removable
-	// Replaceable stores, such as SQS queues, need approval to be replaced only if the deploy has
-	// data protection (ProtectData) turned on.
+	// Replaceable stores, such as SQS queues, need approval to be replaced or removed only if
+	// ProtectData is on.
 	Replaceable
 	// Reproducible stores, such as SSM parameters, get all their content from the template. Neither
 	// replacing nor removing them needs approval.

@@ -77,9 +77,9 @@ const (
 	// Measured is a test on AWS reported by go-to-k/cdkd, go-to-k/cdk-real-drift or
 	// aws-cloudformation/cloudformation-coverage-roadmap.
 	Measured
-	// Differs marks a deliberate difference from CloudFormation, which can keep the value according
-	// to one of the sources above. The SDK provider resets it, which loses no data and gives the
-	// same result as a fresh deployment of the template.
+	// Differs marks a deliberate difference from CloudFormation. According to one of the sources
+	// above, CloudFormation can keep the removed property's value, but the SDK provider resets it.
+	// The reset loses no data, and gives the same result as a fresh deployment of the template.
 	Differs
 	// Disruptive is like Differs, but the reset can restart or slow the resource.
 	Disruptive

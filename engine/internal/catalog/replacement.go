@@ -39,8 +39,8 @@ func (r Replacement) Replaces(property string) bool {
 }
 
 // Unchangeable lists properties that the schema calls updatable but that the service cannot change.
-// CloudFormation does not replace the resource for them, whereas the type's [Replacement] does, so
-// a plan may refuse such a change.
+// The type's [Replacement] makes a change to such a property replace the resource. CloudFormation
+// does not replace it, so a plan may refuse the change.
 type Unchangeable struct {
 	Properties []string
 	// Always refuses the change even if the deploy has data protection (ProtectData) turned off.

@@ -21,8 +21,8 @@ type Type struct {
 	// NameLingers is true if a name may still appear taken for a while after its resource is
 	// deleted.
 	NameLingers bool
-	// UncheckedUniqueName is true if names must be unique even though the name is not the physical
-	// ID and the provider does not look it up before a create.
+	// UncheckedUniqueName is true if AWS requires unique names, but the name is not the physical ID
+	// and the provider does not check before a create whether it is taken.
 	UncheckedUniqueName bool
 	// NameAttribute is the attribute that holds the name, if the physical ID does not contain it.
 	NameAttribute string
@@ -151,10 +151,11 @@ type Type struct {
 	// as a route with its route table.
 	Part bool
 	// Parent is the property that names the resource whose deletion also deletes this one, such as
-	// a listener's LoadBalancerArn. If Part is set, the SDK provider names that property instead.
+	// a listener's LoadBalancerArn. For a type with Part set, provider.Resource.Parent is used
+	// instead.
 	Parent string
-	// Clears is the resource that a CDK custom resource empties when it is deleted, such as the
-	// bucket of Custom::S3AutoDeleteObjects.
+	// Clears is the resource whose contents or settings a CDK custom resource removes when it is
+	// deleted, such as the bucket of Custom::S3AutoDeleteObjects.
 	Clears    Target
 	Spread    Spread
 	Slot      Slot
@@ -200,8 +201,9 @@ type Type struct {
 	// MayLackHandlers is true if the schema suggests that Cloud Control supports the type, but the
 	// CloudFormation registry has reported otherwise. DescribeType decides at run time.
 	MayLackHandlers bool
-	// RestrictedTagKeys is true if the schema forbids colons in tag keys, and so rejects the usual
-	// key of the tag that marks a resource as owned by a stack.
+	// RestrictedTagKeys is true if the schema forbids colons in tag keys. The key of the tag that
+	// marks a resource as owned by a stack has a colon, so resources of the type do not get that
+	// tag.
 	RestrictedTagKeys bool
 	// JSONText lists JSON properties that the handler accepts only as a string, although the schema
 	// allows an object.

@@ -35,7 +35,7 @@ import (
 type Holder struct {
 	PhysicalID string
 	// Problem and Remedy are messages for the user. They are set if the resource cannot be adopted
-	// or imported, for example because it is a bucket in another account.
+	// or imported as it is, for example because it is a bucket in another account.
 	Problem, Remedy string
 }
 

@@ -105,8 +105,8 @@ var (
 	parameterReference = regexp.MustCompile(`\{\{resolve:ssm(?:-secure)?:(([\w/.-]+)(?::\d+)?)\}\}`)
 )
 
-// eachText visits the strings in v. It skips the arguments of unevaluated functions such as Fn::If,
-// which may not end up in the value.
+// eachText visits the strings in v, including those in Fn::Join, Fn::Sub and Fn::Base64. It skips
+// other unevaluated functions, such as Fn::If, because their arguments may not end up in the value.
 func eachText(v any, visit func(string)) {
 	switch v := v.(type) {
 	case string:

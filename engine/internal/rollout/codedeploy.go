@@ -130,8 +130,8 @@ func (s trafficShift) active(ctx context.Context) (id, description string, err e
 		if len(page.Deployments) > 0 {
 			info, err := s.deployment(ctx, page.Deployments[0])
 			if info.Creator == types.DeploymentCreatorCodeDeployRollback {
-				// Drop the description, so that CodeDeploy's automatic rollback is not mistaken for
-				// a deployment that this tool started.
+				// This tool recognizes its own deployments by their description. Drop it, so that
+				// CodeDeploy's automatic rollback is not mistaken for one of them.
 				info.Description = nil
 			}
 			return page.Deployments[0], aws.ToString(info.Description), err

@@ -14,8 +14,8 @@ import (
 // deploys comparable, [environment.describe] replaces generated IDs with Stack.LogicalID.
 type description []string
 
-// without returns the lines of d that are not in other. A line that d has more often than other is
-// also returned.
+// without returns the lines of d that are not in other, including the surplus copies of a repeated
+// line.
 func (d description) without(other description) string {
 	rest := slices.Clone(d)
 	for _, line := range other {
@@ -56,8 +56,9 @@ func (e *environment) locator(t *testing.T) func(typ, id string) string {
 }
 
 // describe describes the resources of the dev copy of the app. It omits the resources of other
-// copies, and retained resources that are no longer in state. The IDs of omitted resources are not
-// replaced with labels, so a stray reference to such a resource shows up as a difference.
+// copies, and resources that are not in state if the app retains resources of their type. The IDs
+// of omitted resources are not replaced with labels, so a stray reference to such a resource shows
+// up as a difference.
 func (e *environment) describe(t *testing.T, resources []liveResource) description {
 	locate, labelled := e.locator(t), map[string]liveResource{}
 	var labels [][2]string

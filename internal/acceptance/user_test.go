@@ -86,8 +86,8 @@ func (u *user) start(c appCopy, assembly string, args []string) (output string, 
 
 // release runs diff on a commit and follows the printed advice until the diff succeeds with no
 // advice left to follow. It then deploys the commit, and reports whether the deploy succeeded.
-// routine means that the commit only adds resources or changes settings, so it should cause no
-// warnings.
+// routine means that all edits since the last successful deploy only add resources or change code
+// or settings. The output must then pass [user.wantQuiet].
 func (u *user) release(c commit, routine bool) bool {
 	// Like git revert, remove the mapping file entries that were committed with the edit.
 	if len(c.toggled) == 1 && c.reverts(c.toggled[0]) {

@@ -46,8 +46,8 @@ type account struct {
 	mu      sync.Mutex
 	changes []request
 	stacks  []url.Values
-	// interrupt is called after each write request has taken effect. If it returns true, the client
-	// gets no response.
+	// interrupt is called after each SQS or SSM write request has taken effect. If it returns true,
+	// the client gets no response.
 	interrupt func(request) bool
 }
 

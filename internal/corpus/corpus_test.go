@@ -51,9 +51,9 @@ func bundledApps(t *testing.T) []entry {
 // but whose assembly does not list the asset.
 const assetBucket = "corpus-assets"
 
-// requiredParameters makes up values for the template parameters that a user would have to supply, as with
-// CloudFormation: parameters without a default, and parameters whose default the template's Rules
-// reject.
+// requiredParameters makes up values for the template parameters that a user would have to supply,
+// as with CloudFormation: parameters without a default, and those in [formattedValues], whose empty
+// default the template's Rules reject.
 func requiredParameters(stacks []*assembly.Stack) map[string]string {
 	values := map[string]string{}
 	for _, s := range stacks {

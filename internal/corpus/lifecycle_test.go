@@ -168,8 +168,8 @@ type lab struct {
 	s     *sandbox.Sandbox
 	cli   *awsCLI
 	dirty bool // the account needs a reset
-	// notes collects the notes that came with the IAM policies generated for the current assembly,
-	// such as which actions a policy omits.
+	// notes collects the permissions command's notes on the current assembly's IAM policies, such
+	// as which actions a policy omits.
 	notes []string
 }
 

@@ -29,8 +29,8 @@ import (
 
 const bucket = "corpus-state"
 
-// Every corpus assembly can be planned against an empty account, except the assemblies in
-// lists_test.go. Any error or warning that is not listed as expected fails the test.
+// Every corpus assembly can be planned against an empty account, except those that lists_test.go
+// lists as expected failures. Any error or warning that is not listed as expected fails the test.
 func TestCorpusAssembliesPlanAsFirstDeploy(t *testing.T) { planEach(t, entries(t)) }
 
 func TestExampleAppsPlanAsFirstDeploy(t *testing.T) { planEach(t, bundledApps(t)) }

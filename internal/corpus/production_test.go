@@ -164,8 +164,8 @@ func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 				t.Errorf("the difference is not shown:%s", text)
 			}
 			for _, line := range lines(signedLine) {
-				// If a property changes only because a resource that it refers to is replaced, the
-				// Markdown report shows its name but no values.
+				// The Markdown report may omit the values of a property that changes only because a
+				// referenced resource is replaced.
 				if !property.Propagated && !strings.Contains(markdown, line) {
 					t.Errorf("%s: the Markdown report lacks %s", c.LogicalID, line)
 				}

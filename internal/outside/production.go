@@ -52,7 +52,7 @@ func ReadProduction(root string) (stacks []Stack, err error) {
 
 // These patterns find the account and region that a template was synthesized for. The first pattern
 // of each list looks at the asset bucket's name. If it does not match, the most frequent value in
-// the template's ARNs is used.
+// the template's ARNs is used. For the account, only CloudWatch Logs and SSM ARNs count.
 var (
 	accountPatterns = []*regexp.Regexp{regexp.MustCompile(`-assets-(\d{12})-`), regexp.MustCompile(`:(?:logs|ssm):[a-z0-9-]+:(\d{12}):`)}
 	regionPatterns  = []*regexp.Regexp{regexp.MustCompile(`-assets-[^-"]+-([a-z]{2}-[a-z]+-\d)`), regexp.MustCompile(`arn:[^"]*?:([a-z]{2}-[a-z]+-\d):|":[a-z0-9-]+:([a-z]{2}-[a-z]+-\d):`)}

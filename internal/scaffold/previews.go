@@ -17,9 +17,9 @@ import (
 const previewSynth = `"$PREVIEW/**" --exclusively --context "preview=$PREVIEW" --context @aws-cdk/aws-apigateway:disableCloudWatchRole=true`
 
 // previewName returns the part of a preview Stage's name before the pull request number, such as
-// "PreviewApi2" for an app in the directory api-2. It contains no hyphen, because the sweep command
-// for an app in api could otherwise mistake the "-2" for a pull request number and destroy api-2's
-// stacks.
+// "PreviewApi2" for an app in the directory api-2. It must contain no hyphen. With "PreviewApi-2",
+// the sweep command of an app in the directory api could mistake this app's stacks for its own pull
+// request 2, and destroy them.
 func (p project) previewName() string {
 	name := "Preview"
 	for _, word := range strings.Fields(strings.ReplaceAll(slug(p.Dir), "-", " ")) {
@@ -44,7 +44,7 @@ func (p project) fillPreview(text string) string {
 }
 
 // previewsDeployElsewhere reports whether the existing previews workflow deploys to a different
-// account or region than init was given.
+// account or region than init was given, or cannot be read.
 func (p project) previewsDeployElsewhere(root *os.Root) bool {
 	text, err := root.ReadFile(p.file("previews"))
 	return err != nil || !strings.Contains(string(text), p.accounts()[0]) || !strings.Contains(string(text), p.opt.Region)

@@ -46,7 +46,8 @@ func readAssembly(opt Options) (*assembly.Assembly, error) {
 }
 
 // allStages returns stack patterns that cover the app: "*" for any top-level stacks, followed by a
-// pattern such as "Prod/**" for each Stage, in the app's order.
+// pattern such as "Prod/**" for each Stage, in the app's order. It returns only "**" if app is nil
+// or has no Stages.
 func allStages(app *assembly.Assembly) (patterns []string) {
 	if app == nil {
 		return []string{"**"}

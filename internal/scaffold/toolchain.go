@@ -30,7 +30,7 @@ type setupStep struct {
 type language struct {
 	command    *regexp.Regexp // matches the app command in cdk.json
 	setup      setupStep
-	toolchains []toolchain // toolchains that are detected by their lock file
+	toolchains []toolchain // toolchains detected by a lock or project file, such as yarn.lock or pom.xml
 	unlocked   []toolchain // fallbacks if there is no lock file, such as package.json alone
 }
 

@@ -81,8 +81,8 @@ func (s smokeTest) each(ctx context.Context, commands ...string) error {
 	return nil
 }
 
-// cleanUp destroys the stacks, and then deletes the state bucket. If any resource remains, it keeps
-// the bucket, because a second destroy needs the state.
+// cleanUp destroys the stacks, and then deletes the state bucket. If a destroy fails or any
+// resource remains, it keeps the bucket, because a second destroy needs the state.
 func (s smokeTest) cleanUp(ctx context.Context) error {
 	if err := errors.Join(s.cdkd(ctx, "destroy --app shop/cdk.out.changed --yes"), s.cdkd(ctx, "destroy --app migration --yes"),
 		s.cdkd(ctx, "destroy --app questions --yes --behavior-version 4"), s.checkLeftovers(ctx)); err != nil {

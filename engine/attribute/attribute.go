@@ -77,8 +77,8 @@ func placeholderARN(v any) bool {
 }
 
 // These names are reserved among the attributes stored in state. They are used for a resource that
-// is deployed by wrapping it in a CloudFormation stack, for example because Cloud Control does not
-// support its type.
+// is deployed by wrapping it in a CloudFormation stack of its own, for example because Cloud
+// Control does not support its type.
 const (
 	// OwnStack holds the name and unique ID of the CloudFormation stack, as they appear in its ARN.
 	OwnStack = "cdkd-action:stack"

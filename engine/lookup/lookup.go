@@ -6,7 +6,8 @@
 // saved in cdk.context.json. Providers are read-only and make as few calls as possible.
 //
 // An ambiguous result is an error, because an arbitrary choice would be saved in cdk.context.json,
-// committed, and used by every later run.
+// committed, and used by every later run. The exceptions are an AMI lookup, which takes the newest
+// match, and a security group lookup, which takes the first.
 package lookup
 
 import (

@@ -75,7 +75,7 @@ func (e *Error) Remedy() string {
 
 // Expand returns the template as CloudFormation expands it. The given map holds parameter values. A
 // parameter that is not in the map gets its default, or else a placeholder that is valid for its
-// type.
+// type. The given value of a NoEcho parameter is never sent.
 func (x *Expander) Expand(ctx context.Context, t *template.Template, body []byte, given map[string]string) (*template.Template, error) {
 	expanded, err := x.expand(ctx, t, body, given)
 	if err != nil {

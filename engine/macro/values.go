@@ -11,8 +11,8 @@ import (
 )
 
 // placeholders maps each parameter type to a valid dummy value, which is sent for a parameter that
-// has no value. A dummy never reaches a resource, because the change set is not executed and the
-// expanded template still refers to its parameters by name.
+// has no value. Unless a macro copies it into the template, a dummy reaches no resource, because
+// the change set is not executed and the expanded template still refers to its parameters by name.
 var placeholders = map[string]string{
 	"Number":                             "0",
 	"List<Number>":                       "0",

@@ -31,8 +31,8 @@ func (s *step) appFlags() (flags [][2]string) {
 	return flags
 }
 
-// stateInputs returns the flags for a command that is suggested to the user and needs a different
-// IAM role than this run. They select only the state bucket and prefix. An empty account means the
+// stateInputs returns only the flags that select the state bucket and prefix. They complete a
+// suggested command that needs a different IAM role than this run has. An empty account means the
 // caller's account.
 func (s *step) stateInputs(account string) (in advice.Inputs) {
 	if s.in.StateBucket != "" && account == "" {
@@ -46,8 +46,9 @@ func (s *step) stateInputs(account string) (in advice.Inputs) {
 
 // remedy returns the advice for an error that belongs to no stack.
 func (s *step) remedy(err error) string {
-	// The error's account is unknown, so account-specific flags cannot be added to the commands
-	// that the advice suggests.
+	// Aim adds this run's flags, such as its role, to the commands that the advice suggests. Skip
+	// it if there is no engine yet, or if the run has several accounts and the failing one is
+	// unknown.
 	if s.engine == nil || len(s.in.RoleARNs) > 1 {
 		return engine.Remedy(err)
 	}

@@ -54,7 +54,7 @@ func (s *step) commentsAfterMerge() bool {
 	return s.in.Command == ci.Deploy && !s.in.DryRun && s.in.EarlierCommit == "" && s.hasCommit() && s.scope() == "" && s.githubClient().Token != ""
 }
 
-// commentsOnRefusal reports whether an error that stops the run before any stack starts should be
+// commentsOnRefusal reports whether an error that stops a deploy before any stack starts should be
 // posted on the pull request. If the error were not posted, the comment would still show the
 // previous deploy's success.
 func (s *step) commentsOnRefusal() bool {

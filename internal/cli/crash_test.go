@@ -67,7 +67,7 @@ func TestRerunSucceedsAfterKillOrFailedRequest(t *testing.T) {
 				want := lab.world(t).undisturbed(story)
 				sample := &seen
 				if story.name == deployedAgain {
-					sample = &kinds{seen: map[sandbox.Fault]bool{}, ways: disturbances[:2]} // only the two disturbances that kill the process
+					sample = &kinds{seen: map[sandbox.Fault]bool{}, ways: disturbances[:2]} // use only the two faults that kill the process
 				}
 				cases := sample.cases(want.log)
 				switch {
@@ -353,7 +353,7 @@ func (w *crashWorld) awaitIdle(connections int) {
 	}
 }
 
-// rerun runs the recovery command and compares the result with that of an undisturbed run.
+// rerun runs the recovery command and compares the result with that of a run without faults.
 func (w *crashWorld) rerun(s crashStory, d disturbance, want faultFreeResult) bool {
 	w.t.Helper()
 	w.age()

@@ -113,7 +113,7 @@ func (s crashStory) app() string {
 	return "crash"
 }
 
-// A crashCase is a disturbance of one request.
+// A crashCase is a test case that injects one fault into one request.
 type crashCase struct {
 	name string
 	disturbance

@@ -100,17 +100,18 @@ func (l *crashLab) world(t *testing.T) *crashWorld {
 	return newCrashWorld(t, aws)
 }
 
-// A crashWorld is the sandbox and working directory of one scenario.
+// A crashWorld is the sandbox and working directory of one scenario. It also holds the results of
+// the run into which [crashWorld.disturb] injected a fault.
 type crashWorld struct {
 	t   *testing.T
 	aws *crashAWS
 	dir string
 
-	struck  sandbox.Request // the first request that was disturbed
-	said    *bytes.Buffer   // output of the disturbed run
-	failed  bool            // the disturbed run failed
-	killed  bool            // the disturbed run was killed
-	refused bool            // recovery needed a manual step
+	struck  sandbox.Request // the first request that the fault affected
+	said    *bytes.Buffer   // output of the run with the fault
+	failed  bool            // the run with the fault failed
+	killed  bool            // the run with the fault was killed
+	refused bool            // recovery needed a step that an error advised, such as an import
 }
 
 // newCrashWorld resets the sandbox to an empty state bucket and writes the apps.

@@ -150,8 +150,8 @@ func (s *step) recordMapping(i *engine.Imported) error {
 	return nil
 }
 
-// importedText formats an import, one line per resource. If ahead is true, the text says what would
-// be imported.
+// importedText formats an import, one line per resource. If planned is true, the text says what
+// would be imported.
 func importedText(i *engine.Imported, ahead bool) string {
 	switch {
 	case i.AlreadyThere:

@@ -133,8 +133,9 @@ type leakWorld struct {
 	hub *githubtest.Server
 	dir string
 
-	// These search human-readable output, machine-readable output and the state bucket. The first
-	// allows no secrets. The other two allow certain values that are written in the template.
+	// These scanners search human-readable output, machine-readable output and the state bucket.
+	// The first allows no secrets. The second allows one token that is written in the template, and
+	// the third allows the secrets in allowedInState.
 	people, machines, record secretScanner
 
 	kept map[string]string // values that the last step saved for its post step

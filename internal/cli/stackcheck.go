@@ -63,9 +63,10 @@ func (s *step) certainlyForeign(status engine.StackStatus) bool {
 	return s.foreign(status) && status.Owner.RepositoryID != "" && s.caller().Origin.RepositoryID != ""
 }
 
-// checkOwner returns an error if the stack was deployed from another repository. The error is only
-// a warning unless this run or the owning repository uses behavior version 3 or later. The owner's
-// version counts so that a run cannot bypass the check by choosing a lower version.
+// checkOwner returns an error if the stack was deployed from another repository. The run is refused
+// only if the repository IDs prove this, and either this run or the owning repository uses behavior
+// version 3 or later. The gc command and drift detection only warn. The owner's version counts so
+// that a run cannot bypass the check by choosing a lower version.
 func (s *step) checkOwner(status engine.StackStatus) (refuse bool, _ error) {
 	// Warn that the deployment record is unreadable. The deploy command is excluded because it
 	// reports this itself.

@@ -219,7 +219,8 @@ func (k *walk) check(err error) {
 	}
 }
 
-// step runs a command and may disturb one mutating request. Any outcome except a panic is accepted.
+// step runs a command and may inject a fault into one mutating request. Any outcome except a panic
+// is accepted.
 func (k *walk) step(args []string) {
 	how := "calmly"
 	var f sandbox.Fault
@@ -318,9 +319,9 @@ func (k *walk) runWithoutFaults(args []string) (said string, ok bool) {
 	return out.String(), err == nil
 }
 
-// settleLateCreates resolves creates whose response a killed run never received. Plans list such a
-// create for two minutes, because the request could still reach AWS. Instead of waiting, it
-// backdates the create-token ledger and deploys again.
+// settleLateCreates resolves the creates that a killed run may have sent but that no later deploy
+// found. Plans list such a create for two minutes, because the request could still reach AWS.
+// Instead of waiting, settleLateCreates backdates the create-token ledger and deploys again.
 func (k *walk) settleLateCreates() {
 	if said, _ := k.runWithoutFaults([]string{"diff", "--app", "walk"}); !strings.Contains(said, "only if an earlier run created it") {
 		return

@@ -5,7 +5,8 @@
 // Packages are initialized in path order once their imports are ready, so this one, with few
 // imports, runs before all those that need net/http.
 //
-// Only main packages may import it. In any other program, nothing would read the captured signals.
+// Only the program's entry point, in internal/cli, and tests that run it may import this package.
+// In any other program, nothing would read the captured signals.
 package early
 
 import (

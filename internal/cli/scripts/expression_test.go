@@ -17,8 +17,9 @@ var (
 	workflowOperand    = regexp.MustCompile(`'[^']*'|\w+\.[\w-]+`)
 )
 
-// interpolate evaluates the expressions of the generated workflows, which are valid Go once
-// their operands are quoted. The full tier runs the same workflows under act.
+// interpolate evaluates the ${{ }} expressions of the workflows that init generates. It parses them
+// as Go, which works once their operands are quoted. The full test tier runs the same workflows
+// with act, a local runner for GitHub Actions.
 func interpolate(ts *testscript.TestScript, text string, contexts map[string]string) string {
 	return workflowExpression.ReplaceAllStringFunc(text, func(source string) string {
 		e, err := parser.ParseExpr(workflowOperand.ReplaceAllStringFunc(strings.Trim(source, "${} "), func(operand string) string {

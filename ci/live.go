@@ -43,9 +43,9 @@ func (s *Surface) Live() *progress.Table {
 	if s.live == nil {
 		return nil
 	}
-	around, stop := s.live.tty.Follow()
+	ttySignals, stop := s.live.tty.Follow()
 	s.live.stop = stop
-	s.outlet.show(s.live.screen, around)
+	s.outlet.show(s.live.screen, ttySignals)
 	return s.live.table
 }
 

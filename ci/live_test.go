@@ -20,8 +20,8 @@ func (fixedSizeTerminal) Foreground() bool          { return true }
 func TestPausedTerminalDoesNotBlockProgressTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		read, write := io.Pipe()
-		hurry := make(chan struct{})
-		o := newOutlet(hurry, outletBytes)
+		cancelled := make(chan struct{})
+		o := newOutlet(cancelled, outletBytes)
 		terminal := fixedSizeTerminal{write}
 		table := progress.New(func(text string) string { return text }, o.wake)
 		screen := progress.NewScreen(table, terminal, terminal)
@@ -40,7 +40,7 @@ func TestPausedTerminalDoesNotBlockProgressTable(t *testing.T) {
 		if took := time.Since(start); took != 0 {
 			t.Errorf("table updates were blocked for %s", took)
 		}
-		close(hurry)
+		close(cancelled)
 		o.close()
 		if took := time.Since(start); took != finalFlushTimeout {
 			t.Errorf("the end came after %s, want %s", took, finalFlushTimeout)

@@ -20,25 +20,24 @@ const (
 const finalFlushTimeout = 500 * time.Millisecond
 
 // An outlet buffers the process's output and forwards it in order, so that a slow reader does not
-// block the process until the buffer is full. The channel hurry is closed when the run is
-// cancelled. From then on, output that does not fit is dropped, because a blocked log write must
-// not keep the run from saving state.
+// block the process until the buffer is full. Once the run is cancelled, output that does not fit
+// is dropped, because a blocked log write must not keep the run from saving state.
 //
 // The outlet also draws the progress table below the output. Redraws are not buffered: the table is
 // drawn only when the terminal has accepted the preceding output.
 type outlet struct {
-	hurry <-chan struct{}
-	most  int
-	ended chan struct{} // closed once the outlet is closed and drained
+	cancelled <-chan struct{}
+	maxBytes  int
+	ended     chan struct{} // closed once the outlet is closed and drained
 
-	mu     sync.Mutex
-	below  *progress.Screen // nil if no progress table is shown
-	around <-chan os.Signal // resize and resume signals for the table's terminal
-	parts  []part
-	held   int
-	closed bool
-	more   chan struct{} // signals that parts or closed has changed
-	room   chan struct{} // closed and replaced whenever space is freed
+	mu         sync.Mutex
+	screen     *progress.Screen // nil if no progress table is shown
+	ttySignals <-chan os.Signal // resize and resume signals for the table's terminal
+	parts      []part
+	buffered   int
+	closed     bool
+	more       chan struct{} // signals that parts or closed has changed
+	room       chan struct{} // closed and replaced whenever space is freed
 }
 
 type part struct {
@@ -46,8 +45,8 @@ type part struct {
 	text []byte
 }
 
-func newOutlet(hurry <-chan struct{}, most int) *outlet {
-	o := &outlet{hurry: hurry, most: most, ended: make(chan struct{}), more: make(chan struct{}, 1), room: make(chan struct{})}
+func newOutlet(cancelled <-chan struct{}, maxBytes int) *outlet {
+	o := &outlet{cancelled: cancelled, maxBytes: maxBytes, ended: make(chan struct{}), more: make(chan struct{}, 1), room: make(chan struct{})}
 	go o.run()
 	return o
 }
@@ -73,8 +72,8 @@ func (o *outlet) add(p part) {
 			o.mu.Unlock()
 			return
 		}
-		if o.held == 0 || o.held+len(p.text) <= o.most {
-			o.parts, o.held = append(o.parts, p), o.held+len(p.text)
+		if o.buffered == 0 || o.buffered+len(p.text) <= o.maxBytes {
+			o.parts, o.buffered = append(o.parts, p), o.buffered+len(p.text)
 			o.mu.Unlock()
 			o.wake()
 			return
@@ -83,7 +82,7 @@ func (o *outlet) add(p part) {
 		o.mu.Unlock()
 		select {
 		case <-room:
-		case <-o.hurry:
+		case <-o.cancelled:
 			select {
 			case <-room:
 			default:
@@ -100,11 +99,11 @@ func (o *outlet) wake() {
 	}
 }
 
-// show starts drawing a table below the output. around delivers the terminal's resize and resume
-// signals.
-func (o *outlet) show(table *progress.Screen, around <-chan os.Signal) {
+// show starts drawing a table below the output. ttySignals delivers the terminal's resize and
+// resume signals.
+func (o *outlet) show(table *progress.Screen, ttySignals <-chan os.Signal) {
 	o.mu.Lock()
-	o.below, o.around = table, around
+	o.screen, o.ttySignals = table, ttySignals
 	o.mu.Unlock()
 	o.wake()
 }
@@ -112,22 +111,22 @@ func (o *outlet) show(table *progress.Screen, around <-chan os.Signal) {
 func (o *outlet) run() {
 	defer close(o.ended)
 	var (
-		table  *progress.Screen
-		around <-chan os.Signal
-		again  <-chan time.Time // fires at the next redraw; nil if none is due
+		table      *progress.Screen
+		ttySignals <-chan os.Signal
+		again      <-chan time.Time // fires at the next redraw; nil if none is due
 	)
 	for {
 		select {
 		case <-o.more:
 		case <-again:
-		case change := <-around:
+		case change := <-ttySignals:
 			if progress.Stopped(change) {
 				table.Forget()
 			}
 		}
 		o.mu.Lock()
 		parts, closed := o.parts, o.closed
-		o.parts, table, around = nil, o.below, o.around
+		o.parts, table, ttySignals = nil, o.screen, o.ttySignals
 		o.mu.Unlock()
 		for _, p := range parts {
 			if table != nil {
@@ -136,7 +135,7 @@ func (o *outlet) run() {
 				_, _ = p.to.Write(p.text) // a closed pipe must not stop the run
 			}
 			o.mu.Lock()
-			o.held -= len(p.text)
+			o.buffered -= len(p.text)
 			close(o.room)
 			o.room = make(chan struct{})
 			o.mu.Unlock()
@@ -166,7 +165,7 @@ func (o *outlet) close() {
 	select {
 	case <-o.ended:
 		return
-	case <-o.hurry:
+	case <-o.cancelled:
 	}
 	select {
 	case <-o.ended:

@@ -34,8 +34,8 @@ func TestBufferedOutputKeepsOrderAcrossStreams(t *testing.T) {
 func TestUnreadLogDoesNotBlockWritesAfterCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		read, write := io.Pipe() // unbuffered
-		hurry := make(chan struct{})
-		o := newOutlet(hurry, outletBytes)
+		cancelled := make(chan struct{})
+		o := newOutlet(cancelled, outletBytes)
 		w := o.stream(write)
 		full := bytes.Repeat([]byte("x"), outletBytes)
 		w.Write(full)
@@ -52,7 +52,7 @@ func TestUnreadLogDoesNotBlockWritesAfterCancellation(t *testing.T) {
 		default:
 		}
 		start := time.Now()
-		close(hurry)
+		close(cancelled)
 		<-held
 		for range 100 {
 			w.Write(full)

@@ -380,7 +380,7 @@ func (i Input) Type() string {
 
 // quoteValue quotes a value for an error message, truncated and on one line.
 func quoteValue(s string) string {
-	const most = 80
+	const maxLength = 80
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return ' '
@@ -389,8 +389,8 @@ func quoteValue(s string) string {
 	}, s)
 	// Truncate only between words: the runner masks a secret only if it appears whole.
 	s = secret.Discreet(s)
-	if i := strings.IndexByte(s[min(most, len(s)):], ' '); i >= 0 {
-		s = s[:most+i] + "…"
+	if i := strings.IndexByte(s[min(maxLength, len(s)):], ' '); i >= 0 {
+		s = s[:maxLength+i] + "…"
 	}
 	return strconv.Quote(s)
 }

@@ -36,15 +36,15 @@ type Surface struct {
 	unwritten map[string]bool // variables such as GITHUB_OUTPUT whose file had a write error
 }
 
-// FromEnv returns a Surface for the process's environment and standard streams. Close hurry when
-// the run is cancelled: from then on, output no longer blocks on a slow reader. See
+// FromEnv returns a Surface for the process's environment and standard streams. Close the channel
+// when the run is cancelled: from then on, output no longer blocks on a slow reader. See
 // [Surface.Close].
-func FromEnv(hurry <-chan struct{}) *Surface {
-	most := outletBytes
+func FromEnv(cancelled <-chan struct{}) *Surface {
+	maxBytes := outletBytes
 	if isatty.IsTerminal(os.Stderr.Fd()) {
-		most = terminalBytes
+		maxBytes = terminalBytes
 	}
-	o := newOutlet(hurry, most)
+	o := newOutlet(cancelled, maxBytes)
 	s := New(os.Environ(), o.stream(os.Stdout), o.stream(os.Stderr))
 	s.outlet = o
 	s.live = newLive(s)

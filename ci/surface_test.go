@@ -105,7 +105,7 @@ func TestOutputValuesCannotInjectEntries(t *testing.T) {
 	}
 }
 
-func TestStepOutputsAreWrittenOnceAndWithinGitHubsSizeLimit(t *testing.T) {
+func TestStepOutputsAreWrittenOnceAndWithinSizeLimit(t *testing.T) {
 	s := newStep(t)
 	for range 3 {
 		if err := s.SetOutput("a", "same"); err != nil {

@@ -102,10 +102,10 @@ func marker(app, key string) string {
 // that returned a server error took effect.
 func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options, own report.Section) (*github.IssueComment, error) {
 	mark := marker(opt.App, opt.Key) + "\n"
-	var made, last *github.IssueComment
+	var created, last *github.IssueComment
 	var failure error // the error of the latest write
-	for look := range maxCommentReads {
-		if look > 0 && !pause(ctx, cmp.Or(opt.Settling, writePropagationDelay)) {
+	for attempt := range maxCommentReads {
+		if attempt > 0 && !pause(ctx, cmp.Or(opt.Settling, writePropagationDelay)) {
 			return last, failure // no time is left to reread the comment
 		}
 		ours, err := c.find(ctx, pr, strings.TrimSpace(mark))
@@ -123,23 +123,23 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 		if opt.OnlyChanges && before == nil && !own.Changed && own.Outcome.ExitCode() == 0 {
 			return nil, nil
 		}
-		anew := before == nil || opt.Repost && made == nil && !slices.ContainsFunc(sections, func(s report.Section) bool { return s.Run == own.Run })
+		needsNewComment := before == nil || opt.Repost && created == nil && !slices.ContainsFunc(sections, func(s report.Section) bool { return s.Run == own.Run })
 		// Carry sections from earlier attempts of this workflow run over to the new comment,
 		// because their jobs may not have been rerun.
-		if anew {
+		if needsNewComment {
 			sections = slices.DeleteFunc(sections, func(s report.Section) bool { return runOf(s) != runOf(own) })
 		}
 		sections = report.With(sections, own)
 		text := mark + report.Compose(sections, own.Head, report.CommentLimit-len(mark), opt.Rest)
 		switch {
-		case anew:
-			if made, err = c.create(ctx, pr, text); err != nil {
-				if made, failure = nil, err; isServerError(err) {
+		case needsNewComment:
+			if created, err = c.create(ctx, pr, text); err != nil {
+				if created, failure = nil, err; isServerError(err) {
 					continue
 				}
 				return last, err
 			}
-			last, failure = made, nil
+			last, failure = created, nil
 			c.hide(ctx, before)
 			continue
 		case before.GetBody() == text:
@@ -147,7 +147,7 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 		default:
 			edited, err := c.edit(ctx, pr, before.GetID(), text)
 			if isNotFound(err) { // the comment was deleted after it was read
-				made, last = nil, nil
+				created, last = nil, nil
 				continue
 			}
 			if failure = err; isServerError(err) {
@@ -158,9 +158,9 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 			}
 			last = edited
 		}
-		if made != nil && made.GetID() != last.GetID() {
-			c.remove(ctx, pr, made.GetID())
-			made = nil
+		if created != nil && created.GetID() != last.GetID() {
+			c.remove(ctx, pr, created.GetID())
+			created = nil
 		}
 		if len(sections) == 1 || before.GetBody() == text {
 			return last, nil
@@ -230,8 +230,8 @@ func (c *client) findFunc(ctx context.Context, pr PullRequest, wanted func(first
 
 func (c *client) create(ctx context.Context, pr PullRequest, text string) (*github.IssueComment, error) {
 	return withRetry(ctx, false, func() (*github.IssueComment, error) {
-		made, _, err := c.rest.Issues.CreateComment(ctx, pr.Owner, pr.Repo, pr.Number, &github.IssueComment{Body: &text})
-		return made, err
+		created, _, err := c.rest.Issues.CreateComment(ctx, pr.Owner, pr.Repo, pr.Number, &github.IssueComment{Body: &text})
+		return created, err
 	})
 }
 

@@ -92,14 +92,14 @@ func (l *fixture) postSection(t *testing.T, opt Options, s report.Section) (stri
 func (l *fixture) bodies() []string {
 	var out []string
 	for _, c := range l.Comments(repo, 7) {
-		said := []string{}
+		texts := []string{}
 		for _, s := range report.Sections(c.Body) {
-			said = append(said, strings.TrimSpace(s.Body))
+			texts = append(texts, strings.TrimSpace(s.Body))
 		}
-		if len(said) == 0 {
-			said = []string{c.Body}
+		if len(texts) == 0 {
+			texts = []string{c.Body}
 		}
-		out = append(out, c.User.Login+": "+strings.Join(said, ", "))
+		out = append(out, c.User.Login+": "+strings.Join(texts, ", "))
 	}
 	return out
 }

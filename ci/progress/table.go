@@ -16,8 +16,8 @@ func (k Key) stack() Key { return Key{Stack: k.Stack, Region: k.Region, Account:
 // A Table tracks running operations, and counts finished and waiting ones. Its methods are safe for
 // concurrent use and do not block. A nil Table ignores all calls.
 type Table struct {
-	legible func(string) string
-	changed func()
+	sanitize func(string) string
+	changed  func()
 
 	mu      sync.Mutex
 	began   time.Time // start of the first operation
@@ -38,10 +38,10 @@ type row struct {
 	began                  time.Time
 }
 
-// New returns an empty table. legible sanitizes untrusted text for display on one line. changed is
-// called when a redraw is needed, and must not block.
-func New(legible func(string) string, changed func()) *Table {
-	return &Table{legible: legible, changed: changed, waiting: map[Key]bool{}}
+// New returns an empty table. sanitize makes untrusted text safe for display on one line. changed
+// is called when a redraw is needed, and must not block.
+func New(sanitize func(string) string, changed func()) *Table {
+	return &Table{sanitize: sanitize, changed: changed, waiting: map[Key]bool{}}
 }
 
 // Begin marks an operation as running. If it already is, it keeps its start time.
@@ -57,7 +57,7 @@ func (t *Table) Begin(k Key, typ, action string, at time.Time) {
 			t.rows = append(t.rows, r)
 		}
 		r.note = ""
-		r.stack, r.id, r.typ, r.action = t.legible(k.Stack), t.legible(k.LogicalID), t.legible(typ), t.legible(action)
+		r.stack, r.id, r.typ, r.action = t.sanitize(k.Stack), t.sanitize(k.LogicalID), t.sanitize(typ), t.sanitize(action)
 	})
 }
 
@@ -65,7 +65,7 @@ func (t *Table) Begin(k Key, typ, action string, at time.Time) {
 func (t *Table) Note(k Key, text string) {
 	t.change(func() {
 		if r := t.row(k); r != nil {
-			r.note = t.legible(text)
+			r.note = t.sanitize(text)
 		}
 	})
 }

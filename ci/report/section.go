@@ -149,9 +149,9 @@ func Compose(sections []Section, head string, limit int, rest string) string {
 	// Reserve room for the Truncated field, which is added to the encoded fields of each section
 	// that is cut.
 	overhead += 16 * len(sections)
-	for i, most := range shares(sections, limit-overhead) {
-		if s := &sections[i]; len(s.Body) > most {
-			s.Body, s.Truncated = Fit(s.Body, most, rest), true
+	for i, maxBytes := range shares(sections, limit-overhead) {
+		if s := &sections[i]; len(s.Body) > maxBytes {
+			s.Body, s.Truncated = Fit(s.Body, maxBytes, rest), true
 		}
 	}
 	return compose(sections, head)

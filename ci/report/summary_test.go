@@ -33,8 +33,8 @@ func TestDeployResultShowsCountsDurationAndOutputs(t *testing.T) {
 	}
 	want := `Net {"created":1,"updated":2,"deleted":0,"skipped":0,"failed":0,"unchanged":0} 1250 {"VpcId":"vpc-1"}
 Shop {"created":0,"updated":1,"deleted":3,"skipped":4,"failed":0,"unchanged":5} 2000 {"Url":"https://shop"}`
-	if told := strings.Join(got, "\n"); told != want {
-		t.Errorf("want\n%s\ngot\n%s", want, told)
+	if text := strings.Join(got, "\n"); text != want {
+		t.Errorf("want\n%s\ngot\n%s", want, text)
 	}
 	log := Text(run)
 	for _, want := range []string{"3 deleted, 3 updated, 1 created, 4 skipped", "(2.5s)", "Net in eu-west-1: outputs\n  VpcId = vpc-1\n", "Shop in eu-west-1: outputs\n  Url = https://shop\n"} {

@@ -29,15 +29,15 @@ func Text(run *result.Run) string {
 	if fromTemplates(run) {
 		b.WriteString("\n" + onlyTemplates + "\n")
 	}
-	trouble := messageText(run.Message, run.Remedy, "")
+	details := messageText(run.Message, run.Remedy, "")
 	for _, s := range run.Stacks {
-		trouble += stackText(s)
+		details += stackText(s)
 	}
-	trouble += seeText(pagesOf(run))
-	if trouble != "" {
-		b.WriteString("\n" + trouble)
+	details += seeText(pagesOf(run))
+	if details != "" {
+		b.WriteString("\n" + details)
 	}
-	if planned(run) && trouble == "" {
+	if planned(run) && details == "" {
 		return b.String()
 	}
 	b.WriteString("\n" + Title(run))

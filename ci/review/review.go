@@ -134,11 +134,11 @@ func Difference(reviewed, now []Plan) []string {
 			lines := differing(reviewed[before].Rows, n.Rows)
 			if len(lines) == 0 {
 				lines = []string{"  the same changes, with different values in at least one:"}
-				const most = 20
-				for _, r := range n.Rows[:min(most, len(n.Rows))] {
+				const maxRows = 20
+				for _, r := range n.Rows[:min(maxRows, len(n.Rows))] {
 					lines = append(lines, fmt.Sprintf("  %s (%s): %s", r.LogicalID, r.Type, what(r)))
 				}
-				if more := len(n.Rows) - most; more > 0 {
+				if more := len(n.Rows) - maxRows; more > 0 {
 					lines = append(lines, fmt.Sprintf("  and %d more", more))
 				}
 			}

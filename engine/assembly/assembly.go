@@ -113,7 +113,7 @@ func (a *Assembly) Stack(name, region, accountID string) *Stack {
 // deployed there.
 func bestMatch(stacks []*Stack, region, accountID string) *Stack {
 	var best *Stack
-	most := -1
+	mostMatches := -1
 	for _, s := range stacks {
 		matches := 0
 		if s.Region == region {
@@ -122,8 +122,8 @@ func bestMatch(stacks []*Stack, region, accountID string) *Stack {
 		if s.AccountID == accountID {
 			matches++
 		}
-		if canMatch(s.Region, region) && canMatch(s.AccountID, accountID) && matches > most {
-			best, most = s, matches
+		if canMatch(s.Region, region) && canMatch(s.AccountID, accountID) && matches > mostMatches {
+			best, mostMatches = s, matches
 		}
 	}
 	return best

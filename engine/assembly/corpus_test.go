@@ -49,7 +49,7 @@ var macros = map[string]string{
 }
 
 func TestCorpusTemplatesEvaluateBeforeResourcesExist(t *testing.T) {
-	const mostMissing = 11
+	const maxMissing = 11
 	missing := 0
 	for _, a := range outside.Corpus(t) {
 		if a.Kind == "fixture" {
@@ -93,8 +93,8 @@ func TestCorpusTemplatesEvaluateBeforeResourcesExist(t *testing.T) {
 			}
 		})
 	}
-	if missing > mostMissing {
-		t.Errorf("%d assemblies have missing lookups, want at most %d", missing, mostMissing)
+	if missing > maxMissing {
+		t.Errorf("%d assemblies have missing lookups, want at most %d", missing, maxMissing)
 	}
 }
 

@@ -75,8 +75,8 @@ func substituted(v any, given map[string]any) any {
 		}
 		return out
 	case *value.Object:
-		if instead, ok := given[v.String("Ref")]; ok && v.Has("Ref") && v.Len() == 1 {
-			return instead
+		if replacement, ok := given[v.String("Ref")]; ok && v.Has("Ref") && v.Len() == 1 {
+			return replacement
 		}
 		out := &value.Object{}
 		for name, member := range v.All() {

@@ -204,7 +204,7 @@ func TestReadLoadsStacksStagesAssetsAndAnnotations(t *testing.T) {
 	}
 }
 
-func TestNestedTemplatesAreFoundByMetadataAssetKeyOrParameter(t *testing.T) {
+func TestNestedTemplatesAreFoundByMetadataOrTemplateURL(t *testing.T) {
 	nested := func(properties, metadata string) string {
 		return `{"Resources": {"N": {"Type": "AWS::CloudFormation::Stack", "Properties": {` + properties + `}, "Metadata": {` + metadata + `}}}}`
 	}

@@ -70,10 +70,10 @@ func (p *Publisher) markPublished(ctx context.Context, a Asset) error {
 }
 
 func (i *Image) prebuild(ctx context.Context, p *Publisher) error {
-	switch there, err := i.exists(ctx, p); {
+	switch published, err := i.exists(ctx, p); {
 	case err != nil:
 		return err
-	case there:
+	case published:
 		return p.markPublished(ctx, i)
 	}
 	return p.image(ctx, i)
@@ -104,12 +104,12 @@ func (f *File) prebuild(ctx context.Context, p *Publisher) error {
 		return context.Cause(ctx)
 	}
 	defer slots.Release(1)
-	switch there, err := f.inBucket(ctx, p); {
+	switch published, err := f.inBucket(ctx, p); {
 	case err != nil:
 		// Ignore the failed lookup, because a stack that deploys earlier may yet grant access to
 		// the bucket. If the error persists, Publish reports it.
 		return nil
-	case there:
+	case published:
 		return p.markPublished(ctx, f)
 	}
 	_, err := p.archive(ctx, f)

@@ -52,8 +52,8 @@ func (e *ContainerError) Error() string {
 }
 
 func (i *Image) publish(ctx context.Context, p *Publisher) error {
-	there, err := i.exists(ctx, p)
-	if there || err != nil {
+	published, err := i.exists(ctx, p)
+	if published || err != nil {
 		return err
 	}
 	if err := p.image(ctx, i); err != nil {
@@ -70,7 +70,7 @@ func (i *Image) publish(ctx context.Context, p *Publisher) error {
 	}
 	// The push fails if the repository has immutable tags and another run has just pushed the same
 	// tag. The image is published in that case, so check again.
-	if there, lookErr := i.exists(ctx, p); lookErr == nil && there {
+	if published, lookErr := i.exists(ctx, p); lookErr == nil && published {
 		return nil
 	}
 	return err
@@ -134,33 +134,33 @@ func builder(env []string) string { return cmp.Or(getenv(env, "CDK_DOCKER"), "do
 // Builder returns the name of the container builder, and an error if it or its daemon does not
 // respond.
 func (p *Publisher) Builder(ctx context.Context) (string, error) {
-	env, said := p.env(), &secret.Tail{}
+	env, tail := p.env(), &secret.Tail{}
 	// Use a Publisher without a Log, to keep the output of this check out of the log.
-	asking := Publisher{Secrets: p.Secrets}
+	quiet := Publisher{Secrets: p.Secrets}
 	// Leave stdout out of the error message, because the client prints its own version there even
 	// if the daemon is down.
-	c := child.Command{Args: []string{builder(env), "version"}, Env: env, Stderr: maskingWriter{&asking, said}}
-	return builder(env), runBuilder(ctx, &c, said)
+	c := child.Command{Args: []string{builder(env), "version"}, Env: env, Stderr: maskingWriter{&quiet, tail}}
+	return builder(env), runBuilder(ctx, &c, tail)
 }
 
 // docker runs the container builder.
 func (p *Publisher) docker(ctx context.Context, dir string, env []string, stdin *strings.Reader, args ...string) error {
-	said := &secret.Tail{}
-	c := child.Command{Args: append([]string{builder(env)}, args...), Dir: dir, Env: env, Stdout: maskingWriter{p, said}, Stderr: maskingWriter{p, said}}
+	tail := &secret.Tail{}
+	c := child.Command{Args: append([]string{builder(env)}, args...), Dir: dir, Env: env, Stdout: maskingWriter{p, tail}, Stderr: maskingWriter{p, tail}}
 	if stdin != nil {
 		c.Stdin = stdin
 	}
-	return runBuilder(ctx, &c, said)
+	return runBuilder(ctx, &c, tail)
 }
 
 // runBuilder runs the container builder. If it fails, the error includes the end of its output.
-func runBuilder(ctx context.Context, c *child.Command, said *secret.Tail) error {
+func runBuilder(ctx context.Context, c *child.Command, tail *secret.Tail) error {
 	err := c.Run(ctx)
 	if errors.Is(err, exec.ErrNotFound) {
 		return &BuilderError{c.Args[0], err}
 	}
 	if exit, ok := errors.AsType[*child.ExitError](err); ok {
-		return &ContainerError{Did: c.Args[0] + " " + c.Args[1], Status: exit.Status, Tail: said.String()}
+		return &ContainerError{Did: c.Args[0] + " " + c.Args[1], Status: exit.Status, Tail: tail.String()}
 	}
 	return err
 }
@@ -168,12 +168,12 @@ func runBuilder(ctx context.Context, c *child.Command, said *secret.Tail) error 
 // maskingWriter forwards the builder's output with secrets masked.
 type maskingWriter struct {
 	p    *Publisher
-	said *secret.Tail // the end of stdout and stderr together, because builders report errors on either
+	tail *secret.Tail // the end of stdout and stderr together, because builders report errors on either
 }
 
 func (m maskingWriter) Write(b []byte) (int, error) {
 	text := m.p.Secrets.Mask(string(b))
-	m.said.Write([]byte(text))
+	m.tail.Write([]byte(text))
 	if m.p.Log != nil {
 		m.p.logging.Lock()
 		defer m.p.logging.Unlock()

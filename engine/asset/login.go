@@ -124,11 +124,11 @@ func (p *Publisher) configuration() (dir string, config *value.Object) {
 // configure mirrors the builder's configuration (contexts, builders, plugins, other logins) into
 // dir, so that a login to registry is stored only there.
 func (p *Publisher) configure(dir, registry string) error {
-	theirs, config := p.configuration()
-	entries, _ := os.ReadDir(theirs) // the directory may not exist
+	originalDir, config := p.configuration()
+	entries, _ := os.ReadDir(originalDir) // the directory may not exist
 	for _, e := range entries {
 		if e.Name() != "config.json" {
-			if err := os.Symlink(filepath.Join(theirs, e.Name()), filepath.Join(dir, e.Name())); err != nil {
+			if err := os.Symlink(filepath.Join(originalDir, e.Name()), filepath.Join(dir, e.Name())); err != nil {
 				return err
 			}
 		}

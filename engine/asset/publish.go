@@ -118,7 +118,7 @@ func (p *Publisher) CheckBuckets(ctx context.Context, assets []Asset) error {
 }
 
 func (f *File) publish(ctx context.Context, p *Publisher) error {
-	if there, err := f.inBucket(ctx, p); there || err != nil {
+	if published, err := f.inBucket(ctx, p); published || err != nil {
 		return err
 	}
 	body, err := p.open(ctx, f)

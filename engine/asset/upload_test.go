@@ -98,7 +98,7 @@ func denyUnencrypted(operation string, h http.Header) bool {
 		(h.Get("X-Amz-Server-Side-Encryption") != "aws:kms" || h.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id") != "key")
 }
 
-func TestUploadAdaptsToSizeEncryptionPolicyAndDeniedParts(t *testing.T) {
+func TestUploadSucceedsIfEncryptionIsRequiredOrMultipartIsDenied(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		size    int
@@ -137,7 +137,7 @@ func TestDeniedUploadFailsIfBucketEncryptionIsUnreadable(t *testing.T) {
 	l.wantCalls(t, map[string]int{"PutObject": 1})
 }
 
-func TestCancelAbortsTheUploadAndADeniedAbortWarns(t *testing.T) {
+func TestCancelledUploadWarnsIfAbortingItIsDenied(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	l := newUploadFixture(t, twoParts, func(op string, _ http.Header) bool {

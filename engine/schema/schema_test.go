@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestCommonTypesHaveExpectedIdentifiersAndCreateOnlyPaths(t *testing.T) {
+func TestLookupReturnsIdentifiersAndCreateOnlyPathsOfCommonTypes(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		identifier    []string

@@ -128,12 +128,12 @@ func GC(ctx context.Context, env *run.Env, opt GCOptions) (c Collected, err erro
 	all := c.Garbage
 	// Check the references and locks again just before deleting, because a deploy may have started
 	// or finished since the first check.
-	still, err := unreferenced(ctx, stores, all)
+	stillUnreferenced, err := unreferenced(ctx, stores, all)
 	if err = cmp.Or(err, requireUnlocked(ctx, stores)); err != nil {
 		c.Garbage = nil
 		return c, err
 	}
-	c.Garbage, err = assets.remove(ctx, still)
+	c.Garbage, err = assets.remove(ctx, stillUnreferenced)
 	c.Kept += len(all) - len(c.Garbage)
 	return c, err
 }

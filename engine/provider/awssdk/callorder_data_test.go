@@ -263,7 +263,7 @@ func TestSecurityServiceCallsAreSentInRequiredOrder(t *testing.T) {
 // test. File names are relative to its internal/service directory.
 //
 // For several services:
-//   - Terraform waits after changes to TTL, backups, warm throughput, replication, database roles,
+//   - Terraform waits for TTL, backups, warm throughput, replication, newly added database roles,
 //     keys and policies. We do not, because those waits only read the change back.
 //   - Terraform repeats a rejected create without the declared tags, or without some Firehose
 //     fields. We do not, because only isolated AWS partitions need that.
@@ -297,15 +297,14 @@ func TestSecurityServiceCallsAreSentInRequiredOrder(t *testing.T) {
 //     not, because the restore call accepts them.
 //   - Terraform supports restores from S3 and blue/green updates (package rds). We do not, because
 //     CloudFormation has no such properties.
-//   - Terraform promotes a replica cluster when ReplicationSourceIdentifier is removed
-//     (rds/cluster.go). We reject that change instead.
+//   - Terraform can promote a replica cluster (rds/cluster.go). We instead reject the removal of
+//     ReplicationSourceIdentifier.
 //   - Terraform reboots a new cluster instance to set its certificate authority
 //     (rds/cluster_instance.go). We do not, because CreateDBInstance accepts that setting.
-//   - Terraform enables Multi-AZ in a separate call after a SQL Server restore (rds/instance.go).
-//     We do not, because the restore call accepts the backup retention period that Multi-AZ
-//     requires.
-//   - Terraform omits DBName from some restores, and IOPS for small gp3 volumes (rds/instance.go).
-//     We do not need to, because we send them only if the template declares them.
+//   - Terraform enables Multi-AZ after a SQL Server restore (rds/instance.go). We do not need that
+//     extra step, because the restore call accepts the backup retention period.
+//   - Terraform has special cases for DBName in a restore, and for the IOPS of small gp3 volumes
+//     (rds/instance.go). We send both only if the template declares them.
 //
 // For S3:
 //   - Terraform empties a bucket repeatedly and bypasses Object Lock in order to delete it
@@ -321,7 +320,7 @@ func TestSecurityServiceCallsAreSentInRequiredOrder(t *testing.T) {
 //   - Terraform always sends all four public access block settings
 //     (s3/bucket_public_access_block.go). We do not, because S3 treats an omitted setting as false.
 //     A configuration without any setting fails with S3's error.
-//   - Terraform ignores the error when Object Lock prevents it from suspending versioning
+//   - Terraform has a special case for a bucket whose Object Lock prevents suspending versioning
 //     (s3/bucket_versioning.go). We fail with S3's error, which explains the cause.
 //
 // For Secrets Manager and Systems Manager:
@@ -330,7 +329,7 @@ func TestSecurityServiceCallsAreSentInRequiredOrder(t *testing.T) {
 //     labels and UpdateSecret moves AWSCURRENT itself.
 //   - Terraform stops sharing a document before it deletes it (ssm/document.go). We do not, because
 //     sharing is not a CloudFormation property. Our delete of a shared document fails.
-//   - Terraform skips some updates of documents with schema version 1.x, which cannot be updated
+//   - Terraform has a special case for documents with schema version 1.x, which cannot be updated
 //     (ssm/document.go). Our update fails with an error that says so.
 //
 // These are known gaps. We do not wait for the following asynchronous operations, so they can fail

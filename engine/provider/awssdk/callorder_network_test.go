@@ -288,8 +288,8 @@ func TestWebACLUpdateKeepsShieldMitigationRule(t *testing.T) {
 //   - Terraform treats a route table's local routes specially. We do not, because a template cannot
 //     create a local route.
 //   - Terraform looks for an identical network ACL entry before a create, because EC2 accepts the
-//     same entry twice. We do not, because package catalog makes a deploy delete the stack's old
-//     entry first.
+//     same entry twice. We look only if the ACL is outside the stack. A replacement deletes the
+//     stack's old entry first, as package catalog specifies.
 //   - Terraform disassociates an Elastic IP before it moves the address. We do not, because
 //     AllowReassociation moves it in one call.
 //   - Terraform trims ":*" from a flow log's destination. We do not, because CloudFormation's

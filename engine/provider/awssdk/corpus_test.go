@@ -19,7 +19,8 @@ import (
 )
 
 // Checks every resource in the sample CDK apps whose type has an SDK provider, even if no emulator
-// supports the type. The provider must handle all of the resource's properties, every value must
+// supports the type. Unless the provider cannot represent the resource at all, as with a
+// multi-Region global table, it must handle all of the resource's properties, every value must
 // convert to an SDK input, and the create request must have all required fields.
 func TestSampleAppResourcesProduceValidSDKRequests(t *testing.T) {
 	corpus := outside.Corpus(t)

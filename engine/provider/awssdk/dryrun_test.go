@@ -73,8 +73,8 @@ func TestDryRunRejectsTheSameValuesAsDeploy(t *testing.T) {
 			return // the error comes from an AWS response, which a dry run cannot predict
 		}
 		if rehearsed == nil && errors.As(sent, new(*smithy.OperationError)) {
-			// A dry run stops at a function's first API call, so it cannot see the SDK reject the
-			// input of a later call.
+			// A dry run stops each provider function, such as Create, at its first API call, so it
+			// cannot see the SDK reject the input of a later call.
 			return
 		}
 		if requests++; sent != nil {

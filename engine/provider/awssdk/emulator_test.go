@@ -42,8 +42,8 @@ func TestMain(m *testing.M) {
 	code := m.Run()
 	if moto.Sandbox != nil {
 		moto.Close()
-		// Only a run without a -run filter can verify that every type was checked for drift. CI
-		// skips some tests, but none of those checks drift.
+		// Every type must have had its drift detection tested by now, unless a -run filter selected
+		// the tests. CI skips some tests, but none of those checks drift.
 		whole := flag.Lookup("test.run").Value.String() == ""
 		if left := wrongDriftExemptions(); code == 0 && whole && len(left) > 0 {
 			fmt.Println("these types must either be checked for drift or be listed in driftCheckExemptions, but not both:", left)
@@ -101,8 +101,8 @@ type lifecycleTest struct {
 	id           string // wanted physical ID; "" when the service chooses
 	attributes   map[string]string
 	steps        []step
-	// owner is the value of the ownership tag. Set it if Find could match another test's resource,
-	// which has the same default value.
+	// owner is the value of the ownership tag. All tests share one default value, so set owner if
+	// Find could otherwise match another test's resource.
 	owner string
 	// gone reads the resource after it was deleted, and must return an error.
 	gone func(ctx context.Context, id string) error
@@ -120,7 +120,7 @@ type lifecycleTest struct {
 	// error.
 	noFind, deletedOnce bool
 	// noPropertyUpdates skips [lifecycleTest.updateEachProperty], which updates each property in
-	// turn to a generated value.
+	// turn to a generated value. Set it if the test keeps using the resource.
 	noPropertyUpdates bool
 	// cannotDelete, if set, is the reason that the emulator cannot delete the resource.
 	cannotDelete string

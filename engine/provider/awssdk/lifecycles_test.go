@@ -14,7 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// createPrerequisite creates a prerequisite resource through its driver and returns its ID.
+// createPrerequisite creates a resource that the resource under test needs, using the type's SDK
+// provider, and returns its physical ID.
 func createPrerequisite(t *testing.T, s *provider.Session, typ, name, props string) string {
 	t.Helper()
 	created, err := provider.Drive(resourceDefinition(t, typ), nil).Create(t.Context(), &provider.Request{

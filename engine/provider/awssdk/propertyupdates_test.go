@@ -178,8 +178,8 @@ func (l lifecycleTest) updateEachProperty(t *testing.T, s *provider.Session, liv
 		recorded.Observed = got
 	}
 	if res.Recast != nil {
-		// A failed update above may have left a global table's deletion protection enabled, which
-		// would block its delete. The global table is the only type with a Recast.
+		// Only a DynamoDB global table has a Recast. A failed update above may have left its
+		// deletion protection enabled, which would block the delete.
 		_ = d.Unprotect(t.Context(), request(nil, base))
 	}
 	if readable {

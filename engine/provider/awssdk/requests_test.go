@@ -32,8 +32,8 @@ func (c lifecycleCalls) costliestUpdate() (property string) {
 }
 
 // requestCount formats the number of requests. If some are reads, the number of writes follows in
-// parentheses, as in "3 (1)". That number is a minimum, because AWS has no call that combines two
-// of the writes.
+// parentheses, as in "3 (1)". The number of writes cannot be reduced, because AWS has no call that
+// combines two of the writes.
 func requestCount(operations []string) string {
 	changing := 0
 	for _, o := range operations {

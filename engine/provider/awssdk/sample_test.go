@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A sample is a set of generated properties for a resource type. Every writable property has a
-// unique value, so that a test can recognize it in the requests.
+// A sample is a set of generated properties for a resource type. Every writable property is set,
+// and generated strings and numbers are unique, so that a test can recognize it in the requests.
 type sample struct {
 	props  *value.Object
 	leaves []leaf

@@ -197,7 +197,8 @@ var clusterSamples = [][]string{
 var s3Samples = [][]string{nil, {"LifecycleConfiguration.Rules.NoncurrentVersionExpirationInDays"}}
 
 // cloudControlProperties lists the properties that the SDK providers do not support, with the
-// reason. A resource that declares one is deployed through Cloud Control instead.
+// reason. A resource that declares one is deployed through Cloud Control instead, or rejected if
+// Cloud Control does not support its type.
 var cloudControlProperties = map[string]string{
 	"AWS::CloudFront::Distribution DistributionConfig.CNAMEs":                                      "legacy property: use Aliases",
 	"AWS::CloudFront::Distribution DistributionConfig.CustomOrigin":                                "legacy property: use Origins",

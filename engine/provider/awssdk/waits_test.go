@@ -52,7 +52,8 @@ func TestOnlyListedTypesDependOnWaitMode(t *testing.T) {
 	}
 }
 
-// A deploy never waits for a Lambda function's VPC network interface, whatever the wait mode.
+// The create of a Lambda function does not wait for its VPC network interface, whatever the wait
+// mode.
 func TestFunctionCreateDoesNotWait(t *testing.T) {
 	if w := resourceDefinition(t, "AWS::Lambda::Function").Wait; w != nil {
 		t.Errorf("a function is waited for: %s; want no waiter", w.What)

@@ -37,20 +37,20 @@ func corruptEachField(o *value.Object, path string, depth int, visit func(path s
 	for _, name := range slices.Clone(o.Keys()) {
 		original := o.Value(name)
 		inner, _ := original.(*value.Object)
-		var doubtful any = &value.Object{}
+		var corrupted any = &value.Object{}
 		switch v := original.(type) {
 		case bool:
-			doubtful = !v
+			corrupted = !v
 		case string:
-			doubtful = "?"
+			corrupted = "?"
 		case json.Number:
-			doubtful = json.Number("1.5")
+			corrupted = json.Number("1.5")
 		case []any:
-			if doubtful = []any{}; len(v) > 0 {
+			if corrupted = []any{}; len(v) > 0 {
 				inner, _ = v[len(v)-1].(*value.Object)
 			}
 		}
-		o.Set(name, doubtful)
+		o.Set(name, corrupted)
 		visit(path + name)
 		o.Set(name, original)
 		if depth > 1 {

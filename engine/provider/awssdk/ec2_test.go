@@ -217,7 +217,7 @@ func (n network) instance(subnet string) string {
 const anImage = "ami-12c6146b"
 
 // Lambda's leftover network interfaces block a subnet's deletion.
-func TestDeleteRemovesLambdaInterfaces(t *testing.T) {
+func TestSubnetDeleteRemovesLambdaNetworkInterfaces(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.21.0.0/16")
 	subnet := n.subnet("10.21.1.0/24")

@@ -89,7 +89,7 @@ func TestLoadBalancerIsCreatedUpdatedAndDeleted(t *testing.T) {
 }
 
 // Also checks that a resumed create returns the same attributes as the original create.
-func TestLoadBalancerIsFoundByNameAndDeletionProtectionIsDisabled(t *testing.T) {
+func TestProtectedLoadBalancerCanBeFoundByNameAndDeleted(t *testing.T) {
 	s := emulated(t)
 	_, subnets, _ := aNetwork(t, s)
 	d := provider.Drive(resourceDefinition(t, "AWS::ElasticLoadBalancingV2::LoadBalancer"), nil)

@@ -94,12 +94,12 @@ func TestFinalSnapshotIsTakenUnlessARecentOneExists(t *testing.T) {
 		taken := []string{how.list, how.take, how.list}
 		for _, test := range []struct {
 			name string
-			// there is the XML of the existing snapshots, and after is the XML of the snapshot that
+			// existing is the XML of the existing snapshots, and after is the XML of the snapshot that
 			// the create call adds.
-			there, after string
-			refuse       string
-			want         []string
-			err          string
+			existing, after string
+			refuse          string
+			want            []string
+			err             string
 		}{
 			{"no earlier snapshot", "", how.item("snap-new", how.done, now), "", taken, ""},
 			{"a failed snapshot", how.item("a", "error", recent), how.item("snap-new", how.done, now), "", taken, ""},
@@ -111,7 +111,7 @@ func TestFinalSnapshotIsTakenUnlessARecentOneExists(t *testing.T) {
 			{"the resource is gone", "", "", how.gone, []string{how.list, how.take}, ""},
 		} {
 			t.Run(typ+", "+test.name, func(t *testing.T) {
-				service := &snapshots{t: t, typ: typ, list: test.there, done: test.after, refuse: test.refuse}
+				service := &snapshots{t: t, typ: typ, list: test.existing, done: test.after, refuse: test.refuse}
 				server := httptest.NewServer(service)
 				defer server.Close()
 				ended := make(chan struct{})

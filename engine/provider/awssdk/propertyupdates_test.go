@@ -30,7 +30,7 @@ import (
 //
 // The emulator rejects or mishandles some of these updates. Such deviations are compared with a
 // golden file in testdata/lives, which is named after the type and the test.
-func (l lifecycleTest) updateEachProperty(t *testing.T, s *provider.Session, living *provider.Request) {
+func (l lifecycleTest) updateEachProperty(t *testing.T, s *provider.Session, current *provider.Request) {
 	t.Helper()
 	typ, ok := schema.Lookup(l.typ)
 	if !ok {
@@ -43,10 +43,10 @@ func (l lifecycleTest) updateEachProperty(t *testing.T, s *provider.Session, liv
 	res := resourceDefinition(t, l.typ)
 	// Cloud Control reads the types that have no Read function of their own.
 	d := provider.Drive(res, cloudcontrol.New(cloudcontrol.Options{}))
-	base := living.Properties
+	base := current.Properties
 	var undoing bool
 	request := func(previous, wanted *value.Object) *provider.Request {
-		r := *living
+		r := *current
 		r.Session, r.Previous, r.Properties, r.Wait = session, previous, wanted, provider.WaitNone
 		r.Rollback = undoing
 		return &r

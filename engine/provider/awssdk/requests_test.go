@@ -62,15 +62,15 @@ func recordLifecycleCalls(t *testing.T, rec *recorder, r provider.Resource, typ 
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	special := sampleRulesByType[r.Type]
-	least := func(n int, and string) *value.Object {
+	minimalProperties := func(n int, extra string) *value.Object {
 		s := samples(r, typ, special)[0]
 		s.n = n
 		for name := range typ.Properties {
-			if !slices.Contains(typ.Required, name) && !slices.Contains(special.needs, name) && name != and {
+			if !slices.Contains(typ.Required, name) && !slices.Contains(special.needs, name) && name != extra {
 				s.omit[name] = true
 			}
 		}
-		delete(s.omit, and)
+		delete(s.omit, extra)
 		return s.sample().props
 	}
 	rec.take()
@@ -83,7 +83,7 @@ func recordLifecycleCalls(t *testing.T, rec *recorder, r provider.Resource, typ 
 		}
 	}
 	c := lifecycleCalls{update: map[string][]string{}}
-	req := request(least(0, ""), nil)
+	req := request(minimalProperties(0, ""), nil)
 	made, err := d.Create(ctx, req)
 	if err != nil {
 		t.Fatalf("create: %v", err)
@@ -96,7 +96,7 @@ func recordLifecycleCalls(t *testing.T, rec *recorder, r provider.Resource, typ 
 		if _, left := cloudControlProperties[r.Type+" "+name]; left {
 			continue
 		}
-		before, after := least(0, ""), least(1000, name)
+		before, after := minimalProperties(0, ""), minimalProperties(1000, name)
 		for k := range after.All() {
 			if k != name {
 				after.Set(k, before.Value(k))

@@ -22,7 +22,7 @@ func TestTagUpdatesKeepUndeclaredAndAWSReservedTags(t *testing.T) {
 	})
 }
 
-func TestCognitoChangesSendExpectedRequests(t *testing.T) {
+func TestCognitoSetsMFAKeepsGroupValuesAndAwaitsDomainDeletes(t *testing.T) {
 	const group = `{"UserPoolId": "p", "GroupName": "g"%s}`
 	runAPICases(t, map[string]apiCase{
 		"passkeys without MFA": {typ: "Cognito::UserPool", new: `{"WebAuthnRelyingPartyID": "example.com"}`, responses: responses{"CreateUserPool": {`{"UserPool": {"Id": "p"}}`}},
@@ -41,7 +41,7 @@ func TestCognitoChangesSendExpectedRequests(t *testing.T) {
 	})
 }
 
-func TestDynamoDBChangesSendExpectedRequests(t *testing.T) {
+func TestDynamoDBSendsOnlyValidChangesAndReportsFailures(t *testing.T) {
 	const (
 		ttl         = `{"TimeToLiveSpecification": {"Enabled": true, "AttributeName": %q}, "TableClass": %q}`
 		capacity    = `"ProvisionedThroughput": {"ReadCapacityUnits": 1, "WriteCapacityUnits": 1}`
@@ -82,7 +82,7 @@ func TestStateMachineSubstitutionsAreAppliedBeforeParsing(t *testing.T) {
 	})
 }
 
-func TestLambdaChangesSendExpectedRequests(t *testing.T) {
+func TestLambdaConvertsKafkaEndpointsResetsSettingsAndAwaitsDeletes(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"self-managed Kafka": {typ: "Lambda::EventSourceMapping", new: `{"FunctionName": "f", "SelfManagedEventSource": {"Endpoints": {"KafkaBootstrapServers": ["k:9092"]}}}`,
 			responses: responses{"CreateEventSourceMapping": {`{"UUID": "u"}`}}, calls: "CreateEventSourceMapping", sent: []string{`{"KAFKA_BOOTSTRAP_SERVERS":["k:9092"]}`}},
@@ -120,7 +120,7 @@ func TestLogGroupPolicyChangeSendsCurrentRevisionID(t *testing.T) {
 	})
 }
 
-func TestEventBridgeChangesSendExpectedRequests(t *testing.T) {
+func TestEventBridgeRetriesFailedTargetsAndDisablesRemovedLogging(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"a failed entry is retried": {typ: "Events::Rule", old: `{}`, new: `{"Targets": [{"Id": "t", "Arn": "a"}]}`,
 			responses: responses{"PutTargets": {`{"FailedEntries": [{"ErrorCode": "ConcurrentModificationException"}]}`, ""}}, calls: "PutTargets"},
@@ -128,7 +128,7 @@ func TestEventBridgeChangesSendExpectedRequests(t *testing.T) {
 	})
 }
 
-func TestKinesisAndFirehoseChangesSendExpectedRequests(t *testing.T) {
+func TestStreamUpdatesSkipDefaultsAndReportFailedEncryption(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"explicit defaults": {typ: "Kinesis::Stream", old: `{}`, new: `{"ShardCount": 1, "StreamModeDetails": {"StreamMode": "PROVISIONED"}}`,
 			responses: responses{"DescribeStreamSummary": {`{"StreamDescriptionSummary": {"StreamStatus": "ACTIVE", "OpenShardCount": 1}}`}}, calls: "DescribeStreamSummary"},

@@ -16,18 +16,18 @@ func TestUpdateAfterInterruptedUpdateReachesDesiredProperties(t *testing.T) {
 	group := func(rules string) string {
 		return `{"GroupDescription": "d", "SecurityGroupIngress": [{"IpProtocol": "tcp", "FromPort": 80, "ToPort": 80, "CidrIp": "10.0.0.0/8"}` + rules + `]}`
 	}
-	told := func(description string) string {
+	httpsRule := func(description string) string {
 		return `, {"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8", "Description": "` + description + `"}`
 	}
-	for typ, tt := range map[string]struct{ has, told, want, property string }{
+	for typ, tt := range map[string]struct{ has, previous, want, property string }{
 		"AWS::Kinesis::Stream": {`{"ShardCount": 1, "RetentionPeriodHours": 72}`, `{"ShardCount": 1, "RetentionPeriodHours": 24}`,
 			`{"ShardCount": 1, "RetentionPeriodHours": 48}`, "RetentionPeriodHours"},
-		"AWS::EC2::SecurityGroup": {group(""), group(told("old")), group(told("new")), "SecurityGroupIngress"},
+		"AWS::EC2::SecurityGroup": {group(""), group(httpsRule("old")), group(httpsRule("new")), "SecurityGroupIngress"},
 	} {
 		t.Run(typ, func(t *testing.T) {
 			d := provider.Drive(resourceDefinition(t, typ), nil)
 			r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: typ, PhysicalID: createPrerequisite(t, s, typ, "unsure", tt.has),
-				Previous: object(t, tt.told), Properties: object(t, tt.want), Unsure: true}
+				Previous: object(t, tt.previous), Properties: object(t, tt.want), Unsure: true}
 			if _, err := d.Update(t.Context(), r); err != nil {
 				t.Fatal(err)
 			}
@@ -49,9 +49,9 @@ func TestUpdateAfterInterruptedUpdateReachesDesiredProperties(t *testing.T) {
 		if _, err := d.Update(t.Context(), r); err != nil {
 			t.Fatal(err)
 		}
-		for id, there := range map[string]bool{r.PhysicalID: true, half: false} {
+		for id, wantExists := range map[string]bool{r.PhysicalID: true, half: false} {
 			r.PhysicalID = id
-			if _, err := d.Read(t.Context(), r); (err == nil) != there {
+			if _, err := d.Read(t.Context(), r); (err == nil) != wantExists {
 				t.Errorf("%s is read with %v; want only the policy in state to exist", id, err)
 			}
 		}

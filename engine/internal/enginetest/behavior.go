@@ -23,9 +23,9 @@ func UseVersion1(t *testing.T) { versions.Store(t.Name(), 1) }
 // adopts any existing resource with the name that the template declares.
 func AllowAdoption(t *testing.T) { versions.Store(t.Name(), 3) }
 
-// withBehavior applies the test's behavior version, by default the newest, to opt. Four options
-// keep the values that the test gave them: UniqueNames, so that generated names have no account
-// hash and tests can spell them out, and ByPath, OmittedParameters and Wait.
+// withBehavior applies the test's behavior version, by default the newest, to opt. It leaves
+// UniqueNames unchanged, so that generated names have no account hash and tests can spell them out.
+// It also leaves ByPath, OmittedParameters and Wait for each test to choose.
 func withBehavior(t testing.TB, opt engine.DeployOptions) engine.DeployOptions {
 	top, _, _ := strings.Cut(t.Name(), "/")
 	version := engine.LatestBehaviorVersion

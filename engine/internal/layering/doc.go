@@ -1,4 +1,4 @@
 // Package layering tests three rules of the engine's architecture: packages import only lower
 // layers, only package step changes resources, and only package checkpoint writes a stack's objects
-// in the state bucket.
+// in the state bucket. The tests list the exceptions.
 package layering

@@ -94,9 +94,9 @@ func (w *world) checkServed(e effect, r *resource) {
 	}
 }
 
-// undoesUnfinishedDeploy reports whether p may delete r because an alarm went off during p. Like
-// the rollback command, the alarm's rollback also undoes earlier unfinished deploys, so it may
-// delete r if r is not a data store and no deploy has succeeded since r was created.
+// undoesUnfinishedDeploy reports whether an alarm went off during the deploy p, and its rollback
+// may delete r. Like the rollback command, that rollback also undoes earlier unfinished deploys. It
+// may therefore delete r if r is not a data store and no deploy has succeeded since r was created.
 func (w *world) undoesUnfinishedDeploy(p *process, r *resource) bool {
 	i := slices.Index(w.processes, r.creator)
 	return p == w.alarm.firedIn && i >= 0 && storeOfType[r.typ] == "" &&

@@ -38,8 +38,8 @@ type resource struct {
 	// retained is set if the resource was removed from state on purpose and left in the account.
 	retained bool
 	creator  *process
-	// intendedAs lists the logical IDs under which the engine had recorded the create in the state
-	// bucket when the resource was created.
+	// intendedAs lists the logical IDs under which the engine recorded the create in the state
+	// bucket before the create took effect.
 	intendedAs []string
 }
 

@@ -31,8 +31,8 @@ type contents struct {
 	deletableIfNew bool
 	// retainable is set if DeletionPolicy or UpdateReplacePolicy allows retaining the resource.
 	retainable bool
-	// superseded is set if a deploy has tried to replace the resource, unless the test had made
-	// that deploy's stack fail.
+	// superseded is set once a deploy has tried to replace the resource. A deploy in which the test
+	// deliberately breaks the resource's stack does not count.
 	superseded bool
 	consented  bool
 }

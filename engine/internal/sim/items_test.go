@@ -23,8 +23,8 @@ func (m *team) checkItems(a action, p *process) {
 			delete(m.serving, id)
 			ok = false
 		}
-		// Skip runs that failed before they changed anything. An unchanged stack counts as deployed
-		// even in such a run, but the app has not switched to another resource.
+		// Skip a run that failed before it changed anything. Such a run still reports success for a
+		// stack that had no changes, but the app has not switched to another resource.
 		if !declared || !p.deployed(topStack(s.location)) || p.result.Outcome.ExitCode() == 1 && !p.result.Changed() {
 			continue
 		}
@@ -33,8 +33,8 @@ func (m *team) checkItems(a action, p *process) {
 			m.violate(missing, nil, "%s does not exist after a successful deploy", s.location)
 			return
 		}
-		// Switching back to a resource that the app used before, as after a reverted commit, is
-		// allowed because that resource has the app's earlier data.
+		// Switching back to a resource that the app used before or that an earlier run retained, as
+		// after a reverted commit, is allowed because that resource has the app's earlier data.
 		if m.counts["stores checked for their items"]++; ok && r != old.resource && !m.contents[r].inService && !m.wasRetained(r) {
 			m.violate(itemsLost, r, "%s is now %s, but the app's items were in %s", s.location, r.id, old.resource.id)
 		}

@@ -112,8 +112,8 @@ func simulateMoves(t *testing.T, timing int, play func(*world)) {
 }
 
 // moveWithFault injects the fault f into a deploy that moves resources from one layout to another,
-// and then completes the move. No resource may be created or deleted by that. It reports whether
-// the deploy reached the call that f targets.
+// and then completes the move. The move must not create or delete any resource. moveWithFault
+// reports whether the deploy reached the call that f targets.
 func (w *world) moveWithFault(before, after layout, f fault, withoutFile bool) (struck bool) {
 	w.synthesize(before, "a0")
 	w.mustRun("deploy", nil)

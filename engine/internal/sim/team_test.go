@@ -69,7 +69,8 @@ func (h history) play(w *world) {
 	}
 }
 
-// deploy runs diff and deploy on all stacks of the working tree.
+// deploy runs diff and deploy on all stacks of the working tree, or on the stack in the action's
+// only= option.
 func (m *team) deploy(a action) *process {
 	m.writeAssembly(m.tree.templates(a.option("broken")))
 	options := engine.DeployOptions{NoRollback: a.noRollback, StackConcurrency: 2, ResourceTimeout: resourceTimeout}
@@ -120,8 +121,8 @@ func (m *team) followRemedies(p *process, keep bool) {
 func (m *team) follow(p *process, keep bool) bool {
 	f := p.failure()
 	entry := rejectedEntry.FindStringSubmatch(f.Message)
-	// Act on the plan only if no entry of the mapping file was rejected, because a rejected entry
-	// makes the plan ignore the whole file.
+	// Use the plan's suggested moves and requests for approval only if no entry of the mapping file
+	// was rejected. A rejected entry makes the plan ignore the whole file.
 	if entry == nil {
 		var moved []string
 		if keep {
@@ -281,8 +282,8 @@ func (m *team) consent(p *process) (given bool) {
 		case strings.Contains(printed, `add "`+location+`" to "delete"`) && !slices.Contains(m.tree.deletes, location):
 			m.tree.deletes, given = append(m.tree.deletes, location), true
 		case !strings.Contains(printed, "force-stateful-recreation"):
-		// A change that was planned to restore a replaced resource needs approval too if that
-		// resource turned out to be gone.
+		// If the plan was to put a replaced resource back into state, but that resource turned out
+		// to be gone, the change needs approval like any other replacement.
 		case c.Needs == plan.ConsentToReplace, c.Restores != "" && strings.Contains(printed, c.LogicalID+" ("):
 			m.force, given = append(m.force, stack+":"+c.LogicalID), true
 		}

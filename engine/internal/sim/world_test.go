@@ -117,8 +117,8 @@ func (w *world) complete(s step, stuck check) bool {
 
 var advisedUntrack = regexp.MustCompile(`stop tracking it: cdkd-action state orphan '?([\w~]+)'? .*--pending (\w+)`)
 
-// remedy does what a user would do to fix a failure, such as adding --recreate to retry. It returns
-// false if it knows no fix.
+// remedy does what a user would do to fix a failure, such as adding --recreate to the next attempt.
+// It returns false if it knows no fix.
 func (w *world) remedy(retry *step, f result.Failure) bool {
 	id := path.Base(f.LogicalID)
 	foreign := w.cloud.first(func(r *resource) bool { return r.foreign && r.typ == f.Type })

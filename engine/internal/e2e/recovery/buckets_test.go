@@ -50,8 +50,9 @@ func hasChecksum(h http.Header) bool {
 	return false
 }
 
-// Deploy, rollback and destroy work with every configuration of the state bucket. If Object Lock
-// prevents the deletion of old object versions, a run warns at most once.
+// Deploy, rollback and destroy work whether the state bucket is versioned, has Object Lock or is in
+// another region. If Object Lock prevents the deletion of old object versions, a run warns at most
+// once.
 func TestCommandsWorkWithVersionedObjectLockAndCrossRegionStateBuckets(t *testing.T) {
 	t.Parallel()
 	on := func(status types.BucketVersioningStatus) func(*testing.T, *sandbox.Sandbox) {

@@ -69,8 +69,9 @@ var versions = map[string]string{
 		"Newer": {"Type": "AWS::Cognito::IdentityPool", "Properties": {"AllowUnauthenticatedIdentities": false, "IdentityPoolName": "newer"}}`,
 }
 
-// Two deploys of one stack run with their requests in many random orders. In every order, state is
-// written only conditionally, and no resource ends up duplicated or missing from state.
+// Two deploys of one stack run with their requests in many random orders. In every order, one of
+// any two conflicting state writes is rejected, and no resource ends up duplicated or missing from
+// state.
 func TestConcurrentDeploysNeitherDuplicateNorLoseResources(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()

@@ -121,8 +121,9 @@ func TestKeyOfKilledDeployIsReusedDespiteCreateOnlyProperties(t *testing.T) {
 	s.WantOnce("CreateKey")
 }
 
-// A run was killed after it deleted a nested stack's resource, which is still in state. The only
-// sign of this is the expired lock of the nested stack, whose operation is a destroy.
+// A run was killed while it destroyed a nested stack, so a resource is gone from AWS but still in
+// state. The only sign of this is the nested stack's expired lock, which names a destroy as its
+// operation.
 func TestDeployRecreatesResourceDeletedByKilledDestroyOfNestedStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},

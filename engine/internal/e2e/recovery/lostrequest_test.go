@@ -63,8 +63,9 @@ func TestLostCreateIsResentAfterWaiting(t *testing.T) {
 		t.Fatalf("the create is no longer pending:\n%s", body)
 	}
 
-	// Let the two-minute wait for a late create run out. It must count from the first run, although
-	// the second cancelled run has rewritten pending.json since.
+	// Backdate the create, so that the two minutes in which it may still reach AWS are over. They
+	// must count from the first run, although the second cancelled run has rewritten pending.json
+	// since.
 	s.AgePending(3 * time.Minute)
 	s.S3.PutObject(enginetest.Bucket, enginetest.SlowPending, regexp.MustCompile(`"writtenAt": \d+`).ReplaceAll([]byte(s.Object(enginetest.SlowPending)), fmt.Appendf(nil, `"writtenAt": %d`, time.Now().UnixMilli())))
 	s.OnEvent = func(ev engine.Event) {

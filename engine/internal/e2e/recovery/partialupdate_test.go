@@ -79,8 +79,9 @@ func TestRejectedUpdateIsNotReverted(t *testing.T) {
 	}
 }
 
-// An update fails after some of its calls took effect, and is not rolled back. A later deploy of
-// the old app, or rollback --revert-failed, must restore the old settings.
+// An update fails after some of its calls took effect, and is not rolled back. If an automatic
+// rollback failed to revert it, that is reported. A later deploy of the old app, or rollback
+// --revert-failed, must restore the old settings.
 func TestLaterRunRevertsPartialUpdateThatWasNotRolledBack(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -20,7 +20,7 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-func TestSuggestedCommandsGetTheRunsFlags(t *testing.T) {
+func TestSuggestedCommandsGetTheFlagsOfTheCurrentRun(t *testing.T) {
 	in := advice.Inputs{App: [][2]string{{"--app", "node it's.js"}}, State: [][2]string{{"--state-prefix", "team"}}}
 	for text, want := range map[string]string{
 		"run " + advice.Command("import", "Prod/*", "A~B") + ". Then deploy": `run cdkd-action import 'Prod/*' A~B --app 'node it'\''s.js' --state-prefix team. Then deploy`,

@@ -46,16 +46,16 @@ const unlockLimit = 10 * time.Second
 
 // A row is the result of one interrupted deploy.
 type row struct {
-	work, manner string
-	exit         int
-	conclusion   runner.Conclusion
-	// free is the time from the first signal until the lock was released, or -1 if the deploy held
+	operation, interruption string
+	exit                    int
+	conclusion              runner.Conclusion
+	// timeToUnlock is the time from the first signal until the lock was released, or -1 if the deploy held
 	// no lock.
-	free     time.Duration
-	byPost   bool
-	complete bool
-	verdict  string // a summary of the post step's log
-	next     string // outcome of the next run
+	timeToUnlock time.Duration
+	byPost       bool
+	complete     bool
+	verdict      string // a summary of the post step's log
+	next         string // outcome of the next run
 }
 
 // testInterruptedDeploys interrupts deploys in several ways and during several kinds of operation.
@@ -117,7 +117,7 @@ func play(t *testing.T, w operation, m interruption) row {
 		t.Fatalf("%s: %v\n%s", m.name, err, step.Log())
 	}
 	result := wait(t, step)
-	r := row{work: w.name, manner: m.name, exit: result.ExitCode, conclusion: result.Conclusion, free: -1}
+	r := row{operation: w.name, interruption: m.name, exit: result.ExitCode, conclusion: result.Conclusion, timeToUnlock: -1}
 	mainLog := result.Log
 	_, held := s.S3.Object(bucket, lockKey)
 
@@ -140,9 +140,9 @@ func play(t *testing.T, w operation, m interruption) row {
 		if at.IsZero() {
 			t.Fatalf("the lock is never free\nmain:\n%s\npost:\n%s", mainLog, post.Log)
 		}
-		r.free, r.byPost = max(0, at.Sub(step.Cancelled())), held
-		if m.graceful && r.free > unlockLimit {
-			t.Errorf("the lock was free after %.1f s; want at most 10 s:\n%s", r.free.Seconds(), mainLog)
+		r.timeToUnlock, r.byPost = max(0, at.Sub(step.Cancelled())), held
+		if m.graceful && r.timeToUnlock > unlockLimit {
+			t.Errorf("the lock was free after %.1f s; want at most 10 s:\n%s", r.timeToUnlock.Seconds(), mainLog)
 		}
 	}
 	lost := s.untrackedQueues()
@@ -158,7 +158,7 @@ func play(t *testing.T, w operation, m interruption) row {
 	next := wait(t, s.startUse(t, use))
 	r.next = next.Outputs["outcome"]
 	live := s.live()
-	r.complete = len(lost) == 0 && len(live) == w.queues && len(s.CloudControl.Resources()) == w.others
+	r.complete = len(lost) == 0 && len(live) == w.queues && len(s.CloudControl.Resources()) == w.cloudControl
 	if !r.complete {
 		t.Errorf("not accounted for: %q; in the end AWS has %d queues, want %d: %q", lost, len(live), w.queues, live)
 	}
@@ -166,8 +166,8 @@ func play(t *testing.T, w operation, m interruption) row {
 		t.Errorf("the next run: exit %d, outcome %s; want exit 0\nmain:\n%s\npost:\n%s\nnext:\n%s", next.ExitCode, r.next, mainLog, post.Log, next.Log)
 	}
 	s.wantOwned()
-	if w.once != [2]string{} && s.hasCalls(2, w.once[0], w.once[1], sandbox.Open, sandbox.Done) {
-		t.Errorf("the next run asked for %s again", w.once[1])
+	if w.calledOnce != [2]string{} && s.hasCalls(2, w.calledOnce[0], w.calledOnce[1], sandbox.Open, sandbox.Done) {
+		t.Errorf("the next run asked for %s again", w.calledOnce[1])
 	}
 	if m.graceful && result.ExitCode != 130 {
 		t.Errorf("exit %d, want 130:\n%s", result.ExitCode, mainLog)
@@ -277,8 +277,8 @@ func render(rows map[string]row) string {
 				continue
 			}
 			free := "–"
-			if r.free >= 0 {
-				free = fmt.Sprintf("%.1f s", r.free.Seconds())
+			if r.timeToUnlock >= 0 {
+				free = fmt.Sprintf("%.1f s", r.timeToUnlock.Seconds())
 				if r.byPost {
 					free += ", by the post step"
 				}
@@ -287,7 +287,7 @@ func render(rows map[string]row) string {
 			if r.complete {
 				complete = "yes"
 			}
-			fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s |\n", r.work, r.manner, free, complete, r.verdict, r.next)
+			fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s |\n", r.operation, r.interruption, free, complete, r.verdict, r.next)
 		}
 	}
 	return b.String()

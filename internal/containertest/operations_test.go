@@ -18,23 +18,23 @@ import (
 
 // An operation is an activity, such as saving state, during which a deploy is interrupted.
 type operation struct {
-	name      string
-	resources object // the stack's resources other than its queues
-	queues    int    // how many queues the stack has
-	others    int    // number of Cloud Control resources
-	assets    object // the asset manifest, nil for none
-	options   sandbox.Options
-	app       string            // the app input; "" means cdk.out
-	arrange   func(*scene)      // sets up faults and files before the deploy starts
-	begun     func(*scene) bool // reports whether the operation is in progress
-	release   func(*scene)      // unblocks the operation for the next run
-	noLock    bool              // the deploy holds no lock when it is interrupted
-	open      string            // logical ID of the resource that must be reported as pending
+	name         string
+	resources    object // the stack's resources other than its queues
+	queues       int    // how many queues the stack has
+	cloudControl int    // number of Cloud Control resources
+	assets       object // the asset manifest, nil for none
+	options      sandbox.Options
+	app          string            // the app input; "" means cdk.out
+	arrange      func(*scene)      // sets up faults and files before the deploy starts
+	begun        func(*scene) bool // reports whether the operation is in progress
+	release      func(*scene)      // unblocks the operation for the next run
+	noLock       bool              // the deploy holds no lock when it is interrupted
+	open         string            // logical ID of the resource that must be reported as pending
 	// recorded is true if the pending resource is already in state at the interruption. It is then
 	// not reported as pending if the container is killed.
 	recorded bool
-	// once is the service and action of a call that the next run must not repeat.
-	once [2]string
+	// calledOnce is the service and action of a call that the next run must not repeat.
+	calledOnce [2]string
 }
 
 type object = map[string]any
@@ -188,7 +188,7 @@ var operations = []operation{
 		begun: func(s *scene) bool {
 			return s.hasCalls(1, "dynamodb", "CreateTable", sandbox.Done) && s.hasCalls(2, "dynamodb", "DescribeTable", sandbox.Done)
 		},
-		open: "Table", recorded: true, once: [2]string{"dynamodb", "CreateTable"},
+		open: "Table", recorded: true, calledOnce: [2]string{"dynamodb", "CreateTable"},
 	},
 	{
 		name: "in a custom resource", queues: 4,
@@ -216,12 +216,12 @@ var operations = []operation{
 			})
 		},
 		begun: func(s *scene) bool { return s.hasCalls(1, "lambda", "Invoke", sandbox.Done) },
-		open:  "Custom", once: [2]string{"lambda", "Invoke"},
+		open:  "Custom", calledOnce: [2]string{"lambda", "Invoke"},
 	},
 	{
 		name: "in Cloud Control", queues: 4,
 		resources: object{"Slow": object{"Type": "AWS::AppConfig::Application", "Properties": object{"Name": "slow"}}},
-		options:   sandbox.Options{ProgressDelay: 20 * time.Second}, others: 1,
+		options:   sandbox.Options{ProgressDelay: 20 * time.Second}, cloudControl: 1,
 		begun: func(s *scene) bool {
 			return s.hasCalls(1, "cloudcontrolapi", "CreateResource", sandbox.Done) && s.hasCalls(1, "cloudcontrolapi", "GetResourceRequestStatus", sandbox.Done)
 		},

@@ -26,22 +26,22 @@ func testSecondSignal(t *testing.T) {
 		action  string // the SQS call that is blocked while the signals are sent
 		args    []string
 		before  func(*scene)
-		says    string
+		wantLog string
 		exit    int
 		locked  bool // whether the stack is still locked after the exit
 	}{
 		{command: "deploy", action: "CreateQueue", args: []string{"--app", "cdk.out"},
-			says: "locks were not released and will expire automatically", exit: 130, locked: true},
+			wantLog: "locks were not released and will expire automatically", exit: 130, locked: true},
 		{command: "destroy", action: "DeleteQueue", args: []string{"--app", "cdk.out", "--yes"},
-			before: func(s *scene) { s.terminal("deploy", "--app", "cdk.out").wantExit(0) },
-			says:   "if the lock remains, remove it with", exit: 130},
+			before:  func(s *scene) { s.terminal("deploy", "--app", "cdk.out").wantExit(0) },
+			wantLog: "if the lock remains, remove it with", exit: 130},
 		{command: "rollback", action: "DeleteQueue", args: []string{stack, "--yes"},
 			before: func(s *scene) {
 				id := s.AddFault(sandbox.Fault{Service: "sns", Action: "CreateTopic", Status: 403, Code: "AuthorizationError"})
 				s.terminal("deploy", "--app", "cdk.out", "--no-rollback").wantExit(1)
 				s.RemoveFault(id)
 			},
-			says: "the rollback stops when operations in progress finish", exit: 130},
+			wantLog: "the rollback stops when operations in progress finish", exit: 130},
 	}
 	t.Run("rows", func(t *testing.T) {
 		for _, c := range cases {
@@ -64,7 +64,7 @@ func testSecondSignal(t *testing.T) {
 				p.until(func() bool { return strings.Contains(p.log(), "interrupted: starting no new") })
 				second := time.Now()
 				p.signal()
-				p.until(func() bool { return strings.Contains(p.log(), c.says) })
+				p.until(func() bool { return strings.Contains(p.log(), c.wantLog) })
 				ended := "at once"
 				if c.command == "rollback" {
 					ended = "when what was under way had ended"

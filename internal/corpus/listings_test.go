@@ -85,7 +85,7 @@ type listing struct {
 
 // listings returns one AWS CLI list query for each type and region among the resources. The
 // predicate selects the resources that each query is expected to find.
-func listings(all []resource, there func(resource) bool) []*listing {
+func listings(all []resource, exists func(resource) bool) []*listing {
 	var lists []*listing
 	for _, r := range all {
 		p, ok := r.probe()
@@ -105,7 +105,7 @@ func listings(all []resource, there func(resource) bool) []*listing {
 		if p.id != nil {
 			id = p.id(r)
 		}
-		if id != "" && there(r) {
+		if id != "" && exists(r) {
 			lists[i].want[id] = nil
 			if p.want != nil {
 				lists[i].want[id] = p.want(r)
@@ -131,7 +131,7 @@ func (c *awsCLI) checkListings(lists []*listing, foreign func(id string) bool) (
 }
 
 func (l *listing) compare(got any, foreign func(id string) bool) error {
-	things := map[string]any{}
+	listed := map[string]any{}
 	list, _ := got.([]any)
 	for _, v := range list {
 		id, _ := value.Text(v)
@@ -139,10 +139,10 @@ func (l *listing) compare(got any, foreign func(id string) bool) error {
 			id = o.String(l.key)
 		}
 		if !foreign(id) {
-			things[id] = v
+			listed[id] = v
 		}
 	}
-	ids, want := slices.Sorted(maps.Keys(things)), slices.Sorted(maps.Keys(l.want))
+	ids, want := slices.Sorted(maps.Keys(listed)), slices.Sorted(maps.Keys(l.want))
 	if l.args[0] == "cloudcontrol" && len(ids) == len(want) {
 		// Compare only the counts, because for some types the ID in state differs from the
 		// identifier that Cloud Control lists.
@@ -152,7 +152,7 @@ func (l *listing) compare(got any, foreign func(id string) bool) error {
 		return fmt.Errorf("it lists %q, want %q", ids, want)
 	}
 	for _, id := range want {
-		if fault := firstMismatch(l.want[id], things[id]); fault != "" {
+		if fault := firstMismatch(l.want[id], listed[id]); fault != "" {
 			return fmt.Errorf("%s: %s", id, fault)
 		}
 	}

@@ -82,9 +82,9 @@ func listed() iter.Seq[string] {
 // checkPlanResult checks the error from planning an assembly against the expected failures in lists_test.go.
 // It returns the category under which the assembly is counted in the test's log.
 func checkPlanResult(t *testing.T, e entry, err error) string {
-	says := ""
+	message := ""
 	if err != nil {
-		says = err.Error()
+		message = err.Error()
 	}
 	want, isInvalid := invalid[e.Name]
 	macro, hasMacro := macros[e.Name]
@@ -92,8 +92,8 @@ func checkPlanResult(t *testing.T, e entry, err error) string {
 	types, hasTypes := unsupported[e.Name]
 	switch {
 	case isInvalid:
-		if !strings.Contains(says, want) {
-			t.Errorf("got error %q, want one that says %q", says, want)
+		if !strings.Contains(message, want) {
+			t.Errorf("got error %q, want one that says %q", message, want)
 		}
 		return "invalid fixtures refused"
 	case slices.Contains(lookups, e.Name):
@@ -104,17 +104,17 @@ func checkPlanResult(t *testing.T, e entry, err error) string {
 	case hasMacro:
 		// Also accept an error about unsupported types, because the plan may reject the macro's
 		// resource types before it rejects the macro.
-		if want := "uses " + macro + ", which only CloudFormation can expand"; !strings.Contains(says, want) && unsupportedTypes(says) == nil {
-			t.Errorf("got error %q, want one that says %q", says, want)
+		if want := "uses " + macro + ", which only CloudFormation can expand"; !strings.Contains(message, want) && unsupportedTypes(message) == nil {
+			t.Errorf("got error %q, want one that says %q", message, want)
 		}
 		return "refused: macros"
 	case isMistaken:
-		if !strings.Contains(says, mistake) {
-			t.Errorf("got error %q, want one that says %q", says, mistake)
+		if !strings.Contains(message, mistake) {
+			t.Errorf("got error %q, want one that says %q", message, mistake)
 		}
 		return "refused: properties or resources that do not exist"
 	case hasTypes:
-		got := unsupportedTypes(says)
+		got := unsupportedTypes(message)
 		if !slices.Equal(got, types) {
 			t.Errorf("%v cannot be provisioned, and %v are listed", got, types)
 		}

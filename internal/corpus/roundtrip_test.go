@@ -48,16 +48,16 @@ var sampled = []string{"cdk-aws-iam-managed-policy", "cdk-aws-lambda-event-sourc
 // A migrationCounts counts the results of migrating one assembly from CloudFormation and back.
 type migrationCounts struct {
 	stacks, resources int
-	// taken counts the resources imported from CloudFormation. reverted counts the resources whose
+	// fromCloudFormation counts the resources imported from CloudFormation. reverted counts the resources whose
 	// drift was found and reverted.
-	taken, reverted int
+	fromCloudFormation, reverted int
 	// During the export, CloudFormation imports some resources and recreates the others. imported
 	// and recreated count the two groups.
 	imported, recreated int
 }
 
 func (r migrationCounts) line(name string) string {
-	return fmt.Sprintf("| %s | %d | %d | %d | %d | %d | %d |", name, r.stacks, r.resources, r.taken, r.reverted, r.imported, r.recreated)
+	return fmt.Sprintf("| %s | %d | %d | %d | %d | %d | %d |", name, r.stacks, r.resources, r.fromCloudFormation, r.reverted, r.imported, r.recreated)
 }
 
 // Stacks are imported from CloudFormation without changing any resource, and a deploy then has no
@@ -84,7 +84,7 @@ func TestImportedStacksRevertDriftAndExportUnchanged(t *testing.T) {
 		}
 		t.Run(e.Name, func(t *testing.T) {
 			r := lab.roundTrip(t, e)
-			all = migrationCounts{all.stacks + r.stacks, all.resources + r.resources, all.taken + r.taken, all.reverted + r.reverted, all.imported + r.imported, all.recreated + r.recreated}
+			all = migrationCounts{all.stacks + r.stacks, all.resources + r.resources, all.fromCloudFormation + r.fromCloudFormation, all.reverted + r.reverted, all.imported + r.imported, all.recreated + r.recreated}
 			line := r.line(e.Name)
 			lines = append(lines, line)
 			t.Log(line)
@@ -141,7 +141,7 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r migrationCounts) {
 		if k, ok := l.s.CloudFormation.Stack(regionOf(s), s.Name); ok {
 			t.Errorf("CloudFormation still has %s, %s", s.Name, k.Status)
 		}
-		r.taken += i.Count(engine.ImportDone)
+		r.fromCloudFormation += i.Count(engine.ImportDone)
 	}
 	l.wantNoResourceChanges(t, "taking over")
 

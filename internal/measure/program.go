@@ -125,7 +125,7 @@ func (g *testbed) run(ctx context.Context, c runSpec, app string) (sample, error
 	if c.command == "state list" || c.command == "state info" {
 		stacks = "" // these commands cover all stacks
 	}
-	asks := []string{"destroy", "rollback", "state destroy", "state orphan"}
+	needConfirmation := []string{"destroy", "rollback", "state destroy", "state orphan"}
 	cmd := exec.CommandContext(ctx, g.program, "action")
 	cmd.Env = append(g.aws.Env(), "PATH="+os.Getenv("PATH"), "HOME="+files,
 		"GITHUB_ACTIONS=true", "CI=true", "GITHUB_RUN_ID=1000", "GITHUB_RUN_ATTEMPT=1",
@@ -133,7 +133,7 @@ func (g *testbed) run(ctx context.Context, c runSpec, app string) (sample, error
 		"GITHUB_OUTPUT="+filepath.Join(files, "output"), "GITHUB_STEP_SUMMARY="+filepath.Join(files, "summary"), "GITHUB_STATE="+filepath.Join(files, "state"),
 		"INPUT_COMMAND="+c.command, "INPUT_APP="+app, "INPUT_STACKS="+stacks, "INPUT_STATE-BUCKET="+bucket,
 		"INPUT_BEHAVIOR-VERSION="+strconv.Itoa(c.behaviorVersion()), "INPUT_CAPTURE-OBSERVED-STATE="+strconv.FormatBool(!c.noBaseline),
-		"INPUT_YES="+strconv.FormatBool(slices.Contains(asks, c.command)), "INPUT_ROLLBACK="+strconv.FormatBool(!c.fails))
+		"INPUT_YES="+strconv.FormatBool(slices.Contains(needConfirmation, c.command)), "INPUT_ROLLBACK="+strconv.FormatBool(!c.fails))
 	if p, ok := c.app.(preview); ok {
 		hub := githubtest.New()
 		defer hub.Close()
@@ -193,16 +193,16 @@ func (g *testbed) interrupt(ctx context.Context, p *os.Process, wanted func(sand
 func watch(pid int) (peak func() int64) {
 	quit, done := make(chan struct{}), make(chan int64)
 	go func() {
-		most := int64(0)
+		highest := int64(0)
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
 		for {
 			select {
 			case <-quit:
-				done <- most
+				done <- highest
 				return
 			case <-tick.C:
-				most = max(most, highWater(pid))
+				highest = max(highest, highWater(pid))
 			}
 		}
 	}()

@@ -93,7 +93,7 @@ func scenarios() [][]runSpec {
 
 // runScenario performs the runs of one scenario in order, against one sandbox, and passes the
 // measurements of each run to the callback.
-func runScenario(ctx context.Context, program string, specs []runSpec, tell func(runSpec, sample)) error {
+func runScenario(ctx context.Context, program string, specs []runSpec, report func(runSpec, sample)) error {
 	dir, err := os.MkdirTemp("", "cdkd-action-measure-")
 	if err != nil {
 		return fmt.Errorf("make a folder to measure in: %w", err)
@@ -109,7 +109,7 @@ func runScenario(ctx context.Context, program string, specs []runSpec, tell func
 		if err != nil {
 			return err
 		}
-		tell(c, s)
+		report(c, s)
 	}
 	return nil
 }

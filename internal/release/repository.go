@@ -70,14 +70,14 @@ func (r repository) tag(v version, image, artifacts string) error {
 	if err != nil {
 		return err
 	}
-	switch there := released[v.tag()]; there {
+	switch tagged := released[v.tag()]; tagged {
 	case commit:
 		return nil
 	case "":
 		_, err := r.git("push", "--quiet", "origin", commit+":refs/tags/"+v.tag())
 		return err
 	default:
-		return fmt.Errorf("%s is released already, as commit %s; this would be %s", v.tag(), there, commit)
+		return fmt.Errorf("%s is released already, as commit %s; this would be %s", v.tag(), tagged, commit)
 	}
 }
 

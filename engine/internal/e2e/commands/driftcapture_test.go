@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A drift baseline is a resource's properties as read back from AWS after a deploy. Each baseline
-// is read while other resources are still being created, and is saved with the final state.
+// A drift baseline is a resource's properties as read back from AWS after a deploy. It is read
+// while other resources are still being created. If the read finishes in time, the baseline is
+// saved with the final state, without locking the stack again.
 func TestDriftBaselinesAreReadDuringDeploy(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)

@@ -88,7 +88,8 @@ func TestCreateOfExistingResourceBehavesAsDocumentedForEveryType(t *testing.T) {
 		t.Errorf("the docs list %d types, but only these are SDK types: %v", len(listed), last)
 	}
 	slices.Sort(last)
-	// Reverse order puts ListenerCertificate before Listener, whose subtest deletes the listener.
+	// ListenerCertificate must run before Listener, whose subtest deletes the listener that the
+	// certificate is on. Reverse alphabetical order ensures that.
 	slices.Reverse(last)
 	account := newSharedAccount(t)
 	account.S3.AddBucket("code", "us-east-1", "")
@@ -127,8 +128,8 @@ var conflictText = regexp.MustCompile(`(?i)already|exists|conflict|duplicate|in 
 
 func (s *tenant) wantRefusal(resource string) {
 	// Deploy twice, to check that a failed attempt does not make the stack the resource's owner.
-	// The second attempt skips the early lookup for types whose duplicate names AWS itself rejects,
-	// so that their creates are sent.
+	// The second attempt turns off RejectTakenNames, so that a name which AWS rejects as a
+	// duplicate fails in the create call instead of in the plan.
 	for _, lookUp := range []bool{true, false} {
 		s.options.Features.RejectTakenNames = lookUp
 		if run := s.deploy(resource); run.Outcome != result.Failed || !conflictText.MatchString(enginetest.Failures(run)) {

@@ -221,8 +221,8 @@ func TestMappingFileDeleteListAppliesOnlyToRemovedResources(t *testing.T) {
 	r.deletions = []string{"*.Q"}
 	r.wantMessage(r.deploy(revision{"A": declare("Q")}, nil, 1), "A.Q, which the app still declares")
 	r.deletions = []string{"A.Q2"}
-	// State still has the queue as Q, because the rename to Q2 was never deployed. The "delete"
-	// entry for Q2 must apply to it anyway.
+	// The mapping renames Q to Q2, but that rename was never deployed, so state still has the queue
+	// as Q. The mapping file's "delete" entry for Q2 must apply to it anyway.
 	r.deploy(revision{"A": ""}, mapping{"A.Q": "A.Q2"}, 0)
 }
 

@@ -30,8 +30,8 @@ type organization struct {
 	events []engine.Event
 }
 
-// newOrganization returns an engine with credentials for both accounts. The accounts listed in the
-// argument without get no state bucket.
+// newOrganization returns an engine with credentials for both accounts. The accounts in
+// withoutBucket get no state bucket.
 func newOrganization(t *testing.T, without ...string) (*engine.Engine, *organization) {
 	t.Helper()
 	o := &organization{}

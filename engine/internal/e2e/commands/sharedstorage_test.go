@@ -68,8 +68,8 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 
 	for rule, c := range map[string]struct {
 		before func(*sandbox.Sandbox)
-		// trusted sets SharedByNone, which assumes that buckets that cannot be read do not share
-		// the asset storage.
+		// sharedByNone is the option that assumes that unreadable buckets do not share the asset
+		// storage.
 		trusted bool
 		left    []string
 		by      []string

@@ -56,7 +56,7 @@ func TestOutputOfAnotherAccountIsReadThroughAnAssumedRole(t *testing.T) {
 			Selection:       engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}},
 			ResourceTimeout: time.Minute, Concurrency: 10, StackConcurrency: 1,
 		})
-		// The run was rejected before any stack started.
+		// A run that is rejected before any stack starts has no stack results.
 		if len(run.Stacks) == 0 {
 			return &result.Stack{Outcome: run.Outcome, Message: run.Message}
 		}

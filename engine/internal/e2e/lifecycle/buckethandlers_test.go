@@ -12,8 +12,9 @@ import (
 )
 
 // When the CDK's custom resources S3AutoDeleteObjects and S3BucketNotifications are deleted, their
-// handlers empty the bucket and clear its notifications. They must get no Delete event if the
-// bucket survives, for example under a new logical ID.
+// handlers empty the bucket and clear its notifications. They must get no Delete event that would
+// empty a bucket that survives, for example under a new logical ID, or clear notifications that
+// another resource configured.
 func TestCDKBucketHandlersGetNoDeleteEventIfTheBucketStays(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)

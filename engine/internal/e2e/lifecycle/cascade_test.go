@@ -168,7 +168,7 @@ func TestSecondRollbackRestoresDependentsIfFirstStopsAtAnyRequest(t *testing.T) 
 
 // interruptRollback runs a failing deploy of app, and cancels or fails its rollback at the nth
 // Lambda request. It checks that a second rollback restores the function, and reports whether the
-// first rollback sent as many as n requests.
+// first rollback sent at least n Lambda requests.
 func interruptRollback(t *testing.T, app string, n int, later, cancelled bool) (reached bool) {
 	s := startReleased(t)
 	defer s.Close()

@@ -124,8 +124,8 @@ func TestRedeployAdoptsTheStacksOwnRetainedNamedResources(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, enginetest.WithMoto)
 	var named []string
-	// Only some entries of upserts are used, because moto rejects a repeated create of the
-	// remaining types.
+	// The other resources in the upserts map are left out, because moto rejects a second create of
+	// them.
 	for _, id := range []string{"Queue", "Topic", "Log", "Alarm", "Board", "Rule", "Bucket", "Cluster", "Machine"} {
 		named = append(named, retainAll(declareUpsert(id)))
 	}

@@ -108,9 +108,9 @@ func TestInterruptedGatewayAttachmentDoesNotBlockNextDeploy(t *testing.T) {
 				t.Parallel()
 				s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 				s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
-				// Create the route table association after the gateway attachment, so that the
-				// stopped run cannot create it without recording it. In moto, such an association
-				// would survive its subnet and block the route table's delete.
+				// Make the route table association wait for the gateway attachment, where the run
+				// is stopped. Otherwise the run might create the association without saving it. In
+				// moto, it would then survive its subnet and block the route table's delete.
 				s.Edit(`"Association": {`, `"Association": {"DependsOn": "Attachment",`)
 				s.Want(s.Process().Deploy(), result.Success)
 				s.Edit("/16", "/17")
@@ -154,10 +154,10 @@ func TestConflictAdviceNamesTheReplacedVPCThatIsStillInUse(t *testing.T) {
 	}
 }
 
-// A deploy that replaces the network is killed right after AssociateRouteTable. Its plan had the
-// IDs of the old subnet and route table, but the request used the new IDs, and the test blocks the
-// write that records them. The next deploy must still find the association instead of creating
-// another.
+// A deploy that replaces the network is killed right after AssociateRouteTable. The request had the
+// IDs of the new subnet and route table, but the test blocks the write that saves them, so only the
+// old IDs from the plan are known. The next deploy must still find the association instead of
+// creating another.
 func TestKilledRouteTableAssociationInReplacedVPCIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

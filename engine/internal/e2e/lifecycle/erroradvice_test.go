@@ -178,7 +178,8 @@ func TestDeletionPolicyAppliesToResourceLeftByFailedCreate(t *testing.T) {
 			s := startStackRejectingTopics(t, sandbox.Options{})
 			s.Declare(fmt.Sprintf(`"R": {"Type": "AWS::%s", "DeletionPolicy": %q}`, c.typ, c.policy))
 			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "ServiceInternalError", Remnant: true})
-			// The partly created resource is deleted, and the retried create succeeds.
+			// Unless the partly created resource is retained, it is deleted and the create is
+			// retried.
 			if c.left == 0 {
 				deployEdited(s, result.Success)
 				wantRequests(s, "DeleteResource", 1)

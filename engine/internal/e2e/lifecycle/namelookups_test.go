@@ -81,8 +81,8 @@ func TestNameLookupsAreBatched(t *testing.T) {
 		want int // the expected number of DescribeLogGroups calls
 	}{
 		"free": {want: 1},
-		// One name is taken, so the deploy rolls back. The second call verifies that the stack owns
-		// the groups to delete.
+		// One name is taken, so the deploy rolls back. The rollback makes the second
+		// DescribeLogGroups call, to verify that the stack owns the groups that it deletes.
 		"taken":  {held: true, want: 2},
 		"denied": {deny: true, want: 1},
 	} {

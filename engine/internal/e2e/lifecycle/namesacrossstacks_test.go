@@ -188,7 +188,7 @@ func TestNameOwnedByAnotherStackIsRejected(t *testing.T) {
 }
 
 // If a deploy that moves resources to another stack is rolled back, they stay with their original
-// stack, whose state still lists them.
+// stack, provided that its state still lists them.
 func TestRollbackOfMoveDeletesNothing(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

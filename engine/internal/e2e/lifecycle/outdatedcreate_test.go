@@ -15,8 +15,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// In these tests a run is killed during a create, and a create-only property changes before the
-// next deploy.
+// In most of these tests a run is killed during a create, and a create-only property changes before
+// the next deploy.
 
 const (
 	aTask    = `"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"Family": "web", "ContainerDefinitions": [{"Name": "web", "Image": "web:1", "Memory": 128}]}}`

@@ -198,7 +198,8 @@ func TestRollbackKeepsTableThatAnotherOwnerRecreated(t *testing.T) {
 	s.Want(s.Process().Destroy(), result.Success)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
 	s.Want(s.Process().Deploy(), result.Failed)
-	// Creation times have a resolution of one second, and the two tables' times must differ.
+	// Creation times have a resolution of one second, and the other owner's table must appear newer
+	// than the stack's last save of state.
 	time.Sleep(time.Second)
 	tt.Recreate(s)
 	s.ClearLog()

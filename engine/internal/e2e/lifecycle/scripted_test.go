@@ -34,7 +34,7 @@ type scriptedAccount struct {
 	// nil. If all of them return nil, the call goes to the sandbox.
 	answers []func(input any) any
 
-	mu      sync.Mutex // guards events, and is held while a function in answers runs
+	mu      sync.Mutex // guards events, and the variables that the functions in answers use
 	started time.Time  // when the current command started
 	signals chan os.Signal
 	events  []engine.Event

@@ -99,7 +99,8 @@ func TestRollbackRestoresOriginalIfReplacementFailsAfterACancel(t *testing.T) {
 	if c := st.Plan.Change("Stream"); c == nil || c.Action != plan.Replace {
 		t.Errorf("the plan has %+v, want the original restored", c)
 	}
-	// The outcome is Partial because the rollback reports that the failed replacement was deleted.
+	// The outcome is Partial because the rollback reports that it cannot undo the delete of the
+	// failed replacement.
 	s.Want(st, result.Partial)
 	s.Edit(`"new"`, `"old"`)
 	s.Want(s.Process().Deploy(), result.NoChange)

@@ -59,8 +59,8 @@ type Options struct {
 	// Strict simulates AWS's eventual consistency, conflicts between concurrent writes, and quotas;
 	// see package strict. With Moto, requests are also validated against botocore's API models.
 	Strict bool
-	// Stock, if not nil, is a running moto process to fork, which is much faster than starting a
-	// new one.
+	// Stock, if not nil, supplies a shared moto process to fork, which is much faster than starting
+	// a new one for each sandbox.
 	Stock *Stock
 	// ProgressDelay is how long Cloud Control's operations take.
 	ProgressDelay time.Duration
@@ -70,7 +70,8 @@ type Options struct {
 	// DescribeType returns them, and clients that use [Sandbox.RoleConfig] must have them.
 	IAM *authorize.Reference
 	// Model, if not nil, supplies the properties that Cloud Control returns for a resource that was
-	// not created through Cloud Control. If Model returns nil, the resource is read from moto.
+	// not created through Cloud Control. If Model returns nil, the resource is read from moto, if
+	// that is the upstream emulator.
 	Model func(typeName string) map[string]any
 	// RunCode runs the code of invoked Lambda functions under node or python3. Otherwise only
 	// handlers registered with Handle run.

@@ -102,9 +102,10 @@ func putNewPolicy[GetIn, GetOut, PutIn, PutOut any](ctx context.Context, kind st
 	return nil
 }
 
-// checkExistingRecord fails if the DNS record to create already exists with a different TTL or different
-// values. CloudFormation accepts an existing record that is identical
-// (cloudformation-coverage-roadmap issue 560). Alias records are not checked.
+// checkExistingRecord fails if the DNS record to create already exists with a different TTL or
+// different values. CloudFormation accepts an existing record that is identical
+// (cloudformation-coverage-roadmap issue 560). Alias records and records without a HostedZoneId are
+// not checked.
 func checkExistingRecord(ctx context.Context, c *route53.Client, p *value.Object) error {
 	if !p.Has("HostedZoneId") || p.Has("AliasTarget") {
 		return nil

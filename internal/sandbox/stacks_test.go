@@ -76,6 +76,7 @@ func TestInvalidCloudFormationImportsAreRejected(t *testing.T) {
 	if _, err := cfn.UpdateStack(t.Context(), &cloudformation.UpdateStackInput{StackName: aws.String("S"), TemplateBody: aws.String(good)}); err == nil || !strings.Contains(err.Error(), "No updates are to be performed") {
 		t.Errorf("the same again: %v; want a no updates error", err)
 	}
+	// Deleting the stack keeps the work group, because its DeletionPolicy is Retain.
 	if _, err := cfn.DeleteStack(t.Context(), &cloudformation.DeleteStackInput{StackName: aws.String("S")}); err != nil {
 		t.Error(err)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// Sandboxes that are forked from one moto process share no resources, and closing one sandbox does
-// not stop the other.
+// Sandboxes that are forked from one moto process share no resources. Closing one sandbox stops
+// only its own processes, including those of its snapshots.
 func TestForkedMotoSandboxesAreIndependent(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	var stock Stock

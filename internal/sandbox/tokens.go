@@ -13,7 +13,8 @@ type tokenUse struct {
 }
 
 // forwardIdempotent forwards an EC2 create to the upstream emulator. Moto ignores client tokens, so
-// if a token is repeated, forwardIdempotent replays the first response itself. See
+// if a token is repeated, forwardIdempotent replays the first response itself, or rejects the
+// request if its parameters differ. See
 // https://docs.aws.amazon.com/ec2/latest/devguide/ec2-api-idempotency.html
 func (s *Sandbox) forwardIdempotent(w http.ResponseWriter, c *call) {
 	token := c.form.Get("ClientToken")

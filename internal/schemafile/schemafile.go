@@ -58,8 +58,7 @@ type Shape struct {
 	Values     *Shape            `json:"v,omitempty"`
 	Unordered  bool              `json:"u,omitempty"`
 	JSON       bool              `json:"j,omitempty"` // accepts either an object or a string of JSON
-	// Recent names the properties that cfn-lint's schema lacks, which schemagen added from the
-	// newer @aws-cdk/aws-service-spec.
+	// Recent is like [Type.Recent], for the properties of a nested object.
 	Recent []string `json:"y,omitempty"`
 }
 

@@ -8,18 +8,18 @@ import (
 	"github.com/org/cdkd-action/internal/schemafile"
 )
 
-// migrated reports whether AWS moved a type to the CloudFormation registry after cfn-lint published
-// its schema, t. The type then has a real primary identifier instead of the placeholder "Id" in the
-// service specification's newer schema, younger.
+// migrated reports whether AWS moved a type to the CloudFormation registry between the releases of
+// cfn-lint and the service specification. In that case cfn-lint's schema (t) has the placeholder
+// identifier "Id", and the specification's schema (newer) has a real one.
 func migrated(name string, l *schemafile.Registry, t, younger *schemafile.Type) bool {
 	return !provisionable(name, l, t) && provisionable(name, l, younger)
 }
 
-// supplement copies the properties that t lacks, at any depth, from younger. t is cfn-lint's
-// schema, and younger is the newer one from the service specification.
+// supplement adds to t, cfn-lint's schema, the writable properties at any depth that only the
+// service specification's schema (newer) has.
 func supplement(t, younger *schemafile.Type) {
 	var take func(*schemafile.Shape)
-	// Copy the named definitions that s refers to from younger to t.
+	// Copy the named definitions that s refers to from newer to t.
 	take = func(s *schemafile.Shape) {
 		if s == nil {
 			return

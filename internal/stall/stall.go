@@ -26,8 +26,8 @@ const (
 	invokeFactor = 17
 
 	// Sockets and proxies buffer the end of an upload, so it can look stalled while it is still
-	// being sent. The timeout is therefore extended by the time needed to send the bytes uploaded
-	// so far, up to maxBuffered, at slowestRate.
+	// being sent. The timeout is therefore extended by the time needed to drain those buffers at
+	// slowestRate. They are assumed to hold all bytes uploaded so far, up to maxBuffered.
 	maxBuffered = 8 << 20
 	slowestRate = 32 << 10 // bytes per second
 )

@@ -157,7 +157,7 @@ func oneOf(of ...string) shape {
 	}
 }
 
-// integer requires an integer from least to most, written without an exponent.
+// integer requires an integer from low to high, written without an exponent.
 func integer(least, most int64) shape {
 	return func(c *checker, at string, v any) {
 		n, _ := v.(json.Number)

@@ -101,8 +101,9 @@ type family struct {
 	shape       shape
 	named       bool // the stackName and region fields must match the S3 key
 	guarded     bool // overwrites must use If-Match
-	// newest is the value that the "version" field must have in new writes. It is 0 if shape
-	// already checks the format version.
+	// newest is the value that the "version" field must have in new writes, except that [Written]
+	// also accepts a state file that is pinned to version 8. It is 0 if shape already checks the
+	// format version.
 	newest int
 }
 

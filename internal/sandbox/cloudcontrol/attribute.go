@@ -18,7 +18,8 @@ func (s *Server) fill(region string, t *schema.Type, model map[string]any) {
 	if t.Name == "AWS::SecretsManager::SecretTargetAttachment" { // an attachment's ID is its secret's ARN
 		model["Id"] = model["SecretId"]
 	}
-	// The next two rules come from recorded AWS responses.
+	// Recorded AWS responses show that an IoT policy's ID is its name, and that ScalableDimension
+	// is the middle part of ScalingTargetId.
 	if name, ok := model["PolicyName"]; ok && t.Name == "AWS::IoT::Policy" {
 		model["Id"] = name
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// SchemaText renders t as the JSON schema that DescribeType returns. permissions lists the IAM
-// actions of each handler, by operation, such as "create". If it is nil, each handler gets one
-// invented action.
+// SchemaText renders t in the JSON format that DescribeType returns. The result is only a part of
+// AWS's full schema. permissions lists the IAM actions of each handler, by operation, such as
+// "create". If it is nil, each handler gets one invented action.
 func SchemaText(t *schema.Type, permissions map[string][]string) (string, error) {
 	pointers := func(paths []string) []string {
 		out := make([]string, len(paths))

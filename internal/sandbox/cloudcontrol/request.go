@@ -73,8 +73,8 @@ func (s *Server) failure(q *request) *Failure {
 }
 
 // start begins an asynchronous operation. If the client token was used before, it returns the
-// earlier operation's progress instead. finish is called to apply the operation once its delay has
-// elapsed.
+// earlier operation's progress instead, or an error if the input differs. finish is called to apply
+// the operation once its delay has elapsed.
 func (s *Server) start(region, operation string, t *schema.Type, id string, in *input, finish func() *handlerError) (any, error) {
 	text, err := json.Marshal(in)
 	if err != nil {

@@ -101,8 +101,8 @@ type Server struct {
 	n      int
 	stacks []*Stack // includes deleted stacks
 	sets   map[string]*changeSet
-	// failures maps CREATE, UPDATE or DELETE to the reason with which the next such operation
-	// fails. See [Server.FailNext].
+	// failures maps CREATE, UPDATE or DELETE to the reason with which the next such operation on a
+	// simulated stack fails. See [Server.FailNext].
 	failures map[string]string
 	parsed   map[string]*template.Template // cached templates, by their text
 	// models holds each resource's properties and attributes, keyed by its type followed by its
@@ -190,7 +190,7 @@ func (s *Server) existing(region, name string) (*Stack, error) {
 }
 
 // Answer serves a CloudFormation API call. If known is false, the call was not handled, and the
-// caller should forward it to the upstream emulator.
+// caller must forward it to the upstream emulator.
 func (s *Server) Answer(ctx context.Context, region string, form url.Values) (out any, known bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -21,9 +21,10 @@ var withoutRead = []string{"AWS::EC2::NetworkAclEntry", "AWS::SNS::TopicPolicy",
 // an identifier for it (go-to-k/cdkd#3416).
 const rejectedType = "AWS::AppSync::GraphQLApi"
 
-// currentIdentifiers overrides the embedded schemas' primary identifiers for imports. Either the
-// schema lacks the identifier that AWS uses today, or the identifier is "Id", which [Identifier]
-// would otherwise mistake for the placeholder of a type that predates the registry.
+// currentIdentifiers overrides the embedded schemas' primary identifiers for imports. A type is
+// listed if its schema lacks the identifier that AWS uses today, or if its real identifier is "Id".
+// [Identifier] would otherwise mistake that "Id" for the placeholder of a type that predates the
+// CloudFormation registry.
 var currentIdentifiers = map[string][]string{
 	// Source: the CloudFormation User Guide, "Nesting an existing stack".
 	nestedType: {"StackId"},

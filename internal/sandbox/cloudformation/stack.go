@@ -264,8 +264,8 @@ func (c call) loadFromUpstream(name string) (*Stack, error) {
 	for _, p := range stacks.Stack.Parameters {
 		k.Parameters[p.ParameterKey] = p.ParameterValue
 		if readsSSM(o.Object("Parameters").Object(p.ParameterKey)) {
-			// Moto's ParameterValue is the value read from SSM, while AWS's is the SSM parameter's
-			// name. Keep both.
+			// For a parameter that reads from SSM, moto reports the value that it read, while AWS
+			// reports the SSM parameter's name. Store both.
 			k.Parameters[p.ParameterKey], k.stored[p.ParameterKey] = given[p.ParameterKey], p.ParameterValue
 		}
 	}

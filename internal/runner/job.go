@@ -215,15 +215,15 @@ const (
 // container may outlive it.
 func (s *Step) Cancel() {
 	s.markCancelled()
-	for _, rung := range []struct {
+	for _, stage := range []struct {
 		signal syscall.Signal
 		wait   time.Duration
 	}{{syscall.SIGINT, sigtermDelay}, {syscall.SIGTERM, sigkillDelay}} {
-		s.client.Process.Signal(rung.signal)
+		s.client.Process.Signal(stage.signal)
 		select {
 		case <-s.done:
 			return
-		case <-time.After(rung.wait):
+		case <-time.After(stage.wait):
 		}
 	}
 	s.client.Process.Kill()

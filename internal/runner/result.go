@@ -41,14 +41,14 @@ type Result struct {
 
 func (s *Step) result() (*Result, error) {
 	log := s.Log()
-	said := readCommands(log)
+	printed := readCommands(log)
 	r := &Result{
 		ExitCode:    s.client.ProcessState.ExitCode(),
-		Outputs:     said.outputs,
-		State:       said.state,
+		Outputs:     printed.outputs,
+		State:       printed.state,
 		Env:         map[string]string{},
-		Annotations: said.annotations,
-		Log:         said.masked(log),
+		Annotations: printed.annotations,
+		Log:         printed.masked(log),
 		Took:        s.ended.Sub(s.started),
 	}
 	// An oversized step summary produces an error annotation, but does not fail the step.
@@ -56,7 +56,7 @@ func (s *Step) result() (*Result, error) {
 	if err != nil {
 		r.Annotations = append(r.Annotations, Annotation{Level: "error", Message: err.Error()})
 	}
-	r.Summary = said.masked(summary)
+	r.Summary = printed.masked(summary)
 	for variable, into := range map[string]map[string]string{
 		"GITHUB_OUTPUT": r.Outputs, "GITHUB_STATE": r.State, "GITHUB_ENV": r.Env,
 	} {

@@ -118,21 +118,21 @@ func (s *Sandbox) Release(id string) bool {
 func (s *Sandbox) faultFor(c *call) *fault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var strikes *fault
+	var selected *fault
 	for _, f := range s.faults {
 		if !f.matches(c) {
 			continue
 		}
 		f.seen++
 		first := max(f.Nth, 1)
-		if strikes == nil && f.seen >= first && (f.Count == 0 || f.seen < first+f.Count) && (f.limiter == nil || !f.limiter.Allow()) {
-			strikes = f
+		if selected == nil && f.seen >= first && (f.Count == 0 || f.seen < first+f.Count) && (f.limiter == nil || !f.limiter.Allow()) {
+			selected = f
 		}
 	}
-	if strikes != nil {
-		c.Fault = strikes.ID
+	if selected != nil {
+		c.Fault = selected.ID
 	}
-	return strikes
+	return selected
 }
 
 // A latency is the minimum duration of matching calls.

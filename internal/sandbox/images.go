@@ -16,17 +16,17 @@ func (s *Sandbox) images(w http.ResponseWriter, c *call) {
 		Digest string `json:"imageDigest,omitempty"`
 		Tag    string `json:"imageTag,omitempty"`
 	}
-	var asked struct {
+	var in struct {
 		Repository string `json:"repositoryName"`
 		IDs        []id   `json:"imageIds,omitempty"`
 	}
-	if err := json.Unmarshal(c.body, &asked); err != nil {
+	if err := json.Unmarshal(c.body, &in); err != nil {
 		refuse(w, c, http.StatusBadRequest, "InvalidParameterException", err.Error())
 		return
 	}
-	wanted := asked.IDs
-	asked.IDs = nil
-	body, _ := json.Marshal(asked)
+	wanted := in.IDs
+	in.IDs = nil
+	body, _ := json.Marshal(in)
 	r := c.http.Clone(c.http.Context())
 	r.Header.Set("X-Amz-Target", "AmazonEC2ContainerRegistry_V20150921.ListImages")
 	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
@@ -56,14 +56,14 @@ func (s *Sandbox) images(w http.ResponseWriter, c *call) {
 		at := slices.IndexFunc(details, func(d detail) bool { return d.Digest == i.Digest })
 		if at < 0 {
 			at = len(details)
-			details = append(details, detail{Repository: asked.Repository, Digest: i.Digest, Pushed: float64(s.began.UnixMilli()) / 1000})
+			details = append(details, detail{Repository: in.Repository, Digest: i.Digest, Pushed: float64(s.began.UnixMilli()) / 1000})
 		}
 		if i.Tag != "" {
 			details[at].Tags = append(details[at].Tags, i.Tag)
 		}
 	}
 	if wanted != nil && details == nil {
-		refuse(w, c, http.StatusBadRequest, "ImageNotFoundException", "The image requested does not exist in the repository "+asked.Repository+".")
+		refuse(w, c, http.StatusBadRequest, "ImageNotFoundException", "The image requested does not exist in the repository "+in.Repository+".")
 		return
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.1")

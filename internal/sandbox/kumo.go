@@ -81,15 +81,15 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 		return
 	}
 	c := identify(r, body)
-	theirs, isIAM := kumoAccount, c.Service == "iam"
+	upstreamAccount, isIAM := kumoAccount, c.Service == "iam"
 	if slices.Contains(inOtherAccount, c.Service) {
-		theirs = otherAccount
+		upstreamAccount = otherAccount
 	}
-	body = bytes.ReplaceAll(body, []byte(account), []byte(theirs))
+	body = bytes.ReplaceAll(body, []byte(account), []byte(upstreamAccount))
 	if isIAM {
 		body = managedPolicy(proxy, r, body)
 	}
-	address, err := url.Parse(strings.ReplaceAll(r.URL.String(), account, theirs))
+	address, err := url.Parse(strings.ReplaceAll(r.URL.String(), account, upstreamAccount))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
@@ -104,7 +104,7 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 		io.WriteString(w, `{"resourcePolicies": []}`)
 		return
 	}
-	tag := alarmTags(proxy, r, c, body, theirs)
+	tag := alarmTags(proxy, r, c, body, upstreamAccount)
 	if tag == nil {
 		tag = parameterTags(proxy, r, c, body)
 	}
@@ -116,12 +116,12 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 	text := out.body.Bytes()
 	if c.form != nil && out.status >= 400 && bytes.HasPrefix(text, []byte("{")) {
 		// Kumo reports unknown operations in JSON, regardless of the protocol.
-		var complaint struct {
+		var apiError struct {
 			Type    string `json:"__type"`
 			Message string `json:"message"`
 		}
-		if json.Unmarshal(text, &complaint) == nil {
-			refuse(w, c, out.status, complaint.Type, complaint.Message)
+		if json.Unmarshal(text, &apiError) == nil {
+			refuse(w, c, out.status, apiError.Type, apiError.Message)
 			return
 		}
 	}
@@ -136,10 +136,10 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 	}
 	for _, values := range out.header {
 		for i, v := range values {
-			values[i] = strings.ReplaceAll(v, theirs, account)
+			values[i] = strings.ReplaceAll(v, upstreamAccount, account)
 		}
 	}
-	out.body = *bytes.NewBuffer(bytes.ReplaceAll(text, []byte(theirs), []byte(account)))
+	out.body = *bytes.NewBuffer(bytes.ReplaceAll(text, []byte(upstreamAccount), []byte(account)))
 	out.send(w)
 }
 

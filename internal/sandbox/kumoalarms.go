@@ -26,7 +26,7 @@ func alarmTags(proxy http.Handler, r *http.Request, c *call, body []byte, accoun
 	v, _ := cbor.Decode(body)
 	in, _ := v.(cbor.Map)
 	name, _ := in["AlarmName"].(cbor.String)
-	if there, _ := ask("DescribeAlarms", cbor.Map{"AlarmNames": cbor.List{name}})["MetricAlarms"].(cbor.List); len(there) > 0 {
+	if existing, _ := ask("DescribeAlarms", cbor.Map{"AlarmNames": cbor.List{name}})["MetricAlarms"].(cbor.List); len(existing) > 0 {
 		return nil
 	}
 	return func() {

@@ -254,7 +254,7 @@ func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	s := start(t, sandbox.Options{})
 	s.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
 	queues := sqs.NewFromConfig(noRetryConfig(s))
-	ctx, die := context.WithCancel(t.Context())
+	ctx, disconnect := context.WithCancel(t.Context())
 	gone := make(chan error, 1)
 	go func() {
 		_, err := queues.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: aws.String("late")})
@@ -263,7 +263,7 @@ func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	if _, err := s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held }); err != nil {
 		t.Fatal(err)
 	}
-	die()
+	disconnect()
 	if err := <-gone; err == nil {
 		t.Fatal("the client got an answer to a call that is held")
 	}

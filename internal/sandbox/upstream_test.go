@@ -105,7 +105,7 @@ func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
 
 // Kumo reports an unknown action in JSON. The sandbox must convert that error to the service's own
 // format, here EC2's XML.
-func TestActionThatKumoLacksReturnsAnErrorTheSDKCanParse(t *testing.T) {
+func TestSDKCanParseTheErrorForAnUnsupportedAction(t *testing.T) {
 	s := start(t, sandbox.Options{})
 	_, err := ec2.NewFromConfig(noRetryConfig(s)).DescribeFastSnapshotRestores(t.Context(), &ec2.DescribeFastSnapshotRestoresInput{})
 	if c := code(err); c != "UnknownAction" && c != "InvalidAction" {

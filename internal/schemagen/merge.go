@@ -14,11 +14,11 @@ func merge(lint map[string]*schemafile.Registry, spec map[string]*specType) map[
 	}
 	for name, s := range spec {
 		t := types[name]
-		if younger := s.convert(); t == nil || migrated(name, lint[name], t, younger) {
-			t = younger
+		if newer := s.convert(); t == nil || migrated(name, lint[name], t, newer) {
+			t = newer
 			types[name] = t
 		} else {
-			supplement(t, younger)
+			supplement(t, newer)
 		}
 		if t.TagProperty == "" && lint[name] != nil && lint[name].Tagging == nil && s.Tags != nil && t.Properties[s.Tags.Property] != nil {
 			t.TagProperty = s.Tags.Property

@@ -11,13 +11,13 @@ import (
 // migrated reports whether AWS moved a type to the CloudFormation registry between the releases of
 // cfn-lint and the service specification. In that case cfn-lint's schema (t) has the placeholder
 // identifier "Id", and the specification's schema (newer) has a real one.
-func migrated(name string, l *schemafile.Registry, t, younger *schemafile.Type) bool {
-	return !provisionable(name, l, t) && provisionable(name, l, younger)
+func migrated(name string, l *schemafile.Registry, t, newer *schemafile.Type) bool {
+	return !provisionable(name, l, t) && provisionable(name, l, newer)
 }
 
 // supplement adds to t, cfn-lint's schema, the writable properties at any depth that only the
 // service specification's schema (newer) has.
-func supplement(t, younger *schemafile.Type) {
+func supplement(t, newer *schemafile.Type) {
 	var take func(*schemafile.Shape)
 	// Copy the named definitions that s refers to from newer to t.
 	take = func(s *schemafile.Shape) {
@@ -25,7 +25,7 @@ func supplement(t, younger *schemafile.Type) {
 			return
 		}
 		if s.Use != "" && t.Shapes[s.Use] == nil {
-			t.Shapes[s.Use] = younger.Shapes[s.Use]
+			t.Shapes[s.Use] = newer.Shapes[s.Use]
 			take(t.Shapes[s.Use])
 		}
 		take(s.Items)
@@ -37,7 +37,7 @@ func supplement(t, younger *schemafile.Type) {
 	seen := map[[2]*schemafile.Shape]bool{}
 	var walk func(old, young *schemafile.Shape, path string)
 	walk = func(old, young *schemafile.Shape, path string) {
-		old, young = shared(t, old), shared(younger, young)
+		old, young = shared(t, old), shared(newer, young)
 		pair := [2]*schemafile.Shape{old, young}
 		if old == nil || young == nil || seen[pair] {
 			return
@@ -52,17 +52,17 @@ func supplement(t, younger *schemafile.Type) {
 		}
 		for _, name := range slices.Sorted(maps.Keys(young.Properties)) {
 			member, at := young.Properties[name], path+name
-			if old.Properties[name] == nil && !slices.Contains(younger.ReadOnly, at) {
+			if old.Properties[name] == nil && !slices.Contains(newer.ReadOnly, at) {
 				old.Properties[name], old.Recent = member, append(old.Recent, name)
 				take(member)
-				t.CreateOnly = withPathsAt(t.CreateOnly, younger.CreateOnly, at)
-				t.ConditionalCreateOnly = withPathsAt(t.ConditionalCreateOnly, younger.ConditionalCreateOnly, at)
+				t.CreateOnly = withPathsAt(t.CreateOnly, newer.CreateOnly, at)
+				t.ConditionalCreateOnly = withPathsAt(t.ConditionalCreateOnly, newer.ConditionalCreateOnly, at)
 			}
 			walk(old.Properties[name], member, at+"/")
 		}
 	}
 	top := &schemafile.Shape{Properties: t.Properties}
-	walk(top, &schemafile.Shape{Properties: younger.Properties}, "")
+	walk(top, &schemafile.Shape{Properties: newer.Properties}, "")
 	t.Recent = top.Recent
 }
 

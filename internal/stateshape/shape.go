@@ -158,11 +158,11 @@ func oneOf(of ...string) shape {
 }
 
 // integer requires an integer from low to high, written without an exponent.
-func integer(least, most int64) shape {
+func integer(low, high int64) shape {
 	return func(c *checker, at string, v any) {
 		n, _ := v.(json.Number)
-		if i, err := strconv.ParseInt(string(n), 10, 64); err != nil || i < least || i > most {
-			c.bad("%s is %s and must be an integer from %d to %d", at, value.JSON(v), least, most)
+		if i, err := strconv.ParseInt(string(n), 10, 64); err != nil || i < low || i > high {
+			c.bad("%s is %s and must be an integer from %d to %d", at, value.JSON(v), low, high)
 		}
 	}
 }

@@ -46,9 +46,9 @@ func (all Recordings) complete(t *schema.Type, model map[string]any) {
 		return
 	}
 	r := slices.MaxFunc(all[t.Name], func(a, b recording) int { return a.similarity(model) - b.similarity(model) })
-	own := slices.Concat(r.Drifted, r.Unscored, r.Unresolved, t.ReadOnly, t.CreateOnly, t.PrimaryIdentifier, t.Attributes, []string{t.TagProperty, "Tags"})
+	excluded := slices.Concat(r.Drifted, r.Unscored, r.Unresolved, t.ReadOnly, t.CreateOnly, t.PrimaryIdentifier, t.Attributes, []string{t.TagProperty, "Tags"})
 	for name, live := range r.Live {
-		if shape := t.Properties[name]; shape != nil && !slices.Contains(own, name) {
+		if shape := t.Properties[name]; shape != nil && !slices.Contains(excluded, name) {
 			addRecorded(model, name, shape, r.Declared[name], live)
 		}
 	}

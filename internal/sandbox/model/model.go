@@ -129,8 +129,8 @@ func copyAs(what string) step { return inEach(".", what) }
 // object at path, or inside each element if the value at path is a list.
 func inEach(path, what string) step {
 	return edit(func(m object) {
-		there := at(m, path)
-		for _, v := range append([]any{there}, list(there)...) {
+		target := at(m, path)
+		for _, v := range append([]any{target}, list(target)...) {
 			if o, ok := v.(object); ok {
 				_ = take(o, o, what) // cannot fail for "Property=Path" entries
 			}

@@ -16,7 +16,7 @@ const namespace = "http://s3.amazonaws.com/doc/2006-03-01/"
 
 type bucket struct {
 	name, region, owner string
-	made                time.Time
+	created             time.Time
 	objectLock          bool
 	versioning          string // "", Enabled or Suspended
 	// documents holds the bucket's settings, keyed by their query parameter, such as "policy". For
@@ -74,7 +74,7 @@ func (s *Server) listBuckets(c *call, _ *bucket) error {
 	out.Prefix = c.r.URL.Query().Get("prefix")
 	for _, b := range s.buckets {
 		if b.owner == s.account && strings.HasPrefix(b.name, out.Prefix) {
-			out.Buckets.Bucket = append(out.Buckets.Bucket, row{b.name, stamp(b.made), b.region})
+			out.Buckets.Bucket = append(out.Buckets.Bucket, row{b.name, stamp(b.created), b.region})
 		}
 	}
 	slices.SortFunc(out.Buckets.Bucket, func(a, b row) int { return strings.Compare(a.Name, b.Name) })
@@ -156,7 +156,7 @@ func illegalLocation(constraint string) error {
 
 func (s *Server) addBucket(name, region, owner string) *bucket {
 	b := &bucket{
-		name: name, region: region, owner: owner, made: s.now(),
+		name: name, region: region, owner: owner, created: s.now(),
 		documents: map[string][]byte{}, objects: map[string]*history{},
 	}
 	// Since 2023, S3 blocks public access and disables ACLs on new buckets.

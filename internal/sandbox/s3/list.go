@@ -24,13 +24,13 @@ type page struct {
 }
 
 func newPage(q url.Values) (*page, int, error) {
-	most := 1000
+	maxKeys := 1000
 	if text := q.Get("max-keys"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
 			return nil, 0, fail(http.StatusBadRequest, "InvalidArgument", "Provided max-keys not an integer or within integer range").with("ArgumentName", "max-keys")
 		}
-		most = min(n, 1000)
+		maxKeys = min(n, 1000)
 	}
 	encode := func(s string) string { return s }
 	switch q.Get("encoding-type") {
@@ -41,7 +41,7 @@ func newPage(q url.Values) (*page, int, error) {
 	default:
 		return nil, 0, fail(http.StatusBadRequest, "InvalidArgument", "Invalid Encoding Method specified in Request").with("ArgumentName", "encoding-type")
 	}
-	return &page{prefix: q.Get("prefix"), delimiter: q.Get("delimiter"), encode: encode, room: most}, most, nil
+	return &page{prefix: q.Get("prefix"), delimiter: q.Get("delimiter"), encode: encode, room: maxKeys}, maxKeys, nil
 }
 
 // fold reports whether key should be listed on this page. It returns false if the page is full, or
@@ -84,7 +84,7 @@ type objectRow struct {
 // listObjects serves ListObjects and ListObjectsV2.
 func (s *Server) listObjects(c *call, b *bucket) error {
 	q := c.r.URL.Query()
-	p, most, err := newPage(q)
+	p, maxKeys, err := newPage(q)
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (s *Server) listObjects(c *call, b *bucket) error {
 		}
 	}
 	out.Name, out.Prefix, out.Delimiter, out.EncodingType = b.name, p.encode(p.prefix), p.encode(p.delimiter), q.Get("encoding-type")
-	out.MaxKeys, out.IsTruncated, out.CommonPrefixes = most, p.truncated && most > 0, p.prefixes
+	out.MaxKeys, out.IsTruncated, out.CommonPrefixes = maxKeys, p.truncated && maxKeys > 0, p.prefixes
 	if v2 {
 		count := len(out.Contents) + len(out.CommonPrefixes)
 		out.KeyCount, out.StartAfter, out.ContinuationToken = &count, p.encode(q.Get("start-after")), q.Get("continuation-token")
@@ -178,7 +178,7 @@ type versionRow struct {
 
 func (s *Server) listVersions(c *call, b *bucket) error {
 	q := c.r.URL.Query()
-	p, most, err := newPage(q)
+	p, maxKeys, err := newPage(q)
 	if err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ keys:
 		}
 	}
 	out.Name, out.Prefix, out.Delimiter, out.EncodingType = b.name, p.encode(p.prefix), p.encode(p.delimiter), q.Get("encoding-type")
-	out.KeyMarker, out.VersionIdMarker, out.MaxKeys, out.IsTruncated = p.encode(afterKey), afterVersion, most, p.truncated && most > 0
+	out.KeyMarker, out.VersionIdMarker, out.MaxKeys, out.IsTruncated = p.encode(afterKey), afterVersion, maxKeys, p.truncated && maxKeys > 0
 	out.CommonPrefixes = p.prefixes
 	if out.IsTruncated {
 		out.NextKeyMarker, out.NextVersionIdMarker = p.encode(lastKey), lastVersion

@@ -20,7 +20,7 @@ type upload struct {
 	id, bucket, key string
 	headers         http.Header
 	tags            []tag
-	made            time.Time
+	initiated       time.Time
 	parts           map[int]*part
 }
 
@@ -36,7 +36,7 @@ func (s *Server) createUpload(c *call, b *bucket) error {
 		return err
 	}
 	u := &upload{
-		id: randomID(64), bucket: b.name, key: c.addr.Key, made: s.now(),
+		id: randomID(64), bucket: b.name, key: c.addr.Key, initiated: s.now(),
 		headers: keptHeaders(c.r.Header), tags: tags, parts: map[int]*part{},
 	}
 	s.uploads[u.id] = u
@@ -168,7 +168,7 @@ func (s *Server) listUploads(c *call, b *bucket) error {
 	out.Bucket = b.name
 	for _, u := range s.uploads {
 		if u.bucket == b.name && strings.HasPrefix(u.key, c.r.URL.Query().Get("prefix")) {
-			out.Upload = append(out.Upload, row{u.key, u.id, stamp(u.made)})
+			out.Upload = append(out.Upload, row{u.key, u.id, stamp(u.initiated)})
 		}
 	}
 	slices.SortFunc(out.Upload, func(a, b row) int {

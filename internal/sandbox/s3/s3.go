@@ -156,15 +156,15 @@ func (s *Server) authenticate(r *http.Request) (region string, err error) {
 	q := r.URL.Query()
 	credential := q.Get("X-Amz-Credential")
 	if credential != "" {
-		made, err := time.Parse("20060102T150405Z", q.Get("X-Amz-Date"))
+		signedAt, err := time.Parse("20060102T150405Z", q.Get("X-Amz-Date"))
 		if err != nil {
 			return "", fail(http.StatusBadRequest, "AuthorizationQueryParametersError", "X-Amz-Date must be in the ISO8601 Long Format")
 		}
-		lasts, err := time.ParseDuration(q.Get("X-Amz-Expires") + "s")
-		if err != nil || lasts > 7*24*time.Hour {
+		lifetime, err := time.ParseDuration(q.Get("X-Amz-Expires") + "s")
+		if err != nil || lifetime > 7*24*time.Hour {
 			return "", fail(http.StatusBadRequest, "AuthorizationQueryParametersError", "X-Amz-Expires must be a number of seconds of at most a week")
 		}
-		if s.now().After(made.Add(lasts)) {
+		if s.now().After(signedAt.Add(lifetime)) {
 			return "", fail(http.StatusForbidden, "AccessDenied", "Request has expired")
 		}
 	} else {

@@ -59,7 +59,7 @@ func (s *Server) putObjectTagging(c *call, b *bucket) error {
 	return nil
 }
 
-func parseTagging(text []byte, most int) ([]tag, error) {
+func parseTagging(text []byte, maxTags int) ([]tag, error) {
 	var in tagging
 	if err := xml.Unmarshal(text, &in); err != nil {
 		return nil, malformedXML
@@ -76,8 +76,8 @@ func parseTagging(text []byte, most int) ([]tag, error) {
 		}
 		seen[t.Key] = true
 	}
-	if len(in.TagSet.Tag) > most {
-		return nil, failf(http.StatusBadRequest, "BadRequest", "Tags cannot be greater than %d", most)
+	if len(in.TagSet.Tag) > maxTags {
+		return nil, failf(http.StatusBadRequest, "BadRequest", "Tags cannot be greater than %d", maxTags)
 	}
 	return in.TagSet.Tag, nil
 }

@@ -150,7 +150,7 @@ func PruneEvents(ctx context.Context, env *run.Env, stack string, opt PruneOptio
 	region, ids, err := historyOf(reads, store, stack, opt.Region)
 	// A missing history is no error when deleting everything, because old S3 object versions of it
 	// may remain.
-	if remains := opt.Keep.Nothing && opt.Region != ""; run.Is[*run.InputError](err) && remains {
+	if purging := opt.Keep.Nothing && opt.Region != ""; run.Is[*run.InputError](err) && purging {
 		err = nil
 	}
 	if err != nil {

@@ -27,14 +27,14 @@ type Aftermath struct {
 // CleanUpAfter releases the locks of a process that has ended, nested stacks first, and
 // lists its pending operations.
 func CleanUpAfter(ctx context.Context, env *run.Env, owner string, ended time.Time, stacks []run.Locked) ([]Aftermath, error) {
-	stores, faults := map[string]*state.Store{}, map[string]error{}
+	stores, storeErrs := map[string]*state.Store{}, map[string]error{}
 	for _, s := range stacks {
-		if stores[s.Account] == nil && faults[s.Account] == nil {
-			stores[s.Account], faults[s.Account] = storeOf(ctx, env, s)
+		if stores[s.Account] == nil && storeErrs[s.Account] == nil {
+			stores[s.Account], storeErrs[s.Account] = storeOf(ctx, env, s)
 		}
 	}
-	if len(faults) == 1 && len(stacks) > 0 && faults[stacks[0].Account] != nil {
-		return nil, faults[stacks[0].Account]
+	if len(storeErrs) == 1 && len(stacks) > 0 && storeErrs[stacks[0].Account] != nil {
+		return nil, storeErrs[stacks[0].Account]
 	}
 	depth := func(s run.Locked) int { return strings.Count(s.Stack, "~") }
 	stacks = slices.Clone(stacks)
@@ -43,7 +43,7 @@ func CleanUpAfter(ctx context.Context, env *run.Env, owner string, ended time.Ti
 	together := func(from, to int) {
 		var wg routine.Group
 		for i := from; i < to; i++ {
-			if err := faults[stacks[i].Account]; err != nil {
+			if err := storeErrs[stacks[i].Account]; err != nil {
 				found[i] = Aftermath{Locked: stacks[i], Err: err}
 				continue
 			}

@@ -22,7 +22,7 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 	}
 	// Errors from the stack's other files and from old object versions are returned at the end, so
 	// that they do not prevent cleaning the state file.
-	var others, versions error
+	var otherFilesErr, versionsErr error
 	look := func(record *state.Record) (changed bool, err error) {
 		if record == nil {
 			record = state.NewRecord(s.stack.Target.Name, s.stack.Target.Region)
@@ -32,18 +32,18 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 		if changed = len(s.Found) > 0; changed {
 			record.Drop("skippedOutputs")
 		}
-		others, versions = errors.Join(s.journalAndPending(ctx, !opt.DryRun), s.ledger(ctx, record, !opt.DryRun), s.index(ctx, record, !opt.DryRun)), nil
+		otherFilesErr, versionsErr = errors.Join(s.journalAndPending(ctx, !opt.DryRun), s.ledger(ctx, record, !opt.DryRun), s.index(ctx, record, !opt.DryRun)), nil
 		if s.Versions, err = s.earlierVersions(ctx); err != nil {
-			versions = fmt.Errorf("could not check earlier versions for secrets: %w", err)
+			versionsErr = fmt.Errorf("could not check earlier versions for secrets: %w", err)
 		}
 		return changed, nil
 	}
 	purge := func(ctx context.Context) {
 		// An earlier failure to read old versions no longer matters, because they are deleted
 		// whether or not they are readable.
-		versions = nil
+		versionsErr = nil
 		if err := s.stack.PurgeVersions(ctx, s.responses); err != nil {
-			versions = fmt.Errorf("earlier versions that contain a secret remain in the bucket: %w", err)
+			versionsErr = fmt.Errorf("earlier versions that contain a secret remain in the bucket: %w", err)
 		}
 	}
 	if opt.DryRun {
@@ -51,7 +51,7 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 		if err == nil {
 			_, err = look(record)
 		}
-		return errors.Join(err, others, versions)
+		return errors.Join(err, otherFilesErr, versionsErr)
 	}
 	locked := drifts.OpenRecorded(s.stack.Run, s.Ref)
 	err := locked.Stack.Amend(ctx, checkpoint.Amendment{
@@ -66,7 +66,7 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 		},
 		Saved: func(ctx context.Context, _ *state.Record) { purge(ctx) },
 	})
-	return errors.Join(err, others, versions)
+	return errors.Join(err, otherFilesErr, versionsErr)
 }
 
 // journalAndPending finds the secrets in the rollback journal and the pending operations and, if

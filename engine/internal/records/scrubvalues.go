@@ -232,13 +232,13 @@ func storedForm(recorded, clear, stored any) any {
 // are treated as wildcards. For example, "user:abc" matches "user:{{resolve:secretsmanager:db}}".
 func matchesAroundSecrets(text string, stored any) bool {
 	written, _ := stored.(string)
-	around := staterow.SecretReference.Split(written, -1)
-	if len(around) < 2 || staterow.StandsForSecret(text) {
+	literals := staterow.SecretReference.Split(written, -1)
+	if len(literals) < 2 || staterow.StandsForSecret(text) {
 		return false
 	}
-	for i := range around {
-		around[i] = regexp.QuoteMeta(around[i])
+	for i := range literals {
+		literals[i] = regexp.QuoteMeta(literals[i])
 	}
-	fits, _ := regexp.MatchString("(?s)^"+strings.Join(around, ".+")+"$", text)
+	fits, _ := regexp.MatchString("(?s)^"+strings.Join(literals, ".+")+"$", text)
 	return fits
 }

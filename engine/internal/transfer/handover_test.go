@@ -179,7 +179,7 @@ func TestExportThatDeletesAResourceFirstNeedsAllowInterruption(t *testing.T) {
 	wantInSync(f)
 }
 
-func TestAAndAAAARecordsWithSameNameKeepIDsThroughExportAndImport(t *testing.T) {
+func TestExportAndImportKeepIDsOfDNSRecordsThatShareAName(t *testing.T) {
 	t.Parallel()
 	const record = `{"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "www.example.com.", "TTL": "60", `
 	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, `{"Resources": {"Zone": {"Type": "AWS::Route53::HostedZone", "Properties": {"Name": "example.com."}},

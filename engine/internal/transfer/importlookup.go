@@ -54,10 +54,10 @@ func (i *importer) locate(ctx context.Context, r *template.Resource, req *provid
 		}
 		return i.readLive(ctx, req, driver, id)
 	}
-	faults := fmt.Errorf("%w: no match for its name or key", provider.ErrNotFound)
+	lookupErr := fmt.Errorf("%w: no match for its name or key", provider.ErrNotFound)
 	candidates := i.candidates(r, req)
 	if len(candidates) == 0 && (driver == nil || driver.Resource().Find == nil) {
-		faults = &cloud.NotReadableError{LogicalID: r.LogicalID, Type: r.Type, Why: "it cannot be searched for; if it exists, import it by its ID"}
+		lookupErr = &cloud.NotReadableError{LogicalID: r.LogicalID, Type: r.Type, Why: "it cannot be searched for; if it exists, import it by its ID"}
 	}
 	for _, id := range candidates {
 		s, err := i.readLive(ctx, req, driver, id)
@@ -67,7 +67,7 @@ func (i *importer) locate(ctx context.Context, r *template.Resource, req *provid
 		if !errors.Is(err, provider.ErrNotFound) {
 			return s, err
 		}
-		faults = err
+		lookupErr = err
 	}
 	if driver != nil {
 		id, err := driver.Find(ctx, req)
@@ -78,7 +78,7 @@ func (i *importer) locate(ctx context.Context, r *template.Resource, req *provid
 			return i.readLive(ctx, req, driver, id)
 		}
 	}
-	return liveResource{}, faults
+	return liveResource{}, lookupErr
 }
 
 // candidates returns the IDs to try when the user gave none: the one in state, and those

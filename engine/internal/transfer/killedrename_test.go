@@ -33,7 +33,7 @@ func TestRenameAfterKilledDeployDeletesOrReportsOldResources(t *testing.T) {
 	}
 	for name, untagged := range map[string]bool{"with the tag": false, "without the tag": true} {
 		t.Run(name, func(t *testing.T) {
-			kills, gone, told := 0, 0, 0
+			kills, gone, reported := 0, 0, 0
 			for n := first; ; n += step {
 				f := enginetest.NewMigration(t, templateWithNames("before"))
 				config := enginetest.ConfigOn(t, f.AWS)
@@ -55,17 +55,17 @@ func TestRenameAfterKilledDeployDeletesOrReportsOldResources(t *testing.T) {
 					t.Errorf("killed at request %d: resources %v, want 5", n, got)
 				}
 				left := f.Existing("before")
-				gone, told = gone+len(made)-len(left), told+len(left)
-				said := strings.Join(run.Stacks[0].Warnings, "\n")
+				gone, reported = gone+len(made)-len(left), reported+len(left)
+				warnings := strings.Join(run.Stacks[0].Warnings, "\n")
 				for id, name := range left {
-					if !strings.Contains(said, id+" (") || !strings.Contains(said, name) {
-						t.Errorf("killed at request %d: %s %s remains without a warning: %s", n, id, name, said)
+					if !strings.Contains(warnings, id+" (") || !strings.Contains(warnings, name) {
+						t.Errorf("killed at request %d: %s %s remains without a warning: %s", n, id, name, warnings)
 					}
 				}
 			}
-			t.Logf("killed %d times; of what was made %d were deleted, %d named", kills, gone, told)
-			if untagged && told == 0 || !untagged && (gone == 0 || told > 0) {
-				t.Errorf("%d deleted, %d reported; want tagged resources deleted and untagged ones reported", gone, told)
+			t.Logf("killed %d times; of what was made %d were deleted, %d named", kills, gone, reported)
+			if untagged && reported == 0 || !untagged && (gone == 0 || reported > 0) {
+				t.Errorf("%d deleted, %d reported; want tagged resources deleted and untagged ones reported", gone, reported)
 			}
 		})
 	}

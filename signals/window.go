@@ -164,7 +164,7 @@ func (w *Window) follow(in <-chan os.Signal, startDrain, startSeal, giveUp conte
 	defer limit.Stop()
 	end := time.NewTimer(KillAfter - reportReserve)
 	defer end.Stop()
-	impatient := false
+	gotSecondSignal := false
 	for {
 		select {
 		case <-w.closing:
@@ -173,8 +173,8 @@ func (w *Window) follow(in <-chan os.Signal, startDrain, startSeal, giveUp conte
 			if w.actions {
 				end.Reset(w.shortenDeadline(s) - reportReserve)
 				startSeal(ErrSealing)
-			} else if !impatient && s != syscall.SIGHUP {
-				impatient = true
+			} else if !gotSecondSignal && s != syscall.SIGHUP {
+				gotSecondSignal = true
 				close(w.second)
 			}
 		case <-w.sealNow:

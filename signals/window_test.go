@@ -126,7 +126,7 @@ func TestShutdownPhaseTimesAfterSignals(t *testing.T) {
 	}
 }
 
-func TestShutdownCancelsWaitsBeforeCallsInFlight(t *testing.T) {
+func TestFirstSignalCancelsWaitsButNotCallsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := make(chan os.Signal)
 		w := Open(Options{Actions: true, Signals: in})

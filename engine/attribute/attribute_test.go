@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestRefValuesFromState(t *testing.T) {
+func TestRefIsResolvedFromState(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		row  attribute.Row
@@ -49,7 +49,7 @@ func TestRefValuesFromState(t *testing.T) {
 	}
 }
 
-func TestGetAttValuesFromState(t *testing.T) {
+func TestGetAttIsResolvedFromStateWherePossible(t *testing.T) {
 	const account, region = "123456789012", "eu-west-1"
 	for _, c := range []struct {
 		name, typ, id, attribute string

@@ -171,11 +171,11 @@ func (c *Command) watch(ctx context.Context, p *os.Process, ended <-chan struct{
 	if grace == 0 {
 		grace = DefaultGrace
 	}
-	patience := time.NewTimer(grace)
-	defer patience.Stop()
+	graceTimer := time.NewTimer(grace)
+	defer graceTimer.Stop()
 	select {
 	case <-ended:
-	case <-patience.C:
+	case <-graceTimer.C:
 		left = append(left, detached(p.Pid)...)
 		kill(p)
 	}

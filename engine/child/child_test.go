@@ -125,7 +125,7 @@ func TestRunReportsFailures(t *testing.T) {
 	}
 }
 
-func TestProgramIsFoundInTheChildsPath(t *testing.T) {
+func TestProgramIsFoundInThePATHGivenToTheChild(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "tool"), []byte("#!/bin/sh\nexit 7\n"), 0o755); err != nil {
 		t.Fatal(err)

@@ -166,7 +166,7 @@ var (
 	}
 )
 
-func TestContextLookupResultsAndErrors(t *testing.T) {
+func TestLookupsReturnValuesInCDKFormatOrExplainTheFailure(t *testing.T) {
 	for _, q := range []lookupCase{
 		{"zones: only what is available, sorted", "availability-zones", `{}`,
 			[]reply{{[]string{"Action=DescribeAvailabilityZones"}, 0, xmlOf("DescribeAvailabilityZones", `<availabilityZoneInfo>
@@ -344,7 +344,7 @@ func TestLookupFailsWithoutARegionOrAfterCancel(t *testing.T) {
 }
 
 // A lookup that names an account uses that account's credentials.
-func TestLookupsUseTheirAccountsCredentials(t *testing.T) {
+func TestLookupUsesTheCredentialsOfItsAccount(t *testing.T) {
 	for props, want := range map[string]string{
 		`{"account": "222222222222", "region": "eu-west-1"}`: "222222222222 eu-west-1",
 		`{"region": "us-east-1"}`:                            " us-east-1",

@@ -216,8 +216,8 @@ func TestLargeTemplateIsUploadedToS3(t *testing.T) {
 	if f.created[0].Has("TemplateBody") || f.created[0].Get("TemplateURL") != "https://bucket/"+stack || tr.uploaded != body || !tr.removed {
 		t.Errorf("url %s, removed %t; want the template sent by URL and then removed", f.created[0].Get("TemplateURL"), tr.removed)
 	}
-	if said := strings.Join(tr.warned, "\n"); !strings.Contains(said, "aws cloudformation delete-stack --stack-name "+stack) {
-		t.Errorf("warned: %s; want the delete-stack command", said)
+	if warnings := strings.Join(tr.warned, "\n"); !strings.Contains(warnings, "aws cloudformation delete-stack --stack-name "+stack) {
+		t.Errorf("warned: %s; want the delete-stack command", warnings)
 	}
 }
 

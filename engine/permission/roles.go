@@ -31,7 +31,7 @@ var roleName = regexp.MustCompile(`^[\w+=,.@-]{1,64}$`)
 
 // Roles returns the ARNs of the roles that a template passes to services, and the property paths at
 // which the role cannot be determined.
-func Roles(t *template.Template, place Place) (arns, untold []string) {
+func Roles(t *template.Template, place Place) (arns, unknown []string) {
 	f := finder{t: t, place: place}
 	for _, r := range t.Resources {
 		switch r.Type {
@@ -45,14 +45,14 @@ func Roles(t *template.Template, place Place) (arns, untold []string) {
 		}
 	}
 	slices.Sort(f.arns)
-	return slices.Compact(f.arns), f.untold
+	return slices.Compact(f.arns), f.unknown
 }
 
 type finder struct {
-	t            *template.Template
-	place        Place
-	declared     []string // the properties that pass a role in the current resource's type, according to the catalog
-	arns, untold []string
+	t             *template.Template
+	place         Place
+	declared      []string // the properties that pass a role in the current resource's type, according to the catalog
+	arns, unknown []string
 }
 
 // walk collects the roles in properties whose names suggest one, and references to the stack's own
@@ -66,7 +66,7 @@ func (f *finder) walk(at, name string, v any) {
 	if name == "IamInstanceProfile" && !slices.ContainsFunc(graph.Mentioned(v), f.isProfile) {
 		// Launching an instance passes the instance profile's role. The profile is not in this
 		// template, so its role is unknown.
-		f.untold = append(f.untold, at)
+		f.unknown = append(f.unknown, at)
 		return
 	}
 	if declared || rolePropertyName.MatchString(name) {
@@ -81,7 +81,7 @@ func (f *finder) walk(at, name string, v any) {
 				// or an object that is searched below.
 				break
 			}
-			f.untold = append(f.untold, at)
+			f.unknown = append(f.unknown, at)
 			return
 		case []any:
 			for _, m := range v {

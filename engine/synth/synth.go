@@ -128,7 +128,7 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("run context lookups: %w", context.Cause(ctx))
 		}
-		found, borrowed := value.NewObject(), value.NewObject()
+		found, fromWrongAccount := value.NewObject(), value.NewObject()
 		for _, a := range last {
 			if a.Err != nil {
 				s.warn(fmt.Sprintf("lookup %s: %v", a.Key, a.Err))
@@ -137,15 +137,15 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 			if of := a.Props.String("account"); of != "" && s.account != "" && of != s.account && !slices.Contains(opt.Others, of) {
 				s.warn(fmt.Sprintf("lookup %s is for account %s but ran in %s, so its result is not saved; do not deploy stacks of %[2]s "+
 					"from this assembly, or add a role for that account to role-arn", a.Key, of, s.account))
-				borrowed.Set(a.Key, a.Value)
+				fromWrongAccount.Set(a.Key, a.Value)
 				continue
 			}
 			found.Set(a.Key, a.Value)
 		}
-		if found.Len()+borrowed.Len() == 0 { // every lookup failed, so rerunning the app would not help
+		if found.Len()+fromWrongAccount.Len() == 0 { // every lookup failed, so rerunning the app would not help
 			return nil, &LookupError{Dir: opt.Dir, Answers: last}
 		}
-		if s.found = merge(s.found, borrowed); found.Len() > 0 {
+		if s.found = merge(s.found, fromWrongAccount); found.Len() > 0 {
 			s.keep(found)
 		}
 	}

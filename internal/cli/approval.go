@@ -66,12 +66,12 @@ func (s *step) approval(ctx context.Context) func(*result.Run) error {
 // pull request that it was computed for, so approved also accepts the digest that a diff outside
 // any pull request gives for the same plan.
 func (s *step) approved(run *result.Run, plans []review.Plan) error {
-	apart, err := review.Of(run, "")
+	unscoped, err := review.Of(run, "")
 	if err != nil {
 		return err
 	}
 	given := strings.ToLower(strings.TrimSpace(s.in.ApprovedPlan))
-	if given == review.Digest(plans) || given == review.Digest(apart) {
+	if given == review.Digest(plans) || given == review.Digest(unscoped) {
 		return nil
 	}
 	return &engine.PlanChangedError{

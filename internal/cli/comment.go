@@ -22,7 +22,7 @@ import (
 // comment updates the pull request comment. A failure is logged as a notice and does not fail the
 // step. It returns false if cancellation prevented the update, so that the Action's post step can
 // try again.
-func (s *step) comment(run *result.Run) (over bool) {
+func (s *step) comment(run *result.Run) (done bool) {
 	if !s.commenting() || s.in.Command == ci.Check || s.in.Command == ci.Refactor {
 		return true
 	}
@@ -84,7 +84,7 @@ func (s *step) target(account, region, stack string) report.Target {
 }
 
 // postSection writes one section of a pull request comment.
-func (s *step) postSection(opt github.Options, own report.Section) (over bool) {
+func (s *step) postSection(opt github.Options, own report.Section) (done bool) {
 	opt.Rest = "The full report is in " + s.summaryLink() + "."
 	return s.send(own, func(ctx context.Context, own report.Section) (string, error) {
 		return github.Comment(ctx, s.surface.Getenv, opt, own)
@@ -93,7 +93,7 @@ func (s *step) postSection(opt github.Options, own report.Section) (over bool) {
 
 // send redacts a section of the comment and passes it to post. It returns false if the step was
 // cancelled and the section could not be posted before the step ends.
-func (s *step) send(own report.Section, post func(context.Context, report.Section) (url string, err error)) (over bool) {
+func (s *step) send(own report.Section, post func(context.Context, report.Section) (url string, err error)) (done bool) {
 	if at, cancelled := s.window.Deadline(); cancelled && time.Until(at) < 500*time.Millisecond {
 		return false
 	}

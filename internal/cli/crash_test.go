@@ -41,7 +41,7 @@ func (p *shard) Set(text string) error {
 }
 
 // A tally counts the outcomes of runs with an injected fault or signal.
-type tally struct{ tried, converged, refused, wrong, free, outlasted atomic.Int64 }
+type tally struct{ tried, converged, refused, wrong, free, succeededDespiteFault atomic.Int64 }
 
 func (c *tally) String() string {
 	return fmt.Sprintf("%d requests disturbed: %d converged, %d refused as they have to be, %d wrong",
@@ -180,11 +180,11 @@ func (w *crashWorld) wantOrphanAdvice(commands ...[]string) (remedy []string) {
 	for _, args := range commands {
 		cmd, out := w.command(args)
 		err := cmd.Run()
-		said := regexp.MustCompile(`cdkd-action (state orphan \S+ --pending \S+ --yes)`).FindAllStringSubmatch(out.String(), -1)
-		if err == nil || said == nil {
+		suggested := regexp.MustCompile(`cdkd-action (state orphan \S+ --pending \S+ --yes)`).FindAllStringSubmatch(out.String(), -1)
+		if err == nil || suggested == nil {
 			w.t.Fatalf("%s: %v; want a failure with a state orphan remedy\n%s", strings.Join(args, " "), err, out)
 		}
-		remedy = strings.Fields(said[len(said)-1][1])
+		remedy = strings.Fields(suggested[len(suggested)-1][1])
 	}
 	return remedy
 }
@@ -295,7 +295,7 @@ func (w *crashWorld) disturb(s crashStory, d disturbance) bool {
 	if err := cmd.Start(); err != nil {
 		w.t.Fatal(err)
 	}
-	w.said = out
+	w.faultedOutput = out
 	w.t.Cleanup(func() {
 		if w.t.Failed() {
 			w.t.Logf("the disturbed run:\n%s", out)
@@ -331,7 +331,7 @@ func (w *crashWorld) disturb(s crashStory, d disturbance) bool {
 	for _, r := range w.aws.Log() {
 		if r.Fault == "disturbed" {
 			w.t.Logf("%s: %s:%s %s", d.name, r.Service, r.Action, r.Resource)
-			w.struck = r
+			w.faultedRequest = r
 			w.awaitIdle(others)
 			return true
 		}

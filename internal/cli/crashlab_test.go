@@ -107,11 +107,11 @@ type crashWorld struct {
 	aws *crashAWS
 	dir string
 
-	struck  sandbox.Request // the first request that the fault affected
-	said    *bytes.Buffer   // output of the run with the fault
-	failed  bool            // the run with the fault failed
-	killed  bool            // the run with the fault was killed
-	refused bool            // recovery needed a step that an error advised, such as an import
+	faultedRequest sandbox.Request // the first request that the fault affected
+	faultedOutput  *bytes.Buffer   // output of the run with the fault
+	failed         bool            // the run with the fault failed
+	killed         bool            // the run with the fault was killed
+	refused        bool            // recovery needed a step that an error advised, such as an import
 }
 
 // newCrashWorld resets the sandbox to an empty state bucket and writes the apps.

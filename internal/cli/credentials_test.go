@@ -312,7 +312,7 @@ func TestSessionSurvivesFailedRenewal(t *testing.T) {
 	}
 }
 
-func TestHungRenewalDoesNotBlockNext(t *testing.T) {
+func TestHungSessionRenewalDoesNotBlockTheNextRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0
 		s := newSession("deploy", aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {

@@ -89,10 +89,10 @@ func exportedText(x *engine.Exported) string {
 	return b.String()
 }
 
-func writeExported(b *strings.Builder, x *engine.Exported, below string, ahead bool) {
+func writeExported(b *strings.Builder, x *engine.Exported, below string, planned bool) {
 	for _, r := range x.Resources {
 		outcome := string(r.Outcome)
-		if ahead && r.Outcome != engine.ExportRefused {
+		if planned && r.Outcome != engine.ExportRefused {
 			outcome = "would be " + outcome
 		}
 		fmt.Fprintf(b, "  %s%s (%s): %s", report.Line(below), report.Line(r.LogicalID), report.Line(r.Type), outcome)
@@ -105,7 +105,7 @@ func writeExported(b *strings.Builder, x *engine.Exported, below string, ahead b
 		b.WriteString("\n")
 	}
 	for _, n := range x.Nested {
-		writeExported(b, n, n.Stack[strings.LastIndex(n.Stack, "~")+1:]+"/", ahead)
+		writeExported(b, n, n.Stack[strings.LastIndex(n.Stack, "~")+1:]+"/", planned)
 	}
 }
 

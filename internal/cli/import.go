@@ -152,7 +152,7 @@ func (s *step) recordMapping(i *engine.Imported) error {
 
 // importedText formats an import, one line per resource. If planned is true, the text says what
 // would be imported.
-func importedText(i *engine.Imported, ahead bool) string {
+func importedText(i *engine.Imported, planned bool) string {
 	switch {
 	case i.AlreadyThere:
 		return fmt.Sprintf("%s: nothing to import: the stack already has state, and CloudFormation stack %s no longer exists\n", refText(i.Ref), report.Line(i.CloudFormation))
@@ -168,7 +168,7 @@ func importedText(i *engine.Imported, ahead bool) string {
 	var b strings.Builder
 	n := i.Count(engine.ImportDone)
 	done := "imported"
-	if ahead || !i.Saved && n > 0 {
+	if planned || !i.Saved && n > 0 {
 		done = "would be imported"
 	}
 	fmt.Fprintf(&b, "%s: %d %s", refText(i.Ref), n, done)
@@ -186,17 +186,17 @@ func importedText(i *engine.Imported, ahead bool) string {
 		fmt.Fprintf(&b, "; CloudFormation stack %s will then be deleted, retaining its resources", report.Line(i.CloudFormation))
 	}
 	b.WriteString("\n")
-	writeImported(&b, i, "", ahead || !i.Saved)
+	writeImported(&b, i, "", planned || !i.Saved)
 	return b.String()
 }
 
-func writeImported(b *strings.Builder, i *engine.Imported, below string, ahead bool) {
+func writeImported(b *strings.Builder, i *engine.Imported, below string, planned bool) {
 	for _, r := range i.Resources {
 		if r.Outcome == engine.SkippedOutOfScope {
 			continue
 		}
 		outcome := string(r.Outcome)
-		if ahead && r.Outcome == engine.ImportDone {
+		if planned && r.Outcome == engine.ImportDone {
 			outcome = "would be " + outcome
 		}
 		fmt.Fprintf(b, "  %s%s (%s): %s", report.Line(below), report.Line(r.LogicalID), report.Line(r.Type), outcome)
@@ -215,14 +215,14 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, ahead b
 		}
 	}
 	dropped := "dropped"
-	if ahead {
+	if planned {
 		dropped = "would be dropped"
 	}
 	for _, id := range i.Dropped {
 		fmt.Fprintf(b, "  %s%s: %s from state and left in AWS\n", report.Line(below), report.Line(id), dropped)
 	}
 	for _, n := range i.Nested {
-		writeImported(b, n, n.Stack[strings.LastIndex(n.Stack, "~")+1:]+"/", ahead)
+		writeImported(b, n, n.Stack[strings.LastIndex(n.Stack, "~")+1:]+"/", planned)
 	}
 }
 

@@ -61,15 +61,15 @@ func TestRerunSucceedsAfterOutageOrExpiredCredentials(t *testing.T) {
 					return false, false
 				}
 				if !w.failed {
-					counts[i].outlasted.Add(1)
+					counts[i].succeededDespiteFault.Add(1)
 				}
-				if said := w.said.String(); w.failed && !w.killed && !strings.Contains(said, "what to do: ") {
-					w.t.Errorf("want a remedy in the output:\n%s", said)
+				if output := w.faultedOutput.String(); w.failed && !w.killed && !strings.Contains(output, "what to do: ") {
+					w.t.Errorf("want a remedy in the output:\n%s", output)
 				}
 				return true, w.rerun(story, d, want)
 			})
 			for i := range counts {
-				t.Logf("%s: %s; %d succeeded all the same", crashStories[i].name, &counts[i], counts[i].outlasted.Load())
+				t.Logf("%s: %s; %d succeeded all the same", crashStories[i].name, &counts[i], counts[i].succeededDespiteFault.Load())
 			}
 		})
 	}

@@ -30,9 +30,9 @@ var version = "dev"
 // linker; if it is empty, the module version from the build info is used.
 func Main(linkedVersion string) { runProcess(linkedVersion, signals.FromEnv()) }
 
-func runProcess(linkedVersion string, taken signals.Options) {
-	taken.Early = early.Signals
-	window := signals.Open(taken) // must be first; also handles signals received during startup
+func runProcess(linkedVersion string, options signals.Options) {
+	options.Early = early.Signals
+	window := signals.Open(options) // must be first; also handles signals received during startup
 	version = cmp.Or(linkedVersion, moduleVersion(), version)
 	surface := ci.FromEnv(window.Draining())
 	var code int

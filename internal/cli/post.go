@@ -72,7 +72,7 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 		return s.reportCleanup(kept, message+"; no stack was locked or changed", remedy, nil)
 	}
 	message, remedy = message+"; state reflects the last save", remedy+" to resume from the saved state"
-	blind := func(err error) error {
+	reportUnknownLocks := func(err error) error {
 		err = fmt.Errorf("release the step's locks: %w", err)
 		told := s.reportCleanup(kept, message+"; its lock status is unknown: "+s.secrets.Mask(err.Error()),
 			"rerun the command; any remaining lock expires within 30 minutes", nil)
@@ -86,7 +86,7 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 	s.engine, err = s.newEngine(ctx, kept.owner)
 	in.StateBucket = wanted
 	if err != nil {
-		return blind(err)
+		return reportUnknownLocks(err)
 	}
 	if !main.at.IsZero() {
 		// The container has exited, so clean up even if the wait was cancelled or timed out.
@@ -97,7 +97,7 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 	}
 	left, err := s.engine.CleanUpAfter(limited, kept.owner, main.at, kept.stacks)
 	if err != nil {
-		return blind(err)
+		return reportUnknownLocks(err)
 	}
 	return s.reportCleanup(kept, message, remedy, left)
 }

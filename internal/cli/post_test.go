@@ -66,33 +66,33 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 	const main = "main-container"
 	cancelled := time.UnixMilli(1_700_000_000_000)
 	for _, tt := range []struct {
-		name    string
-		engine  *dockerEngine // nil: no socket
-		runs    bool
-		self    string
-		kept    postState
-		patient bool // if false, the wait is cancelled once the log is shown
-		ended   bool
-		running bool
-		spoke   bool
-		prints  []string
-		since   string
+		name         string
+		engine       *dockerEngine // nil: no socket
+		runs         bool
+		self         string
+		kept         postState
+		waitsForExit bool // if false, the wait is cancelled once the log is shown
+		ended        bool
+		running      bool
+		wantReported bool
+		prints       []string
+		since        string
 	}{
-		{name: "a removed container has ended", patient: true,
+		{name: "a removed container has ended", waitsForExit: true,
 			engine: &dockerEngine{self: "post", main: main}, self: "post", kept: postState{container: main}, ended: true},
-		{name: "without a socket nothing is known", patient: true, self: "post", kept: postState{container: main}},
-		{name: "an engine without the post container proves nothing", patient: true,
+		{name: "without a socket nothing is known", waitsForExit: true, self: "post", kept: postState{container: main}},
+		{name: "an engine without the post container proves nothing", waitsForExit: true,
 			engine: &dockerEngine{self: "post", main: main}, self: "elsewhere", kept: postState{container: main}},
-		{name: "a step that did not know its container", patient: true,
+		{name: "a step that did not know its container", waitsForExit: true,
 			engine: &dockerEngine{self: "post", main: main}, self: "post"},
-		{name: "a running container is awaited and its log replayed", patient: true, runs: true,
+		{name: "a running container is awaited and its log replayed", waitsForExit: true, runs: true,
 			engine: &dockerEngine{self: "post", main: main, code: 130, log: "saved at last\n::stop-commands::x\n::set-output name=a::b\n::error title=T::it%0Afailed\nunfinished"},
 			self:   "post", kept: postState{container: main, interrupted: cancelled}, ended: true,
 			prints: []string{"saved at last", "it\nfailed", "unfinished"}, since: "1700000009.900000000"},
-		{name: "a normal exit has reported its outcome", patient: true, runs: true,
+		{name: "a normal exit has reported its outcome", waitsForExit: true, runs: true,
 			engine: &dockerEngine{self: "post", main: main, log: "deployed\n"},
-			self:   "post", kept: postState{container: main}, ended: true, spoke: true, prints: []string{"deployed"}},
-		{name: "a killed container has not reported", patient: true, runs: true,
+			self:   "post", kept: postState{container: main}, ended: true, wantReported: true, prints: []string{"deployed"}},
+		{name: "a killed container has not reported", waitsForExit: true, runs: true,
 			engine: &dockerEngine{self: "post", main: main, log: "at work\n", code: 137},
 			self:   "post", kept: postState{container: main}, ended: true, prints: []string{"at work"}},
 		{name: "a container that outlasts the limit is left running", runs: true,
@@ -117,7 +117,7 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			out := &watched{until: "still at it", found: cancel}
-			if tt.patient {
+			if tt.waitsForExit {
 				out.found = func() {}
 			}
 			window := signals.Open(signals.Options{Signals: make(chan os.Signal)})
@@ -126,7 +126,7 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 			s.log = zerolog.Nop()
 			s.children = &children{surface: s.surface}
 			got := s.awaitMain(ctx, docker, tt.self, tt.kept)
-			if !got.at.IsZero() != tt.ended || got.running != tt.running || got.reportedOutcome != tt.spoke {
+			if !got.at.IsZero() != tt.ended || got.running != tt.running || got.reportedOutcome != tt.wantReported {
 				t.Errorf("got %+v; want the ended, running and reported values of this case", got)
 			}
 			for _, want := range tt.prints {

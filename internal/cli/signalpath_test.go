@@ -232,12 +232,12 @@ func TestCancelDoesNotWaitForGitHub(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		said := string(log) + string(summary)
+		reported := string(log) + string(summary)
 		for _, c := range p.hub.Comments("acme/shop", 7) {
-			said += c.Body
+			reported += c.Body
 		}
-		if !strings.Contains(said, "the run holds no lock") || strings.Contains(said, "was cancelled") {
-			t.Errorf("want no lock and no cancellation in the post step's report:\n%s", said)
+		if !strings.Contains(reported, "the run holds no lock") || strings.Contains(reported, "was cancelled") {
+			t.Errorf("want no lock and no cancellation in the post step's report:\n%s", reported)
 		}
 	})
 }

@@ -91,7 +91,7 @@ Old
 	}
 }
 
-func TestStateInfoJSON(t *testing.T) {
+func TestStateInfoJSONDescribesBucketAndMarksUnknownFields(t *testing.T) {
 	for name, tt := range map[string]struct {
 		o    engine.Overview
 		want string

@@ -13,23 +13,23 @@ import (
 // commentSweep reports on each pull request how the destroy of its stacks went, by replacing the
 // result of their earlier deploy in its comments. A pull request with no deploy result gets a new
 // comment only if this run is for that pull request.
-func (s *step) commentSweep(run *result.Run) (over bool) {
+func (s *step) commentSweep(run *result.Run) (done bool) {
 	current, _, _ := github.SelectPullRequest(s.surface.Getenv, s.in.PRNumber) // an error is reported when the comment is posted
 	runs := s.byPullRequest(run)
-	over = true
+	done = true
 	for _, number := range slices.Sorted(maps.Keys(runs)) {
 		opt, own := s.commentOptions(), s.withJobAndTargets(report.NewSection(runs[number]), runs[number])
 		opt.PullRequest, opt.Key = number, opt.Key+github.ResultKey
 		own.Body += "\nSee " + s.summaryLink() + ".\n"
-		over = s.send(own, func(ctx context.Context, own report.Section) (string, error) {
+		done = s.send(own, func(ctx context.Context, own report.Section) (string, error) {
 			url, err := github.ReplaceResults(ctx, s.surface.Getenv, opt, own)
 			if url == "" && err == nil && number == current.Number {
 				return github.Comment(ctx, s.surface.Getenv, opt, own)
 			}
 			return url, err
-		}) && over
+		}) && done
 	}
-	return over
+	return done
 }
 
 // byPullRequest splits a sweep into one run for each pull request.

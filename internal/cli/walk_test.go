@@ -249,8 +249,8 @@ func (k *walk) step(args []string) {
 	defer end()
 	exited := make(chan struct{})
 	go func() { cmd.Wait(); close(exited); end() }()
-	struck := func(r sandbox.Request) bool { return r.Fault == f.ID && (!f.Hold || r.State != sandbox.Open) }
-	if _, err := k.aws.Await(ended, 1, struck); err == nil && signal != nil {
+	faulted := func(r sandbox.Request) bool { return r.Fault == f.ID && (!f.Hold || r.State != sandbox.Open) }
+	if _, err := k.aws.Await(ended, 1, faulted); err == nil && signal != nil {
 		cmd.Process.Signal(signal)
 	}
 	if <-ended.Done(); ended.Err() == context.DeadlineExceeded {
@@ -261,7 +261,7 @@ func (k *walk) step(args []string) {
 	k.aws.RemoveFault("")
 	k.awaitIdle(others)
 	k.runs++
-	if i := slices.IndexFunc(k.aws.Log(), struck); i >= 0 {
+	if i := slices.IndexFunc(k.aws.Log(), faulted); i >= 0 {
 		r := k.aws.Log()[i]
 		how = fmt.Sprintf("%s at %s:%s %s (which had its effect: %t)", how, r.Service, r.Action, r.Resource, f.After || f.Delay > 0)
 		k.disturbed++
@@ -284,35 +284,35 @@ var untrackedSubnet = regexp.MustCompile(`(subnet-\w+), currently in state, will
 // advice in the error and tries again.
 func (k *walk) finish(args []string) {
 	k.t.Helper()
-	said, ok := k.runWithoutFaults(args)
+	output, ok := k.runWithoutFaults(args)
 	for again, irreversible := 0, false; !ok && again < 3; again++ {
-		switch imports := advisedImport.FindAllStringSubmatch(said, -1); {
-		case strings.Contains(said, "roll back that run") && !irreversible:
-			said, _ = k.runWithoutFaults(rollBack)
-			irreversible = strings.Contains(said, "nothing was rolled back")
+		switch imports := advisedImport.FindAllStringSubmatch(output, -1); {
+		case strings.Contains(output, "roll back that run") && !irreversible:
+			output, _ = k.runWithoutFaults(rollBack)
+			irreversible = strings.Contains(output, "nothing was rolled back")
 		case imports != nil:
 			for _, r := range imports {
 				k.runWithoutFaults([]string{"import", r[1], "--resource", r[2], "--app", "walk", "--yes", "--force"})
 			}
 			// Delete the subnets that the imports left untracked, because they would block the
 			// deletion of their VPC.
-			for _, left := range untrackedSubnet.FindAllStringSubmatch(said, -1) {
+			for _, left := range untrackedSubnet.FindAllStringSubmatch(output, -1) {
 				if _, err := ec2.NewFromConfig(k.aws.Config()).DeleteSubnet(k.t.Context(), &ec2.DeleteSubnetInput{SubnetId: &left[1]}); err != nil {
 					k.t.Fatal(err)
 				}
 			}
-		case !strings.Contains(said, "what to do: deploy again"):
+		case !strings.Contains(output, "what to do: deploy again"):
 			k.t.Fatalf("%s did not succeed", args[0])
 		}
 		k.refused = true
-		said, ok = k.runWithoutFaults(args)
+		output, ok = k.runWithoutFaults(args)
 	}
 	if !ok {
 		k.t.Fatalf("%s did not succeed", args[0])
 	}
 }
 
-func (k *walk) runWithoutFaults(args []string) (said string, ok bool) {
+func (k *walk) runWithoutFaults(args []string) (output string, ok bool) {
 	cmd, out := k.command(args)
 	err := cmd.Run()
 	fmt.Fprintf(&k.log, "$ %s: %s\n%s", strings.Join(args, " "), cmd.ProcessState, out)
@@ -323,7 +323,7 @@ func (k *walk) runWithoutFaults(args []string) (said string, ok bool) {
 // found. Plans list such a create for two minutes, because the request could still reach AWS.
 // Instead of waiting, settleLateCreates backdates the create-token ledger and deploys again.
 func (k *walk) settleLateCreates() {
-	if said, _ := k.runWithoutFaults([]string{"diff", "--app", "walk"}); !strings.Contains(said, "only if an earlier run created it") {
+	if output, _ := k.runWithoutFaults([]string{"diff", "--app", "walk"}); !strings.Contains(output, "only if an earlier run created it") {
 		return
 	}
 	past := time.Now().Add(-time.Hour).UnixMilli()
@@ -333,8 +333,8 @@ func (k *walk) settleLateCreates() {
 		}
 	}
 	k.finish(deployWalk)
-	said, _ := k.runWithoutFaults(deployWalk)
-	for _, command := range slices.Compact(slices.Sorted(slices.Values(advisedDiscard.FindAllString(said, -1)))) {
+	deployOutput, _ := k.runWithoutFaults(deployWalk)
+	for _, command := range slices.Compact(slices.Sorted(slices.Values(advisedDiscard.FindAllString(deployOutput, -1)))) {
 		k.refused = true
 		k.finish(strings.Fields(strings.ReplaceAll(command, "'", "")))
 	}

@@ -82,8 +82,8 @@ func TestExampleWorkflowsGrantMinimumPermissions(t *testing.T) {
 					needed[scope] = needed[scope] || slices.Contains(neededByOtherActions, scope) || refused(w.run(workflow, u, granted.Lowered(scope)))
 				}
 				// A fork's token is always read-only, so its report goes to the summary.
-				if said := w.run(workflow, u, granted); refused(said) != u.fork {
-					t.Errorf("got %s on %s, refused %t; want a denial only for a fork:\n%s", u.job, u.event, refused(said), said)
+				if output := w.run(workflow, u, granted); refused(output) != u.fork {
+					t.Errorf("got %s on %s, refused %t; want a denial only for a fork:\n%s", u.job, u.event, refused(output), output)
 				}
 			}
 			if !used {
@@ -105,8 +105,8 @@ func TestExampleWorkflowsGrantMinimumPermissions(t *testing.T) {
 	}
 }
 
-func refused(said string) bool {
-	return strings.Contains(said, "Resource not accessible by integration")
+func refused(output string) bool {
+	return strings.Contains(output, "Resource not accessible by integration")
 }
 
 // A workflowWorld is an account and a GitHub for one example workflow.

@@ -154,8 +154,8 @@ func (e *Engine) request(ctx context.Context, method, id, what string, query url
 }
 
 func decode(res *http.Response, into any) error {
-	const most = 4 << 20
-	body := io.LimitReader(res.Body, most)
+	const maxBytes = 4 << 20
+	body := io.LimitReader(res.Body, maxBytes)
 	if res.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(body, 500)) // a partial message is still useful
 		return errors.New(strconv.Itoa(res.StatusCode) + " " + strings.TrimSpace(string(text)))

@@ -48,9 +48,9 @@ func (s suite) Run() int {
 // Scripts can use testscript's commands and scriptCommands. The sandbox has the state bucket
 // "state" and the CDK's asset bucket; the order shop's assemblies are in shop/.
 func TestScripts(t *testing.T) {
-	said := newScriptLogs()
-	t.Cleanup(func() { said.check(t) }) // runs after the parallel scripts finish
-	testscript.RunT(scripted{t, said}, testscript.Params{
+	logs := newScriptLogs()
+	t.Cleanup(func() { logs.check(t) }) // runs after the parallel scripts finish
+	testscript.RunT(scripted{t, logs}, testscript.Params{
 		Dir:   "testdata/script",
 		Setup: func(env *testscript.Env) error { return setUp(t, env) },
 		Cmds:  scriptCommands,
@@ -310,14 +310,14 @@ func requests(ts *testscript.TestScript, neg bool, args []string) {
 			seen = append(seen, name+" "+r.Resource)
 		}
 	}
-	most := 0
+	limit := 0
 	if !neg {
 		var err error
-		most, err = strconv.Atoi(args[0])
+		limit, err = strconv.Atoi(args[0])
 		ts.Check(err)
 	}
-	if len(seen) > most {
-		ts.Fatalf("%d requests, want at most %d:\n%s", len(seen), most, strings.Join(seen, "\n"))
+	if len(seen) > limit {
+		ts.Fatalf("%d requests, want at most %d:\n%s", len(seen), limit, strings.Join(seen, "\n"))
 	}
 }
 

@@ -35,17 +35,17 @@ func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 // before it released the lock. How long that takes is tested in internal/measure.
 func (s *Stack) wantPendingSavedBeforeUnlock() {
 	s.T.Helper()
-	var sealed, free time.Time
+	var savedAt, unlockedAt time.Time
 	for _, r := range s.Log() {
 		switch {
 		case r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/pending.json"):
-			sealed = r.End
+			savedAt = r.End
 		case r.Action == "DeleteObject" && strings.HasSuffix(r.Resource, "/lock.json"):
-			free = r.End
+			unlockedAt = r.End
 		}
 	}
-	if sealed.IsZero() || sealed.After(free) {
-		s.T.Errorf("lock released at %v, pending operations saved at %v; want the save first", free, sealed)
+	if savedAt.IsZero() || savedAt.After(unlockedAt) {
+		s.T.Errorf("lock released at %v, pending operations saved at %v; want the save first", unlockedAt, savedAt)
 	}
 }
 

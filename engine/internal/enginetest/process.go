@@ -147,9 +147,9 @@ func (s *Stack) Refresh() map[string]engine.Refresh {
 	if err != nil || len(all) != 1 || all[0].Err != nil {
 		s.T.Fatalf("got %v %+v; want one stack without an error\n%s", err, all, s.Output.String())
 	}
-	came := map[string]engine.Refresh{}
+	outcomes := map[string]engine.Refresh{}
 	for _, r := range all[0].Resources {
-		came[r.LogicalID] = r.Refresh
+		outcomes[r.LogicalID] = r.Refresh
 	}
-	return came
+	return outcomes
 }

@@ -114,13 +114,13 @@ func simulateMoves(t *testing.T, timing int, play func(*world)) {
 // moveWithFault injects the fault f into a deploy that moves resources from one layout to another,
 // and then completes the move. The move must not create or delete any resource. moveWithFault
 // reports whether the deploy reached the call that f targets.
-func (w *world) moveWithFault(before, after layout, f fault, withoutFile bool) (struck bool) {
+func (w *world) moveWithFault(before, after layout, f fault, withoutFile bool) (faultInjected bool) {
 	w.synthesize(before, "a0")
 	w.mustRun("deploy", nil)
 	original, moves := slices.Clone(w.cloud.resources), before.movesTo(after)
 
 	w.synthesize(after, "a0")
-	struck = w.runWithMoves(step{command: "deploy", fault: f, unlock: unlockMethods[f.nth%len(unlockMethods)]}, moves).faultedCall != nil
+	faultInjected = w.runWithMoves(step{command: "deploy", fault: f, unlock: unlockMethods[f.nth%len(unlockMethods)]}, moves).faultedCall != nil
 	for _, stack := range []string{stackName, otherStackName} {
 		if slices.ContainsFunc(slices.Collect(maps.Values(w.bucket.get(stack, stateFile).Resources)), entry.moving) {
 			w.mustFail(guide.MoveIncomplete, "deploy", nil, stack)
@@ -144,7 +144,7 @@ func (w *world) moveWithFault(before, after layout, f fault, withoutFile bool) (
 	}
 	w.mustRun("destroy", nil)
 	w.checkDestroyed()
-	return struck
+	return faultInjected
 }
 
 // sweepMoves runs each of the refactorings repeatedly, injecting each kind of fault at each call
@@ -154,9 +154,9 @@ func sweepMoves(t *testing.T, target string, kinds ...faultKind) {
 		t.Run(target+"/"+name, func(t *testing.T) {
 			faults := 0
 			for i, kind := range kinds {
-				for nth, struck := 0, true; struck; nth++ {
-					simulateMoves(t, nth/2, func(w *world) { struck = w.moveWithFault(r.before, r.after, fault{kind, target, nth}, i%2 == 1) })
-					if struck {
+				for nth, faultInjected := 0, true; faultInjected; nth++ {
+					simulateMoves(t, nth/2, func(w *world) { faultInjected = w.moveWithFault(r.before, r.after, fault{kind, target, nth}, i%2 == 1) })
+					if faultInjected {
 						faults++
 					}
 				}

@@ -18,11 +18,11 @@ func TestDeployOfOldAppReusesOriginalsAfterInterruptedReplacement(t *testing.T) 
 	} {
 		for _, kind := range []faultKind{deny, cancel, killBefore, killAfter} {
 			t.Run(name+"/"+string(kind), func(t *testing.T) {
-				for nth, struck := 0, true; struck && !t.Failed(); nth++ {
+				for nth, faultInjected := 0, true; faultInjected && !t.Failed(); nth++ {
 					simulateMoves(t, 0, func(w *world) {
 						w.run(step{command: "deploy", app: tt.original})
 						originals := slices.Clone(w.cloud.resources)
-						struck = w.run(step{command: "deploy", app: tt.changed, noRollback: true, fault: fault{kind, string(change), nth}}).faultedCall != nil
+						faultInjected = w.run(step{command: "deploy", app: tt.changed, noRollback: true, fault: fault{kind, string(change), nth}}).faultedCall != nil
 						w.sleep(time.Hour)
 						originals = slices.DeleteFunc(originals, func(r *resource) bool { return w.cloud.visible(r.typ, r.id) != r })
 						w.mustRestore(step{command: "deploy", app: tt.original}, tt.original, originals)
@@ -54,12 +54,12 @@ func TestOriginalResourcesSurviveFailedReplacementAndFailedRevert(t *testing.T) 
 func TestRevertOfReplacementKeepsOriginalIfAnyStateWriteFails(t *testing.T) {
 	original := app{"Stream": "b0", "Parameter": "a0"}
 	for _, kind := range []faultKind{deny, cancelLate, killAfter} {
-		for nth, struck := 0, true; struck; nth++ {
+		for nth, faultInjected := 0, true; faultInjected; nth++ {
 			simulateMoves(t, 0, func(w *world) {
 				w.run(step{command: "deploy", app: original})
 				originals := slices.Clone(w.cloud.resources)
 				w.run(step{command: "deploy", app: app{"Stream": "c0", "Parameter": "a0", brokenID: "a0"}, noRollback: true})
-				struck = w.run(step{command: "deploy", app: original, fault: fault{kind, string(write), nth}}).faultedCall != nil
+				faultInjected = w.run(step{command: "deploy", app: original, fault: fault{kind, string(write), nth}}).faultedCall != nil
 				w.sleep(time.Hour)
 				w.mustRestore(step{command: "deploy", app: original}, original, originals)
 			})

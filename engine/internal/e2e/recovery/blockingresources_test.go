@@ -152,7 +152,7 @@ func TestRouteTableAssociationIsRestoredAfterFailedOrKilledDeploy(t *testing.T) 
 		s.Declare(enginetest.VPC, enginetest.Subnet, table, association)
 		s.Want(s.Process().Deploy(), result.Success)
 	}
-	for name, story := range map[string]func(*enginetest.Stack){
+	for name, scenario := range map[string]func(*enginetest.Stack){
 		"from the old app": func(s *enginetest.Stack) { killed(s); reverted(s) },
 		"in a rollback": func(s *enginetest.Stack) {
 			killed(s)
@@ -169,7 +169,7 @@ func TestRouteTableAssociationIsRestoredAfterFailedOrKilledDeploy(t *testing.T) 
 			t.Parallel()
 			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 			reverted(s)
-			story(s)
+			scenario(s)
 			record := enginetest.Must(state.ParseRecord("state.json", []byte(s.Object("cdkd/Slow/us-east-1/state.json"))))
 			if record.Row("Association") == nil {
 				t.Fatalf("the association is not in state\n%s", &s.Output)

@@ -90,8 +90,8 @@ func (m *stageRun) key(stack, name string) string { return "cdkd/" + stack + "/u
 // resource.
 func (m *stageRun) writeApp(resource string) {
 	resources := map[string]string{}
-	for _, happens := range cdkdActions {
-		stack := m.name + happens
+	for _, action := range cdkdActions {
+		stack := m.name + action
 		resources[stack] = strings.ReplaceAll(resource, "STACK", stack)
 	}
 	enginetest.WriteApp(m.T, m.Dir, resources)

@@ -34,7 +34,7 @@ func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) 
 			template := strings.Replace(enginetest.Only("Thing"), `"Size":3`, `"Setting": "first"`, 1)
 			s := enginetest.StartStack(t, strings.TrimSuffix(template, "}}")+`,
 				"Last": {"Type": "AWS::SSM::Parameter", "DependsOn": ["Thing"], "Properties": {"Type": "String", "Value": "one"}}}}`)
-			var asked []string
+			var requests []string
 			setting := func(e map[string]any, of string) any {
 				p, _ := e[of].(map[string]any)
 				return p["Setting"]
@@ -45,10 +45,10 @@ func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) 
 				defer s.Mu.Unlock()
 				switch e["RequestType"] {
 				case "Delete":
-					asked = append(asked, fmt.Sprintf("Delete %v of %v", e["PhysicalResourceId"], setting(e, "ResourceProperties")))
+					requests = append(requests, fmt.Sprintf("Delete %v of %v", e["PhysicalResourceId"], setting(e, "ResourceProperties")))
 					return map[string]any{"Status": "SUCCESS"}, nil
 				case "Update":
-					asked = append(asked, fmt.Sprintf("Update %v to %v from %v", e["PhysicalResourceId"], setting(e, "ResourceProperties"), setting(e, "OldResourceProperties")))
+					requests = append(requests, fmt.Sprintf("Update %v to %v from %v", e["PhysicalResourceId"], setting(e, "ResourceProperties"), setting(e, "OldResourceProperties")))
 				}
 				id := ids[0]
 				ids = ids[1:]
@@ -70,15 +70,15 @@ func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) 
 			} else if !st.RolledBack {
 				t.Errorf("not rolled back: %+v", st.Unaddressed)
 			}
-			if got, want := strings.Join(asked, ", "), "Update one to second from first, "+tt.want; got != want {
+			if got, want := strings.Join(requests, ", "), "Update one to second from first, "+tt.want; got != want {
 				t.Errorf("handler requests:\n%s, want\n%s\n%s", got, want, s.Output.String())
 			}
-			asked = nil
+			requests = nil
 			s.RemoveFault("last")
 			s.Edit(`"second"`, `"first"`)
 			s.Edit(`"two"`, `"three"`)
 			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Success)
-			if got := strings.Join(asked, ", "); got != tt.next {
+			if got := strings.Join(requests, ", "); got != tt.next {
 				t.Errorf("the next deploy asked %q, want %q\n%s", got, tt.next, s.Output.String())
 			}
 			s.WantSettled()

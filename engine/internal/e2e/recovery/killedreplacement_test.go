@@ -35,13 +35,13 @@ func TestReplacementWithLostResponseIsFoundByTag(t *testing.T) {
 		t.Fatalf("got %+v; want success", s)
 	}
 	lost := sandbox.Fault{ID: "lost", Service: "ec2", Action: "CreateSubnet", After: true, Drop: true}
-	blind := sandbox.Fault{ID: "blind", Service: "ec2", Action: "DescribeTags", Status: 403, Code: "UnauthorizedOperation"}
+	denyLookup := sandbox.Fault{ID: "blind", Service: "ec2", Action: "DescribeTags", Status: 403, Code: "UnauthorizedOperation"}
 
 	cloud.AddFault(lost)
 	if s := deploy("10.0.2.0/24"); s.Outcome != result.Success || s.Counts.Updated != 1 {
 		t.Fatalf("got %+v; want success and 1 updated", s)
 	}
-	cloud.AddFault(blind)
+	cloud.AddFault(denyLookup)
 	if s := deploy("10.0.3.0/24"); s.Outcome != result.Failed {
 		t.Fatalf("got %+v; want a failure", s)
 	}

@@ -48,11 +48,11 @@ func TestOperationCancelledBetweenStateReadAndLockIsResumed(t *testing.T) {
 			}
 
 			var late atomic.Bool
-			asked, arrives := make(chan struct{}), make(chan struct{})
+			lockRequested, grantLock := make(chan struct{}), make(chan struct{})
 			s.Intercept = func(r *http.Request) *http.Response {
 				if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/lock.json") && late.Swap(false) {
-					close(asked)
-					<-arrives
+					close(lockRequested)
+					<-grantLock
 				}
 				return nil
 			}
@@ -61,7 +61,7 @@ func TestOperationCancelledBetweenStateReadAndLockIsResumed(t *testing.T) {
 				s.ClearLog()
 				late.Store(true)
 				go func() { next <- tt.next(s.Process()) }()
-				<-asked
+				<-lockRequested
 				for _, what := range []string{"GetObject /index.json", "ListObjectsV2 ", "GetObject /state.json"} {
 					action, key, _ := strings.Cut(what, " ")
 					enginetest.Must(s.Await(t.Context(), 1, func(r sandbox.Request) bool {
@@ -83,7 +83,7 @@ func TestOperationCancelledBetweenStateReadAndLockIsResumed(t *testing.T) {
 			other.Signals <- syscall.SIGINT
 			s.Want(<-cancelled, result.Cancelled)
 			s.Finish()
-			close(arrives)
+			close(grantLock)
 
 			s.Want(<-next, tt.want)
 			if !strings.Contains(s.Output.String(), "reconciling 1 operation") {

@@ -71,7 +71,7 @@ func TestPanicOrErrorAtAnyRequestReleasesTheLock(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	apps := writeVersions(t)
-	for _, story := range []struct {
+	for _, tt := range []struct {
 		name, before, app string
 		how               func(*enginetest.Turn, *sandbox.Sandbox) *http.Response
 	}{
@@ -82,20 +82,20 @@ func TestPanicOrErrorAtAnyRequestReleasesTheLock(t *testing.T) {
 		{"update, panic after a request", "v1", "v2", panicAfter},
 		{"update, credentials expired", "v1", "v2", expired},
 	} {
-		t.Run(story.name, func(t *testing.T) {
+		t.Run(tt.name, func(t *testing.T) {
 			ends := map[string]int{}
-			for nth, met := int64(1), true; met && !t.Failed(); nth++ {
+			for nth, faultInjected := int64(1), true; faultInjected && !t.Failed(); nth++ {
 				aws, err := enginetest.StartSandbox(t, sandbox.Options{Upstream: sandbox.None})
 				if err != nil {
 					t.Fatal(err)
 				}
-				f := &faultyTransport{DirectTransport: enginetest.DirectTransport{AWS: aws}, nth: nth, how: story.how}
+				f := &faultyTransport{DirectTransport: enginetest.DirectTransport{AWS: aws}, nth: nth, how: tt.how}
 				synctest.Test(t, func(t *testing.T) {
-					a := newInterleaving(t, aws, deployPair{buckets: []string{"state"}, apps: []string{"", story.app}, takeover: true}, apps, 1)
-					ends[a.deployWithFault(story.before, story.app, f)]++
+					a := newInterleaving(t, aws, deployPair{buckets: []string{"state"}, apps: []string{"", tt.app}, takeover: true}, apps, 1)
+					ends[a.deployWithFault(tt.before, tt.app, f)]++
 				})
 				aws.Close()
-				if met = f.hit.Load() != nil; t.Failed() {
+				if faultInjected = f.hit.Load() != nil; t.Failed() {
 					t.Errorf("this was request %d", nth)
 				}
 			}
@@ -127,9 +127,9 @@ func (a *interleaving) deployWithFault(before, app string, f *faultyTransport) (
 		return "not met"
 	}
 	a.note("%s: %s %s %s %v", hit, got.Outcome, got.Reason, got.Message, got.Failures)
-	said := strings.Contains(strings.Join(a.eventLog, "\n"), "a fault at ")
+	faultReported := strings.Contains(strings.Join(a.eventLog, "\n"), "a fault at ")
 	switch {
-	case !said && !(f.answered && done(got)): // an optional request may fail silently
+	case !faultReported && !(f.answered && done(got)): // an optional request may fail silently
 		a.t.Error("the fault was not reported")
 	case f.answered && got.Outcome == result.Partial && len(got.Unaddressed) > 0: // AWS refused a delete
 	case !done(got) && got.Outcome != result.Failed:

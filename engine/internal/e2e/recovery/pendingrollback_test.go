@@ -117,7 +117,7 @@ func TestRollbackRemovesCancelledNestedStack(t *testing.T) {
 	}
 }
 
-func TestDeployRevertsPartialUpdateAfterCancelledRollbackFailsToRevertIt(t *testing.T) {
+func TestDeployRevertsPartialUpdateLeftByCancelledRollback(t *testing.T) {
 	t.Parallel()
 	s, set := enginetest.StartPartialUpdate(t)
 	s.Edit(`"Setting": "first"`, `"Setting": "bad"`)

@@ -127,7 +127,7 @@ func TestResourceOfInterruptedCreateIsAwaitedUntilReady(t *testing.T) {
 // A destroy cancels a Cloud Control create, but a resource with the requested name exists
 // afterwards. The destroy deletes that resource if it has the create's ownership tag, and only
 // reports it if not.
-func TestDestroyCleansUpPartialCreate(t *testing.T) {
+func TestDestroyDeletesResourceOfCancelledCreateOnlyIfItHasOwnershipTag(t *testing.T) {
 	t.Parallel()
 	for name, mine := range map[string]bool{"ours": true, "somebody's": false} {
 		t.Run(name, func(t *testing.T) {

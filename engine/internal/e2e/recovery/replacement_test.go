@@ -126,7 +126,7 @@ func TestRollbackRefusesToDeleteNeededResource(t *testing.T) {
 	topic := func(name string) string {
 		return `"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "` + name + `"}}`
 	}
-	for want, story := range map[string]func(*enginetest.Stack){
+	for want, scenario := range map[string]func(*enginetest.Stack){
 		"is a resource that an earlier run replaced": func(s *enginetest.Stack) {
 			write(s, topic("one"))
 			s.Want(s.Process().Deploy(), result.Success)
@@ -152,7 +152,7 @@ func TestRollbackRefusesToDeleteNeededResource(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			s := enginetest.StartStack(t, "")
-			story(s)
+			scenario(s)
 			if st := s.Process().Rollback(); !strings.Contains(st.Message, want) || s.CountRequests("DeleteTopic") > 0 {
 				t.Errorf("%s: %s; want the refusal in the subtest's name, and no delete\n%s", st.Outcome, st.Message, s.Output.String())
 			}

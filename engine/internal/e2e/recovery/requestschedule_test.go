@@ -83,8 +83,8 @@ func (s *schedule) wait(t *enginetest.Turn) error {
 	default:
 	}
 	select {
-	case goes := <-t.Proceed:
-		if !goes {
+	case proceed := <-t.Proceed:
+		if !proceed {
 			return errBroken
 		}
 		return nil

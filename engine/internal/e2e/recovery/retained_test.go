@@ -117,12 +117,12 @@ func TestOperationStaysPendingIfResumingDeployIsCancelled(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CancelAfter("GetResourceRequestStatus")
-	var said []string
+	var messages []string
 	for range 2 {
 		r := s.Process()
 		s.OnEvent = func(ev engine.Event) {
 			if strings.HasPrefix(ev.Text, "reconciling 1 operation") {
-				said = append(said, ev.Text)
+				messages = append(messages, ev.Text)
 				r.Signals <- syscall.SIGINT
 			}
 		}
@@ -130,8 +130,8 @@ func TestOperationStaysPendingIfResumingDeployIsCancelled(t *testing.T) {
 			t.Fatalf("got %+v; want outcome cancelled and 1 pending operation", st)
 		}
 	}
-	if said[0] != said[1] {
-		t.Errorf("got %q; want the same message twice", said)
+	if messages[0] != messages[1] {
+		t.Errorf("got %q; want the same message twice", messages)
 	}
 }
 

@@ -63,7 +63,7 @@ func TestStateCommandsPollPendingOperationsOnce(t *testing.T) {
 
 // A custom resource's Create fails after its run was cancelled. A refresh must leave it to the next
 // deploy to send the Delete that cleans up.
-func TestRefreshInvokesNoHandler(t *testing.T) {
+func TestRefreshDoesNotInvokeCustomResourceHandler(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	s.Want(s.CancelAfter("Invoke"), result.Cancelled)

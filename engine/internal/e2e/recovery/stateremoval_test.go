@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestRerunRemovesRemainingStateObjects(t *testing.T) {
+func TestRerunDeletesStateFilesThatDestroyOrRollbackFailedToDelete(t *testing.T) {
 	t.Parallel()
 	const (
 		template = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}, "Fails": {"Type": "AWS::SSM::Parameter", "DependsOn": "Q", "Properties": {"Type": "String", "Name": "/fails", "Value": "x"}}`

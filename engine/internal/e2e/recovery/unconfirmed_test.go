@@ -318,11 +318,11 @@ func TestDestroyKeepsCorruptCreateTokenFile(t *testing.T) {
 func TestErrorForInvalidPendingOperationSuggestsStateOrphan(t *testing.T) {
 	t.Parallel()
 	e := &engine.UnresolvedError{Stack: "Shop", Because: "its entry is invalid: operations[0] is a number"}
-	if said := e.Error(); !strings.HasPrefix(said, "an earlier run left a pending operation on an unknown resource: its entry") {
-		t.Errorf("got %v; want a message about an unknown resource", said)
+	if got := e.Error(); !strings.HasPrefix(got, "an earlier run left a pending operation on an unknown resource: its entry") {
+		t.Errorf("got %v; want a message about an unknown resource", got)
 	}
-	if said := e.Remedy(); !strings.HasSuffix(said, "cdkd-action state orphan Shop --pending all --yes") {
-		t.Errorf("got %v; want advice about --pending all", said)
+	if got := e.Remedy(); !strings.HasSuffix(got, "cdkd-action state orphan Shop --pending all --yes") {
+		t.Errorf("got %v; want advice about --pending all", got)
 	}
 }
 

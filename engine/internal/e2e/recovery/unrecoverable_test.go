@@ -21,12 +21,12 @@ func TestSettingsThatDifferFromAppAreReported(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	_, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	var mu sync.Mutex
-	var said string
+	var output string
 	config := enginetest.ConfigOn(t, aws)
 	config.Observe = func(ev engine.Event) {
 		mu.Lock()
 		defer mu.Unlock()
-		said += ev.Text + "\n"
+		output += ev.Text + "\n"
 	}
 	e, dir := engine.New(config), t.TempDir()
 	for _, more := range []string{`, "Description": "d", "EndpointConfiguration": {"Types": ["PRIVATE"]}`, ""} {
@@ -43,8 +43,8 @@ func TestSettingsThatDifferFromAppAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"unchanged in AWS: EndpointConfiguration.Types;", "deletion protection remains disabled"} {
-		if !strings.Contains(said, want) {
-			t.Errorf("want %q in\n%s", want, said)
+		if !strings.Contains(output, want) {
+			t.Errorf("want %q in\n%s", want, output)
 		}
 	}
 }

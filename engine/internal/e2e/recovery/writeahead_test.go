@@ -23,12 +23,12 @@ func TestDeployMatchesTemplateAfterKillBetweenAWSCallAndStateSave(t *testing.T) 
 		_, _ = f.TryDeploy(true, false, enginetest.QueueA2, enginetest.QueueB, enginetest.BreakingParameter)
 	}
 	for name, c := range map[string]struct {
-		before []string // deployed without a fault
-		action string   // the last AWS call that takes effect before the kill
-		dead   sandbox.Fault
-		dies   func(*enginetest.QueueStack)
-		next   []string
-		want   string
+		before    []string // deployed without a fault
+		action    string   // the last AWS call that takes effect before the kill
+		dead      sandbox.Fault
+		killedRun func(*enginetest.QueueStack)
+		next      []string
+		want      string
 	}{
 		"rollback, then fixed forward":         {nil, "DeleteQueue", killed, fails, []string{enginetest.QueueA2, enginetest.QueueB, enginetest.BreakingParameter}, "a 60, b 30"},
 		"rollback, then the previous app":      {[]string{enginetest.QueueB0}, "DeleteQueue", killed, fails, []string{enginetest.QueueB0}, "b 30"},
@@ -65,7 +65,7 @@ func TestDeployMatchesTemplateAfterKillBetweenAWSCallAndStateSave(t *testing.T) 
 			if c.action == "SetQueueAttributes" && !f.Slow {
 				nth = 2 // the first call is the deploy's, the second the rollback's
 			}
-			f.KillAfter(c.action, nth, c.dead, func() { c.dies(f) })
+			f.KillAfter(c.action, nth, c.dead, func() { c.killedRun(f) })
 			run, err := f.TryDeploy(false, false, c.next...)
 			if err != nil || run.Outcome.ExitCode() != 0 {
 				t.Errorf("got %v %s: %+v; want exit code 0", err, run.Outcome, run.Stacks[0])

@@ -32,7 +32,7 @@ const (
 		"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}`
 )
 
-func TestRollbackRestoresEachQueuesPreviousPolicy(t *testing.T) {
+func TestRollbackRestoresPreviousPolicyOfEachQueue(t *testing.T) {
 	t.Parallel()
 	type stacks = enginetest.Stacks
 	const queues = `"Same": {"Type": "AWS::SQS::Queue"}, "Other": {"Type": "AWS::SQS::Queue"}, "Bare": {"Type": "AWS::SQS::Queue"}, "Own": {"Type": "AWS::SQS::Queue"}`

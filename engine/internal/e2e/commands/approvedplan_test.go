@@ -99,7 +99,7 @@ func TestSSMParameterChangedAfterApprovalIsRejected(t *testing.T) {
 
 // A nested stack reads its SSM parameters only when its own deploy starts, which can be long after
 // the plan was approved. If a value has changed by then, the deploy must fail and roll back.
-func TestNestedStackSSMParameterChangedAfterApprovalFailsDeploy(t *testing.T) {
+func TestNestedStackFailsIfItsSSMParameterChangesAfterApproval(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Write("inner.json", `{"Parameters": {"It": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/it"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "It"}`)+`}}`)

@@ -147,26 +147,26 @@ func denied() (int, string, string) {
 func TestOutputIsSkippedUntilEC2InstanceHasAnAddress(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		name    string
-		answer  func() (int, string, string)
-		strict  bool
-		want    any    // the expected value of the output, or nil if it is omitted
-		learned any    // the PublicIp attribute expected in state
-		says    string // a warning, or the message of a failure
+		name           string
+		answer         func() (int, string, string)
+		strict         bool
+		want           any    // the expected value of the output, or nil if it is omitted
+		wantAttribute  any    // the PublicIp attribute expected in state
+		wantOutputText string // a warning, or the message of a failure
 	}{
-		{name: "pending", answer: instanceResponse("pending", ""), says: "output Out was skipped: Outputs.Out.Value.Fn::GetAtt: R.PublicIp: R (AWS::EC2::Instance) has no attribute PublicIp"},
-		{name: "pending, strictly", answer: instanceResponse("pending", ""), strict: true, says: "R (AWS::EC2::Instance) has no attribute PublicIp"},
+		{name: "pending", answer: instanceResponse("pending", ""), wantOutputText: "output Out was skipped: Outputs.Out.Value.Fn::GetAtt: R.PublicIp: R (AWS::EC2::Instance) has no attribute PublicIp"},
+		{name: "pending, strictly", answer: instanceResponse("pending", ""), strict: true, wantOutputText: "R (AWS::EC2::Instance) has no attribute PublicIp"},
 		{name: "running, without a public address", answer: instanceResponse("running", ""), want: ""},
-		{name: "running, with a public address", answer: instanceResponse("running", "<ipAddress>192.0.2.7</ipAddress>"), want: "192.0.2.7", learned: "192.0.2.7"},
-		{name: "read denied", answer: denied, says: "reading it failed: UnauthorizedOperation"},
+		{name: "running, with a public address", answer: instanceResponse("running", "<ipAddress>192.0.2.7</ipAddress>"), want: "192.0.2.7", wantAttribute: "192.0.2.7"},
+		{name: "read denied", answer: denied, wantOutputText: "reading it failed: UnauthorizedOperation"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := startLateAttributeStack(t, "AWS::EC2::Instance", "i-1", `{"ImageId": "ami-1"}`, "PublicIp", `{"Fixed": "old"}`)
 			l.answer = c.answer
 			stack, record := l.deploy(t, c.strict)
 			says := strings.Join(append(stack.Warnings, stack.Message), "\n")
-			if !strings.Contains(says, c.says) || strings.Contains(says, "great length") || strings.Contains(says, "i-1") {
-				t.Errorf("want %q, got %q", c.says, says)
+			if !strings.Contains(says, c.wantOutputText) || strings.Contains(says, "great length") || strings.Contains(says, "i-1") {
+				t.Errorf("want %q, got %q", c.wantOutputText, says)
 			}
 			if failed := stack.Outcome == result.Failed; failed != c.strict {
 				t.Errorf("outcome %s; want a failure only with StrictGetAtt", stack.Outcome)
@@ -174,8 +174,8 @@ func TestOutputIsSkippedUntilEC2InstanceHasAnAddress(t *testing.T) {
 			if got, has := record.Outputs.Get("Out"); got != c.want || has != (c.want != nil) {
 				t.Errorf("the output is %v, want %v", got, c.want)
 			}
-			if got := record.Row("R").Attributes.Value("PublicIp"); got != c.learned {
-				t.Errorf("the recorded attribute is %v, want %v", got, c.learned)
+			if got := record.Row("R").Attributes.Value("PublicIp"); got != c.wantAttribute {
+				t.Errorf("the recorded attribute is %v, want %v", got, c.wantAttribute)
 			}
 			if c.strict {
 				return
@@ -187,7 +187,7 @@ func TestOutputIsSkippedUntilEC2InstanceHasAnAddress(t *testing.T) {
 			l.answer = instanceResponse("running", "<ipAddress>192.0.2.8</ipAddress>")
 			_, record = l.deploy(t, false)
 			want := "192.0.2.8"
-			if c.learned != nil {
+			if c.wantAttribute != nil {
 				// The first address was saved in state, so the instance is not read again.
 				want = "192.0.2.7"
 			}

@@ -47,7 +47,7 @@ func destroyOptions(dir string, stacks ...string) engine.DestroyOptions {
 	}
 }
 
-func TestCrossAccountReferenceUsesTheRunsCredentials(t *testing.T) {
+func TestCrossAccountReferenceUsesCredentialsGivenToTheRun(t *testing.T) {
 	t.Parallel()
 	for producer, consumer := range map[string]string{ours: theirs, theirs: ours} {
 		e, o := newOrganization(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestCreateDetectsAnotherOwnersIdenticalRouteOrLambdaVersion(t *testing.T) {
+func TestCreateDetectsIdenticalRouteOrLambdaVersionOfAnotherOwner(t *testing.T) {
 	t.Parallel()
 	account := newSharedAccount(t)
 	owner := account.stack(t, "Owner")

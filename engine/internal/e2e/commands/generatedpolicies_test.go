@@ -50,7 +50,7 @@ func (s restrictedStack) wantAllowed(st *result.Stack) {
 	s.ClearLog()
 }
 
-func TestSandboxDeniesRequestsOutsideTheRolesPolicy(t *testing.T) {
+func TestSandboxDeniesRequestsThatTheRoleDoesNotAllow(t *testing.T) {
 	t.Parallel()
 	s := restrictedStack{enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)}
 	s.Want(s.deployAs(permission.Destroy), result.Failed)

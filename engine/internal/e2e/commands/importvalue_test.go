@@ -127,7 +127,7 @@ func TestNewImportWaitsForRunThatRemovesExport(t *testing.T) {
 
 // Each of two deploys removes the export that the other starts to import. Both fail instead of
 // waiting.
-func TestDeploysThatImportEachOthersExportsDoNotDeadlock(t *testing.T) {
+func TestDeploysThatImportFromEachOtherDoNotDeadlock(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -271,7 +271,7 @@ func TestDataLossConfirmationAcceptsStackDotLogicalID(t *testing.T) {
 
 // The topics SData and SStorage represent a resource whose logical ID changes with the rename,
 // because the CDK derives that ID from the stack's name.
-func TestAppsOnlyStackCanBeRenamedWithAMappingFile(t *testing.T) {
+func TestOnlyStackOfAnAppCanBeRenamedWithAMappingFile(t *testing.T) {
 	nested := func(stack string) revision {
 		return revision{stack: enginetest.NestedStack("N", stack+"~N.json"), stack + "~N": declare("Q", "T")}
 	}

@@ -32,7 +32,7 @@ type organization struct {
 
 // newOrganization returns an engine with credentials for both accounts. The accounts in
 // withoutBucket get no state bucket.
-func newOrganization(t *testing.T, without ...string) (*engine.Engine, *organization) {
+func newOrganization(t *testing.T, withoutBucket ...string) (*engine.Engine, *organization) {
 	t.Helper()
 	o := &organization{}
 	open := func(account string) *sandbox.Sandbox {
@@ -41,7 +41,7 @@ func newOrganization(t *testing.T, without ...string) (*engine.Engine, *organiza
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { aws.Close() })
-		if !slices.Contains(without, account) {
+		if !slices.Contains(withoutBucket, account) {
 			aws.S3.AddBucket("cdkd-state-"+account, "us-east-1", "")
 		}
 		return aws

@@ -22,7 +22,7 @@ func twoAccounts(t *testing.T) (dir string) {
 }
 
 // If the credentials for one account are missing, the whole run fails before any write.
-func TestCommandsFailWithoutCredentialsForAStacksAccount(t *testing.T) {
+func TestCommandsFailWithoutCredentialsForTheAccountOfAStack(t *testing.T) {
 	t.Parallel()
 	dir := twoAccounts(t)
 	sel := engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}
@@ -78,7 +78,7 @@ func TestGeneratedPolicyOmitsStacksOfOtherAccounts(t *testing.T) {
 	if policy["sns:CreateTopic"] == nil || policy["sqs:CreateQueue"] != nil {
 		t.Errorf("allowed: %v; want CreateTopic but not CreateQueue", policy)
 	}
-	if said := "stack There is for account 999999999999 and is not included; rerun with credentials for that account"; !strings.Contains(notes, said) {
+	if text := "stack There is for account 999999999999 and is not included; rerun with credentials for that account"; !strings.Contains(notes, text) {
 		t.Errorf("notes = %s, want one about stack There", notes)
 	}
 	opt.Patterns = []string{"There"}

@@ -76,7 +76,7 @@ func TestBucketPolicyOfAnotherStackIsNotOverwritten(t *testing.T) {
 	}
 }
 
-func TestAppsOwnOrUnreadableBucketPolicyIsOverwritten(t *testing.T) {
+func TestBucketPolicyIsOverwrittenIfUnreadableOrWrittenByTheSameApp(t *testing.T) {
 	t.Parallel()
 	type stacks = enginetest.Stacks
 	for name, setUp := range map[string]func(*enginetest.MultiStack){
@@ -126,7 +126,7 @@ func TestBucketPolicyLeftByAKilledDeployIsOverwritten(t *testing.T) {
 
 // The stack that owns each existing resource keeps its state under another prefix, so the deploy
 // cannot see that state.
-func TestOverwritingAnotherOwnersPolicyOrFilterFailsOrWarns(t *testing.T) {
+func TestOverwritingPolicyOrFilterOfAnotherOwnerFailsOrWarns(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	const (
 		grant = `{"Version": "2012-10-17", "Statement": [{"Sid": "WHO", "Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`

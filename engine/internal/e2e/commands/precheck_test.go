@@ -204,7 +204,7 @@ func TestPlanPredictsNameConflictOfRenamedConstructAndSuggestsMove(t *testing.T)
 	a.deploy(result.Success, group("New"))
 }
 
-func TestPlanWarnsOfOtherAccountsBucketNameAndNonEmptyBucket(t *testing.T) {
+func TestPlanWarnsIfBucketBelongsToAnotherAccountOrIsNotEmpty(t *testing.T) {
 	a := newCheckedApp(t)
 	bucket := func(id, more string) string { return declareAWS(id, "S3::Bucket", `"BucketName": "photos"`+more) }
 	foreign := a.aws.AddFault(sandbox.Fault{Action: "HeadBucket", Mentions: "photos", Status: 403})

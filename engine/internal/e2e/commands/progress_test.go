@@ -26,7 +26,7 @@ func TestEveryPlannedChangeEmitsAFinalProgressEvent(t *testing.T) {
 	if run := v.Deploy(enginetest.Stacks{"P": changed}); run.Outcome != result.Success {
 		t.Fatalf("got %+v; want success", run.Stacks)
 	}
-	planned, over, told := map[string]bool{}, map[string]bool{}, map[string][]engine.EventKind{}
+	planned, over, eventKinds := map[string]bool{}, map[string]bool{}, map[string][]engine.EventKind{}
 	for _, ev := range v.Events {
 		switch ev.Kind {
 		case engine.StackPlanned:
@@ -39,7 +39,7 @@ func TestEveryPlannedChangeEmitsAFinalProgressEvent(t *testing.T) {
 			over[ev.LogicalID] = true
 			fallthrough
 		case engine.ResourceStarted, engine.ResourceSucceeded:
-			told[ev.LogicalID] = append(told[ev.LogicalID], ev.Kind)
+			eventKinds[ev.LogicalID] = append(eventKinds[ev.LogicalID], ev.Kind)
 		}
 	}
 	if diff := cmp.Diff(planned, over); diff != "" {
@@ -47,7 +47,7 @@ func TestEveryPlannedChangeEmitsAFinalProgressEvent(t *testing.T) {
 	}
 	whole := []engine.EventKind{engine.ResourceStarted, engine.ResourceSucceeded, engine.ResourceOver}
 	want := map[string][]engine.EventKind{"Q": whole, "N": whole, "T": {engine.ResourceOver}, "L": whole, "B": whole, "E": whole, "A": whole}
-	if diff := cmp.Diff(want, told); diff != "" {
+	if diff := cmp.Diff(want, eventKinds); diff != "" {
 		t.Errorf("told (-want +got):\n%s", diff)
 	}
 }

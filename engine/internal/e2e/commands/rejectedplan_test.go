@@ -40,7 +40,7 @@ func TestOneRejectedPlanCanStopAllStacksBeforeAnyChange(t *testing.T) {
 	}
 }
 
-func TestLaterStacksStateIsReadTwiceOnlyIfAnEarlierStackChanges(t *testing.T) {
+func TestStateOfLaterStackIsReadAgainOnlyIfAnEarlierStackChanges(t *testing.T) {
 	app := revision{"A": declare("S"), "B<A": declare("Q")}
 	r := newRefactoring(t, app)
 	readsOfB := func() (n int) {

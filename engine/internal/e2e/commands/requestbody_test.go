@@ -27,7 +27,7 @@ func (c lateWriter) Write(p []byte) (int, error) {
 
 // The server can start to respond before the HTTP client has noticed that the request body was
 // fully sent. The client must still read the whole response.
-func TestResponseThatStartsBeforeRequestIsSentIsReadCompletely(t *testing.T) {
+func TestWholeResponseIsReadIfItArrivesBeforeRequestWriteReturns(t *testing.T) {
 	// Not parallel: closing the server closes the default transport's idle connections.
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)

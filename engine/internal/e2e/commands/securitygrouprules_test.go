@@ -33,7 +33,7 @@ func TestRemovedRuleIsDriftWithoutBaseline(t *testing.T) {
 }
 
 // A port opened by hand is drift; one opened by another stack is not.
-func TestPortOpenedByHandIsDriftButAnotherStacksRuleIsNot(t *testing.T) {
+func TestOpenPortIsDriftUnlessAnotherStackDeclaresIt(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

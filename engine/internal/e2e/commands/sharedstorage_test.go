@@ -70,11 +70,11 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 		before func(*sandbox.Sandbox)
 		// sharedByNone is the option that assumes that unreadable buckets do not share the asset
 		// storage.
-		trusted bool
-		left    []string
-		by      []string
-		err     string
-		remedy  bool
+		sharedByNone bool
+		left         []string
+		by           []string
+		err          string
+		remedy       bool
 	}{
 		"keeps assets of another state bucket": {left: []string{mine, theirs}, by: []string{other}},
 		"fails on a lock in the other bucket": {left: all, by: []string{other}, err: "s3://state-of-others/team/A/us-east-1/lock.json",
@@ -84,11 +84,11 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 		"fails on invalid state in the other bucket": {left: all, by: []string{other}, err: "state bucket state-of-others: team/B",
 			before: func(s *sandbox.Sandbox) { s.S3.PutObject(other, "team/B/us-east-1/state.json", []byte(`{`)) }},
 		"fails if listing a bucket is denied": {left: all, err: "(pictures)", remedy: true, before: deny("ListObjectsV2", "pictures")},
-		"SharedByNone skips a denied bucket":  {left: []string{mine, theirs}, by: []string{other}, trusted: true, before: deny("ListObjectsV2", "pictures")},
+		"SharedByNone skips a denied bucket":  {left: []string{mine, theirs}, by: []string{other}, sharedByNone: true, before: deny("ListObjectsV2", "pictures")},
 		"fails on an unreadable marker":       {left: all, err: "(elsewhere)", remedy: true, before: deny("GetObject", "elsewhere")},
 		"fails on an invalid marker":          {left: all, err: "(elsewhere)", remedy: true, before: func(s *sandbox.Sandbox) { s.S3.PutObject("elsewhere", "cdkd-bootstrap/eu-west-1.json", []byte(`{`)) }},
 		"fails if ListBuckets is denied":      {left: all, err: "could not be listed", remedy: true, before: deny("ListBuckets", "")},
-		"SharedByNone still checks the default bucket": {left: []string{mine, theirs}, by: []string{"cdkd-state-123456789012"}, trusted: true,
+		"SharedByNone still checks the default bucket": {left: []string{mine, theirs}, by: []string{"cdkd-state-123456789012"}, sharedByNone: true,
 			before: func(s *sandbox.Sandbox) {
 				deny("ListBuckets", "")(s)
 				s.S3.AddBucket("cdkd-state-123456789012", "us-east-1", "")
@@ -97,7 +97,7 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 					s.S3.PutObject("cdkd-state-123456789012", key, o.Body)
 				}
 			}},
-		"SharedByNone does not excuse a server error": {left: all, err: "look for state buckets", trusted: true, before: func(s *sandbox.Sandbox) {
+		"SharedByNone does not excuse a server error": {left: all, err: "look for state buckets", sharedByNone: true, before: func(s *sandbox.Sandbox) {
 			s.AddFault(sandbox.Fault{Service: "s3", Action: "ListObjectsV2", Mentions: "pictures", Status: 500, Code: "InternalError"})
 		}},
 	} {
@@ -106,13 +106,13 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 			if c.before != nil {
 				c.before(cloud)
 			}
-			got, err := e.GC(t.Context(), engine.GCOptions{OlderThan: time.Nanosecond, SharedByNone: c.trusted})
+			got, err := e.GC(t.Context(), engine.GCOptions{OlderThan: time.Nanosecond, SharedByNone: c.sharedByNone})
 			if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Errorf("got error %v, want one of %q", err, c.err)
 			}
 			storage, _ := errors.AsType[*engine.StorageError](err)
-			if told := storage != nil && strings.Contains(storage.Remedy(), "no-other-state-bucket"); told != c.remedy {
-				t.Errorf("the remedy of %v names the input: %t, want %t", err, told, c.remedy)
+			if advised := storage != nil && strings.Contains(storage.Remedy(), "no-other-state-bucket"); advised != c.remedy {
+				t.Errorf("the remedy of %v names the input: %t, want %t", err, advised, c.remedy)
 			}
 			if diff := cmp.Diff(c.by, got.SharedBy); diff != "" {
 				t.Errorf("who shares (-want +got):\n%s", diff)

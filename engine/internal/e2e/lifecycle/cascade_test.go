@@ -386,7 +386,7 @@ func TestUnreadableDependentOfARecreatedResourceIsReported(t *testing.T) {
 // Recreating a Glue database deletes a table that belongs to a nested stack. The run that completes
 // the database's delete must report the lost table, and the recreate option that it suggests must
 // restore the table.
-func TestNestedStacksTableDeletedWithItsDatabaseIsReported(t *testing.T) {
+func TestRecreatingADatabaseReportsLossOfItsTableInANestedStack(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(*enginetest.Stack) *result.Stack{
 		"the deploy": func(s *enginetest.Stack) *result.Stack {

@@ -94,12 +94,12 @@ func TestImportWarnsOfDoubleOwnershipAndNonDefaultParameters(t *testing.T) {
 		{true, engine.UseDefaults, "parameter Stage differs from its Default", true},
 		{true, engine.UsePreviousValues, "set cdk-compat", false},
 	} {
-		var said atomic.Bool
+		var logged atomic.Bool
 		config, opt := enginetest.ConfigOn(t, f.AWS), engine.ImportOptions{Selection: f.Selection(), DryRun: true, FromCloudFormation: c.migrate}
-		config.Observe = func(ev engine.Event) { said.CompareAndSwap(false, strings.Contains(ev.Text, c.text)) }
+		config.Observe = func(ev engine.Event) { logged.CompareAndSwap(false, strings.Contains(ev.Text, c.text)) }
 		opt.OmittedParameters = c.omitted
-		if _, err := engine.New(config).Import(t.Context(), opt); err != nil || said.Load() != c.want {
-			t.Errorf("%q was said: %t, want %t; error: %v", c.text, said.Load(), c.want, err)
+		if _, err := engine.New(config).Import(t.Context(), opt); err != nil || logged.Load() != c.want {
+			t.Errorf("%q was said: %t, want %t; error: %v", c.text, logged.Load(), c.want, err)
 		}
 	}
 }

@@ -228,7 +228,7 @@ func TestRollbackKeepsDataStoreCreatedByAnEarlierKilledDeploy(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsEarlierRunsUnsavedQueueAndItsDependencies(t *testing.T) {
+func TestRollbackKeepsUnsavedQueueOfEarlierRunAndItsDependencies(t *testing.T) {
 	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Declare(namedQueue)
 	denied := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 403, Code: "AccessDenied"})

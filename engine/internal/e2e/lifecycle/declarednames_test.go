@@ -120,7 +120,7 @@ func TestNamesOwnedByAnotherDeploymentStopTheRunBeforeAnyWrite(t *testing.T) {
 	production.deploy(0, enginetest.Stacks{"Renamed": strings.ReplaceAll(named, "theirs", "ours")})
 }
 
-func TestRedeployAdoptsTheStacksOwnRetainedNamedResources(t *testing.T) {
+func TestRedeployAdoptsNamedResourcesThatTheStackRetained(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, enginetest.WithMoto)
 	var named []string
@@ -259,7 +259,7 @@ func TestNamedResourceMovesOnlyIfItsOldStackIsSelected(t *testing.T) {
 	u.deploy(0, moved)
 }
 
-func TestLambdaLogGroupIsAdoptedOnlyForTheStacksOwnFunction(t *testing.T) {
+func TestLambdaLogGroupIsAdoptedOnlyIfItsFunctionIsInTheStack(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, enginetest.WithMoto)
 	const function = `"R": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",

@@ -158,17 +158,17 @@ func TestConflictAdviceNamesTheReplacedVPCThatIsStillInUse(t *testing.T) {
 // IDs of the new subnet and route table, but the test blocks the write that saves them, so only the
 // old IDs from the plan are known. The next deploy must still find the association instead of
 // creating another.
-func TestKilledRouteTableAssociationInReplacedVPCIsNotRepeated(t *testing.T) {
+func TestRouteTableIsNotAssociatedTwiceIfVPCReplacementIsKilled(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Edit("/16", "/17")
 	s.ClearLog()
-	unnoted := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `SubnetId\":\"subnet`, Status: 400, Code: "Gone"})
+	blockedWrite := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `SubnetId\":\"subnet`, Status: 400, Code: "Gone"})
 	s.Edit(`"Attachment": {`, `"Attachment": {"DependsOn": "Association",`)
 	s.KillAfter("AssociateRouteTable", func() *result.Stack { return s.Process().DeployWith(deleteFirstOptions) })
-	s.RemoveFault(unnoted)
+	s.RemoveFault(blockedWrite)
 	s.Want(s.Process().DeployWith(deleteFirstOptions), result.Success)
 	s.WantOnce("AssociateRouteTable")
 	s.WantVPCs(1)

@@ -91,7 +91,7 @@ func TestDeleteFirstReplacementResumesAfterCancelDuringCreate(t *testing.T) {
 	// If someone else creates a role with the deleted role's name, a destroy must not remove that
 	// role's policies.
 	c := iam.NewFromConfig(s.Config())
-	plant := func() {
+	createForeignRole := func() {
 		enginetest.Must(c.CreateRole(t.Context(), &iam.CreateRoleInput{RoleName: new("r"), AssumeRolePolicyDocument: new(enginetest.TrustPolicy)}))
 		enginetest.Must(c.PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: new("r"), PolicyName: new("put"), PolicyDocument: new(enginetest.AllowPolicy)}))
 	}
@@ -99,7 +99,7 @@ func TestDeleteFirstReplacementResumesAfterCancelDuringCreate(t *testing.T) {
 	failing := s.AddFault(sandbox.Fault{Action: "CreateRole", Code: "ValidationError"})
 	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{DeleteFirst: true}}), result.Failed)
 	s.RemoveFault(failing)
-	plant()
+	createForeignRole()
 	s.Want(s.Process().Destroy(), result.Success)
 	s.WantPolicies(1)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestTagRemovedFromAppAfterKilledCreateIsRemoved(t *testing.T) {
+func TestDeployAfterKilledCreateRemovesTagThatTheAppDropped(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"R": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": "old", "Value": "1"}, {"Key": "same", "Value": "1"}]}}`)
@@ -30,7 +30,7 @@ func TestTagRemovedFromAppAfterKilledCreateIsRemoved(t *testing.T) {
 	}
 }
 
-func TestMapTagRemovedFromAppAfterKilledCreateIsRemoved(t *testing.T) {
+func TestDeployAfterKilledCreateRemovesDroppedTagFromTagMap(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"R": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v", "Tags": {"old": "1"}}}`)
@@ -47,7 +47,7 @@ func TestMapTagRemovedFromAppAfterKilledCreateIsRemoved(t *testing.T) {
 	}
 }
 
-func TestPolicyRemovedFromAppAfterKilledCreateIsDetached(t *testing.T) {
+func TestDeployAfterKilledCreateDetachesPolicyThatTheAppDropped(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	c, role, document := iam.NewFromConfig(s.Config()), new("role"), new(enginetest.AllowPolicy)

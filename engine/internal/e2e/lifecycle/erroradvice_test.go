@@ -47,7 +47,7 @@ func wantAdvice(t *testing.T, st *result.Stack, pattern string) string {
 	return match[len(match)-1]
 }
 
-func TestReplacementDeletesFirstIfTheTypesSchemaRequiresIt(t *testing.T) {
+func TestReplacementDeletesFirstIfTheResourceSchemaRequiresIt(t *testing.T) {
 	s := startDeployed(t, transitRoute)
 	s.Edit("tgw-attach-1", "tgw-attach-2")
 	if text := report.PlanText(deployEdited(s, result.Success).Plan); !strings.Contains(text, "[replacement deletes first]") {

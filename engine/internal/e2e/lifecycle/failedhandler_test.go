@@ -148,15 +148,15 @@ func TestHandlerGetsSameStackIDInEveryEvent(t *testing.T) {
 func TestHandlerIsKeptIfCleanupOfFailedCreateFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
-	var mended atomic.Bool
+	var handlerFixed atomic.Bool
 	s.Handle("handler", func(context.Context, map[string]any) (any, error) {
-		return map[string]any{"Status": map[bool]string{true: "SUCCESS", false: "FAILED"}[mended.Load()], "PhysicalResourceId": "half"}, nil
+		return map[string]any{"Status": map[bool]string{true: "SUCCESS", false: "FAILED"}[handlerFixed.Load()], "PhysicalResourceId": "half"}, nil
 	})
 	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
 	if s.Want(s.Rollback(), result.Partial); s.CountRequests("DeleteFunction")+s.CountRequests("DeleteRole") > 0 {
 		t.Fatalf("want no DeleteFunction or DeleteRole calls\n%s", &s.Output)
 	}
-	mended.Store(true)
+	handlerFixed.Store(true)
 	if s.Want(s.Rollback(), result.Success); s.CountRequests("Invoke") != 4 || s.CountRequests("DeleteRole") != 1 {
 		t.Errorf("want 4 Invoke calls and 1 DeleteRole call\n%s", &s.Output)
 	}

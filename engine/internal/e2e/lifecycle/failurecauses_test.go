@@ -163,7 +163,7 @@ func TestHealthyECSRolloutMayExceedTheDefaultTimeout(t *testing.T) {
 	}
 }
 
-func TestCustomResourceTimeoutPointsToTheHandlersLog(t *testing.T) {
+func TestCustomResourceTimeoutPointsToTheLogOfItsHandler(t *testing.T) {
 	withScripted(t, func(s *scriptedAccount) {
 		s.options.NoRollback, s.privateLogs = true, true
 		s.answers = append(s.answers, func(input any) any {

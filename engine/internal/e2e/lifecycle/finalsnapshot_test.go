@@ -79,8 +79,8 @@ func TestVolumeIsDeletedAfterFinalSnapshot(t *testing.T) {
 
 	st := s.Process().Destroy()
 	s.Want(st, result.Partial)
-	if said := fmt.Sprint(st.Unaddressed); !strings.Contains(said, "Disk (AWS::EC2::Volume) was not deleted because its final snapshot did not complete") {
-		t.Errorf("unaddressed = %s, want the incomplete snapshot", said)
+	if text := fmt.Sprint(st.Unaddressed); !strings.Contains(text, "Disk (AWS::EC2::Volume) was not deleted because its final snapshot did not complete") {
+		t.Errorf("unaddressed = %s, want the incomplete snapshot", text)
 	}
 
 	v.refuse = false
@@ -155,7 +155,7 @@ func TestReplacedVolumeLeavesASnapshot(t *testing.T) {
 	s.Edit(`"group"`, `"other"`)
 	st := s.Process().Deploy()
 	s.Want(st, result.Failed)
-	if said := fmt.Sprint(st.Failures); !strings.Contains(said, "requires a final snapshot, which cannot be taken") || s.CountRequests("CreateResource") != 0 {
-		t.Errorf("failures = %s, want a snapshot error before any create\n%s", said, s.Output.String())
+	if text := fmt.Sprint(st.Failures); !strings.Contains(text, "requires a final snapshot, which cannot be taken") || s.CountRequests("CreateResource") != 0 {
+		t.Errorf("failures = %s, want a snapshot error before any create\n%s", text, s.Output.String())
 	}
 }

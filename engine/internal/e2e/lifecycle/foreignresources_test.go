@@ -210,14 +210,14 @@ func TestRollbackAndDestroyKeepResourcesOfAConcurrentDeployment(t *testing.T) {
 			// Some creates fail outright, because the service rejects the duplicate or the
 			// resource's tags show that it has another owner. The remaining resources must be
 			// reported as kept.
-			told := run.Stacks[0].Failures
+			failures := run.Stacks[0].Failures
 			if command := undoCommands[name]; command != nil {
 				if run, err = command(t.Context(), e, dir); err != nil {
 					t.Fatal(err)
 				}
 			}
 			var kept []string
-			for _, f := range told {
+			for _, f := range failures {
 				if f.LogicalID != "Fails" {
 					kept = append(kept, f.LogicalID)
 				}
@@ -259,7 +259,7 @@ func TestRollbackAndDestroyKeepResourcesOfAConcurrentDeployment(t *testing.T) {
 
 // If another owner's resource stayed in the rollback journal, the next deploy would treat that
 // resource as its own.
-func TestAnotherOwnersTopicIsNotAdoptedAfterIncompleteRollback(t *testing.T) {
+func TestTopicOfAnotherOwnerIsNotAdoptedAfterIncompleteRollback(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	theirs := engineWithOtherBucket(t, cloud)
@@ -303,7 +303,7 @@ func quoted[V any](m map[string]V) string { return `"` + strings.Join(sortedName
 
 // If a topic is not the stack's own, its policy may have existed before the deploy. The rollback
 // therefore removes only the policies of the stack's own topics.
-func TestRollbackKeepsPolicyOnAnotherOwnersTopic(t *testing.T) {
+func TestRollbackKeepsPolicyOnTopicOfAnotherOwner(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)

@@ -98,7 +98,7 @@ func TestNextDeployCompletesPartialCreateThatUsesANoEchoValue(t *testing.T) {
 
 func TestUnissuedCertificateIsDeletedWithoutWaitingForIt(t *testing.T) {
 	t.Parallel()
-	patient := engine.DeployOptions{TypeTimeouts: map[string]time.Duration{"AWS::CertificateManager::Certificate": 20 * time.Second}}
+	shortTimeout := engine.DeployOptions{TypeTimeouts: map[string]time.Duration{"AWS::CertificateManager::Certificate": 20 * time.Second}}
 	for name, app := range map[string][]string{"replaced": {enginetest.HostedZone, certificateOf("a.example.com")}, "dropped": {enginetest.HostedZone}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -108,7 +108,7 @@ func TestUnissuedCertificateIsDeletedWithoutWaitingForIt(t *testing.T) {
 			s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Mentions: *s.IDOf("It"), Replace: [2]string{"ISSUED", "PENDING_VALIDATION"}})
 			issueCertificates(s, "")
 			s.Declare(app...)
-			if s.Want(s.Process().DeployWith(patient), result.Success); s.CountRequests("DeleteCertificate") != 1 || strings.Contains(s.Output.String(), "resource-failed") {
+			if s.Want(s.Process().DeployWith(shortTimeout), result.Success); s.CountRequests("DeleteCertificate") != 1 || strings.Contains(s.Output.String(), "resource-failed") {
 				t.Errorf("want the certificate deleted without a failure\n%s", &s.Output)
 			}
 			s.WantSettled()

@@ -196,14 +196,14 @@ func TestDeniedPermissionsWarnOncePerRun(t *testing.T) {
 		}
 		warnings := slices.Concat(run.Stacks[0].Warnings, run.Stacks[1].Warnings)
 		for _, permission := range []string{"sns:GetTopicAttributes", "sns:TagResource"} {
-			said := 0
+			mentions := 0
 			for _, w := range warnings {
 				if strings.Contains(w, permission) {
-					said++
+					mentions++
 				}
 			}
-			if said != 1 {
-				t.Errorf("%s run: %s was named %d times in %q; want once", which, permission, said, warnings)
+			if mentions != 1 {
+				t.Errorf("%s run: %s was named %d times in %q; want once", which, permission, mentions, warnings)
 			}
 		}
 		if len(warnings) != 2 {

@@ -229,7 +229,7 @@ func TestRollbackOfMoveDeletesNothing(t *testing.T) {
 
 // If another stack in the run is deleting a resource with the same name, the create waits for that
 // delete to finish.
-func TestCreateWaitsForAnotherStacksDeleteOfTheSameName(t *testing.T) {
+func TestCreateWaitsWhileAnotherStackDeletesResourceOfTheSameName(t *testing.T) {
 	t.Parallel()
 	const topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "van-t"}}`
 	v := enginetest.NewMultiStack(t)
@@ -262,10 +262,10 @@ func TestCreateWaitsForAnotherStacksDeleteOfTheSameName(t *testing.T) {
 	}
 	tr := enginetest.Trace{T: t, Requests: v.AWS.Log()}
 	tr.InOrder(tr.First("DeleteTopic", ""), tr.First("CreateTopic", ""))
-	told := slices.ContainsFunc(v.Events, func(ev engine.Event) bool {
+	reported := slices.ContainsFunc(v.Events, func(ev engine.Event) bool {
 		return ev.Kind == engine.ResourceAwaits && ev.Stack == "WB" && ev.LogicalID == "T" && ev.Action == plan.Create && strings.HasPrefix(ev.Text, "waiting for stack WA")
 	})
-	if !told {
+	if !reported {
 		t.Error("no event reports the wait for stack WA")
 	}
 	if diff := cmp.Diff(map[string]string{"WA": "K", "WB": "First K T"}, logicalIDsByStack(v)); diff != "" {

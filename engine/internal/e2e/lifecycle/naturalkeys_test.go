@@ -191,13 +191,12 @@ func TestDeployAfterAKillAdoptsOnlyTheRouteThatTheRunCreated(t *testing.T) {
 	for name, tt := range map[string]struct {
 		planned  string
 		recorded bool // another stack's state lists the resource
-		// since means that the route is created after the kill, so that it looks like the killed
-		// run's own result.
-		since bool
+		// createdAfterKill means that the route looks like the killed run's own result.
+		createdAfterKill bool
 	}{
 		"it was planned with another key": {planned: "GET /other"},
 		"it is another stack's":           {planned: "GET /a", recorded: true},
-		"its own result is adopted":       {planned: "GET /a", since: true},
+		"its own result is adopted":       {planned: "GET /a", createdAfterKill: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+httpAPI+`}}`)
@@ -207,7 +206,7 @@ func TestDeployAfterAKillAdoptsOnlyTheRouteThatTheRunCreated(t *testing.T) {
 				return *enginetest.Must(c.CreateRoute(t.Context(), &apigatewayv2.CreateRouteInput{ApiId: api, RouteKey: new("GET /a")})).RouteId
 			}
 			var id string
-			if !tt.since {
+			if !tt.createdAfterKill {
 				id = route()
 			}
 			if tt.recorded {
@@ -217,13 +216,13 @@ func TestDeployAfterAKillAdoptsOnlyTheRouteThatTheRunCreated(t *testing.T) {
 			s.Declare(httpAPI, integration("I"), httpRoute("R", tt.planned))
 			s.ClearLog()
 			s.KillAfter("CreateIntegration", s.Process().Deploy, `"R"`)
-			if tt.since {
+			if tt.createdAfterKill {
 				id = route()
 			}
 			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API"})
 			s.Declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
 			s.Process().Deploy()
-			if taken := strings.Contains(s.Object(enginetest.SlowKey+"state.json"), id); taken != tt.since {
+			if taken := strings.Contains(s.Object(enginetest.SlowKey+"state.json"), id); taken != tt.createdAfterKill {
 				t.Errorf("adopted: %t; want the opposite\n%s", taken, &s.Output)
 			}
 		})
@@ -298,7 +297,7 @@ func TestDestroySucceedsAfterCancelDuringPutBucketPolicy(t *testing.T) {
 	s.Want(s.Process().Destroy(), result.Success)
 }
 
-func TestQueueCreatedJustBeforeACancelledCreateIsNotDeleted(t *testing.T) {
+func TestPreexistingQueueIsKeptAfterCancelledCreateOfTheSameName(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

@@ -102,7 +102,7 @@ func TestRecreatedRoleGetsBackPolicyDeclaredInAnotherNestedStack(t *testing.T) {
 
 // Recreating a role removes an inline policy that another top-level stack declares. The run does
 // not put that policy back, but reports it and advises recreating it.
-func TestRecreatingARoleReportsLossOfAnotherStacksPolicy(t *testing.T) {
+func TestRecreatingARoleReportsLossOfPolicyFromAnotherStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+sharedRole+`}}`)
 	s.Write("Other.json", `{"Resources": {`+policyOn(`"r"`)+`}}`)
@@ -121,10 +121,10 @@ func TestRecreatingARoleReportsLossOfAnotherStacksPolicy(t *testing.T) {
 // In these cases a role is recreated while a different stack in the same tree of nested stacks
 // declares its inline policy. The policy must be restored on the stack's own role, but a role that
 // someone else created under the same name must not be touched.
-func TestNestedStacksPolicyIsRestoredOnlyOnTheStacksOwnRole(t *testing.T) {
+func TestPolicyOfNestedStackIsRestoredUnlessRoleHasAnotherOwner(t *testing.T) {
 	t.Parallel()
 	user := sharedRole + `, ` + nestedStackWithRole("User", "user.json", `{"Ref": "R"}`)
-	plant := func(s *enginetest.Stack) {
+	createForeignRole := func(s *enginetest.Stack) {
 		c := iam.NewFromConfig(s.Config())
 		enginetest.Must(c.CreateRole(s.T.Context(), &iam.CreateRoleInput{RoleName: new("r"), AssumeRolePolicyDocument: new(enginetest.TrustPolicy)}))
 	}
@@ -139,7 +139,7 @@ func TestNestedStacksPolicyIsRestoredOnlyOnTheStacksOwnRole(t *testing.T) {
 		s := startNestedRoleStacks(t, user)
 		s.AddFault(sandbox.Fault{Action: "CreateRole", Count: 1, Code: "ValidationError"})
 		s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{Recreate: []string{"R"}}}), result.Failed)
-		plant(s)
+		createForeignRole(s)
 		s.Write("Slow.template.json", enginetest.NoRoleTemplate)
 		s.ClearLog()
 		if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("DeleteRolePolicy") > 0 {
@@ -150,7 +150,7 @@ func TestNestedStacksPolicyIsRestoredOnlyOnTheStacksOwnRole(t *testing.T) {
 		owner := strings.Replace(enginetest.NestedStack("Owner", "owner.json"), `{"Type"`, `{"DependsOn": "First", "Type"`, 1)
 		s := startNestedRoleStacks(t, `"First": {"Type": "AWS::SQS::Queue"}, `+owner+`, `+policyOn(fromOwner))
 		s.KillAfter("DeleteRole", func() *result.Stack { return s.Process().Recreate("Slow~Owner:R") })
-		plant(s)
+		createForeignRole(s)
 		s.Edit(`"AWS::SQS::Queue"`, `"AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}`)
 		s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Code: "ValidationException"})
 		s.Want(s.Process().Recreate(), result.Failed)

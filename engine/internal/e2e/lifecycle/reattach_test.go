@@ -152,7 +152,7 @@ func TestRecreatedResourceGetsItsPoliciesAndSubscriptionsBack(t *testing.T) {
 	}
 }
 
-func TestDeployFailsIfRecreatedBucketsPolicyCannotBeReapplied(t *testing.T) {
+func TestDeployFailsIfPolicyOfRecreatedBucketCannotBeReapplied(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	v.Deploy(enginetest.Stacks{"On": attachedTemplate})
@@ -160,7 +160,7 @@ func TestDeployFailsIfRecreatedBucketsPolicyCannotBeReapplied(t *testing.T) {
 	run := redeployWith(v, func(o *engine.DeployOptions) {
 		o.Replacements, o.NoRollback = engine.Replacements{Recreate: []string{"B"}, LoseData: []string{"true"}}, true
 	})
-	if said := enginetest.Failures(run); run.Outcome != result.Failed || !strings.Contains(said, "reapply the resource (it was removed by the deletion of B)") {
-		t.Errorf("%s: %s; want a failure to reapply the policy", run.Outcome, said)
+	if text := enginetest.Failures(run); run.Outcome != result.Failed || !strings.Contains(text, "reapply the resource (it was removed by the deletion of B)") {
+		t.Errorf("%s: %s; want a failure to reapply the policy", run.Outcome, text)
 	}
 }

@@ -106,7 +106,7 @@ func TestRollbackRestoresStageDeployment(t *testing.T) {
 
 // Creating an egress rule removes a security group's default allow-all rule. A rollback must
 // restore that default rule, but only if the group had it before the deploy.
-func TestRollbackRestoresSecurityGroupsDefaultEgressRule(t *testing.T) {
+func TestRollbackRestoresDefaultEgressRuleOfSecurityGroup(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const (

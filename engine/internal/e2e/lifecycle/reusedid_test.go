@@ -17,7 +17,7 @@ import (
 // A replaced resource still awaits deletion when someone else deletes it and creates their own
 // under the same name. A deploy or destroy must not delete the new owner's resource, and a rollback
 // must not switch the stack back to it.
-func TestAnotherOwnersResourceThatReusesAReplacedNameIsKept(t *testing.T) {
+func TestReplacedResourceIsNotDeletedIfAnotherOwnerRecreatedIt(t *testing.T) {
 	t.Parallel()
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
 	for name, tt := range enginetest.ReusedNames {

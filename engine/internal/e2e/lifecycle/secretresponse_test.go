@@ -152,7 +152,7 @@ func TestSecretInCreateOnlyPropertyDoesNotBlockUpdate(t *testing.T) {
 	}
 }
 
-func TestScrubDeletesKilledRunsHandlerResponse(t *testing.T) {
+func TestScrubDeletesHandlerResponseLeftByAKilledRun(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	var stackID any

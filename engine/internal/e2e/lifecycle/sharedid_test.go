@@ -30,8 +30,8 @@ func TestResourcesWithEqualPhysicalIDsAreManagedSeparately(t *testing.T) {
 	}
 	aws.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException"})
 	for stack, tt := range map[string]struct {
-		around, each string
-		there        func() []string
+		parents, each string
+		there         func() []string
 	}{
 		"Rules": {`"Group": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "d"}}, `,
 			`"AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Fn::GetAtt": ["Group", "GroupId"]}, "IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "%c.0.0.0/8"}`,
@@ -88,7 +88,7 @@ func TestResourcesWithEqualPhysicalIDsAreManagedSeparately(t *testing.T) {
 					resources = append(resources, `"Bad": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}, "DependsOn": [`+strings.Join(ids, ",")+"]}")
 				}
 				dir := t.TempDir()
-				enginetest.WriteApp(t, dir, map[string]string{stack: tt.around + strings.Join(resources, ",")})
+				enginetest.WriteApp(t, dir, map[string]string{stack: tt.parents + strings.Join(resources, ",")})
 				run := enginetest.Must(e.Deploy(ctx, enginetest.DeployAll(t, dir)))
 				got := strings.Join(slices.Sorted(slices.Values(tt.there())), "")
 				if got != step[1] || run.Outcome != want || len(run.Stacks[0].Unaddressed) > 0 {

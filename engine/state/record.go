@@ -132,8 +132,9 @@ type Resource struct {
 	// "incomplete-resolution", or "".
 	BaselineRefused       bool
 	BaselineRefusalReason string
-	// BaselineFailed is when reading the resource for its drift baseline was last denied or
-	// unsupported, in Unix milliseconds, or 0. It is saved only while Observed is nil.
+	// BaselineFailed is when reading the resource for its drift baseline was last denied, was
+	// unsupported or found a declared property missing, in Unix milliseconds, or 0. It is saved only
+	// while Observed is nil.
 	BaselineFailed int64
 
 	read *value.Object

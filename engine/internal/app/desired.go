@@ -26,7 +26,7 @@ type Desired struct {
 	// create the new one.
 	DeleteFirst map[string]bool
 	// Revisit lists nested stacks that the deploy must enter although they are unchanged, because
-	// an earlier run sent a create in them and never received the response.
+	// an earlier run sent a create in them and never saved the result.
 	Revisit []string
 }
 

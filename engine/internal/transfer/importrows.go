@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/graph"
@@ -104,7 +105,8 @@ func (i *importer) trimBaseline(row *state.Resource) (differs, untold []string) 
 	}
 	row.Observed = provider.Without(row.Observed, c.Properties())
 	if missing != nil {
-		row.Observed = nil // without a baseline, drift detection compares every property with the template
+		// Without a baseline, drift detection compares every declared property with the template.
+		row.Observed, row.BaselineFailed = nil, time.Now().UnixMilli()
 	}
 	return run.AppendUnique(c.Properties(), missing...), untold
 }

@@ -155,9 +155,21 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r migrationCounts) {
 		l.wantNoResourceChanges(t, "a deploy of what was there")
 	}
 	deployed()
-	// moto's CloudFormation does not attach a user's managed policies, so revert that drift first.
-	if e.Name == "cdk-aws-iam-managed-policy" {
-		l.checkDrift(t, ctx, result.DriftRevert, map[string][]string{"aws-cdk-iam-managed-policy MyUserDC45028B": {"ManagedPolicyArns"}})
+	// moto's CloudFormation does not attach the managed policies of users and roles, so revert that
+	// drift first.
+	unattached := map[string][]string{}
+	for _, made := range recorded(t, ctx, newEngine(t, l.s, nil)) {
+		if len(made.row.Properties.List("ManagedPolicyArns")) > 0 {
+			unattached[made.stack+" "+made.logicalID] = []string{"ManagedPolicyArns"}
+		}
+	}
+	if e.Name == "cdk-aws-lambda-logging-config" {
+		// moto never returns a function's LoggingConfig, so a revert cannot clear that difference.
+		if _, err := newEngine(t, l.s, nil).RefreshObserved(ctx, engine.RefreshOptions{RecordSelection: engine.RecordSelection{All: true}}); err != nil {
+			t.Fatal(err)
+		}
+	} else {
+		l.checkDrift(t, ctx, result.DriftRevert, unattached)
 	}
 	l.checkDrift(t, ctx, result.DriftDetect, nil)
 

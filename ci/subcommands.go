@@ -20,8 +20,8 @@ type Command struct {
 	// Consent says what the command does that the user must confirm, such as "deletes assets". It
 	// is "" if no confirmation is needed.
 	Consent string
-	// needsConfirmation reports whether the user must confirm the command for the given inputs. If it is nil, a
-	// command with a Consent text always needs confirmation.
+	// needsConfirmation reports whether the user must confirm the command for the given inputs. If
+	// it is nil, a command with a Consent text always needs confirmation.
 	needsConfirmation func(*Inputs) bool
 	// validate, if set, validates combinations of inputs. It returns the name of the invalid input
 	// and an error message, or empty strings if all are valid.

@@ -119,8 +119,8 @@ func lineWidth(widths [columns]int) int {
 	return n
 }
 
-// keepPreviousWidths keeps columns at their previous widths where there is room, because shifting columns are
-// hard to read.
+// keepPreviousWidths keeps columns at their previous widths where there is room, because shifting
+// columns are hard to read.
 func keepPreviousWidths(widths, before [columns]int, room int) [columns]int {
 	left := room - lineWidth(widths)
 	for i := range noteColumn {

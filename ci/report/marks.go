@@ -85,8 +85,8 @@ func propertyMarks(p plan.PropertyChange) string {
 	return marks
 }
 
-// displayValues returns a property's old and new values for display, with hidden values marked as changed
-// where they differ. Values from NoEcho parameters are never marked, because they cannot be
+// displayValues returns a property's old and new values for display, with hidden values marked as
+// changed where they differ. Values from NoEcho parameters are never marked, because they cannot be
 // compared.
 func displayValues(p plan.PropertyChange, old, new any) (any, any) {
 	if !p.NoEcho {

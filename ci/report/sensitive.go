@@ -9,13 +9,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// secretContainers lists the properties, in lower case, in which users often put secrets under arbitrary
-// names, such as environment variables. Reports show the names of their entries and hide the
-// values.
+// secretContainers lists the properties, in lower case, in which users often put secrets under
+// arbitrary names, such as environment variables. Reports show the names of their entries and hide
+// the values.
 var secretContainers = []string{"environment", "variables", "environmentvariables", "runtimeenvironmentvariables", "buildenvironmentvariables", "connectionproperties", "optionsettings"}
 
-// notSecretContainers lists the exceptions to secretContainers, by resource type. For example, the Environment of a
-// CodeBuild project holds ordinary settings, not variables.
+// notSecretContainers lists the exceptions to secretContainers, by resource type. For example, the
+// Environment of a CodeBuild project holds ordinary settings, not variables.
 var notSecretContainers = map[string][]string{
 	"AWS::CodeBuild::Project": {"environment"},
 	"AWS::MWAA::Environment":  {"environment"},

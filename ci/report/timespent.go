@@ -37,8 +37,8 @@ func timeSpent(run *result.Run) string {
 	return "**Time:** " + strings.Join(parts, " · ")
 }
 
-// withoutNestedStackSpans drops the span of each nested stack and keeps the spans of its resources. A nested
-// stack's own span includes planning and assets, which must not count as waiting for AWS.
+// withoutNestedStackSpans drops the span of each nested stack and keeps the spans of its resources.
+// A nested stack's own span includes planning and assets, which must not count as waiting for AWS.
 func withoutNestedStackSpans(spans []result.Span) []result.Span {
 	parents := map[string]bool{}
 	for _, span := range spans {

@@ -43,7 +43,8 @@ func ForImport(body *value.Object, left map[string]bool, resolve func(logicalID 
 	return out, nil
 }
 
-// remainingDependencies returns the DependsOn value v without the omitted resources, or nil if none remain.
+// remainingDependencies returns the DependsOn value v without the omitted resources, or nil if none
+// remain.
 func remainingDependencies(v any, omitted map[string]bool) any {
 	switch v := v.(type) {
 	case string:
@@ -62,8 +63,8 @@ func remainingDependencies(v any, omitted map[string]bool) any {
 	return nil
 }
 
-// resolveOmitted returns v with each intrinsic function that refers to an omitted resource replaced by the
-// result of resolve.
+// resolveOmitted returns v with each intrinsic function that refers to an omitted resource replaced
+// by the result of resolve.
 func resolveOmitted(v any, omitted map[string]bool, resolve func(any) (any, error)) (any, error) {
 	switch v := v.(type) {
 	case []any:

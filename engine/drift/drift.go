@@ -199,8 +199,9 @@ type comparer struct {
 	dnsNames     []string
 }
 
-// readOrWriteOnly reports whether a property is read-only or write-only, and therefore not compared. Some
-// schemas write a path through a list as A/B instead of A/*/B, so both forms are tried.
+// readOrWriteOnly reports whether a property is read-only or write-only, and therefore not
+// compared. Some schemas write a path through a list as A/B instead of A/*/B, so both forms are
+// tried.
 func (c *comparer) readOrWriteOnly(at place) bool {
 	return c.ignoredPaths[at.schema] || c.ignoredPaths[strings.ReplaceAll(at.schema, "/*/", "/")]
 }
@@ -334,8 +335,8 @@ func (c *comparer) missing(at place, want any, inSchema bool) {
 	}
 }
 
-// hasUserDefinedKeys reports whether an object's schema lists no properties, as for a map or a JSON document.
-// The members of such an object are assumed to come from the user, not from AWS defaults.
+// hasUserDefinedKeys reports whether an object's schema lists no properties, as for a map or a JSON
+// document. The members of such an object are assumed to come from the user, not from AWS defaults.
 func hasUserDefinedKeys(shape *schema.Property) bool {
 	return shape == nil || len(shape.Properties) == 0
 }

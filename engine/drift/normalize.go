@@ -66,8 +66,8 @@ func sameAPIResource(short, arn string) bool {
 	return ok && strings.Contains(api, ":execute-api:") && path == expanded
 }
 
-// inReleaseSeries reports whether version belongs to a release series. For example, 8.0.45 belongs to 8.0,
-// and 6.2 to 6.x.
+// inReleaseSeries reports whether version belongs to a release series. For example, 8.0.45 belongs
+// to 8.0, and 6.2 to 6.x.
 func inReleaseSeries(series, version string) bool {
 	return strings.HasPrefix(version, strings.TrimSuffix(series, ".x")+".")
 }

@@ -395,8 +395,8 @@ func principals(statement *value.Object, name, prefix string) string {
 	return prefix + texts(v)
 }
 
-// attachedIdentities returns the identities that a resource's policies apply to, or "" for a resource-based
-// policy.
+// attachedIdentities returns the identities that a resource's policies apply to, or "" for a
+// resource-based policy.
 func attachedIdentities(c *plan.Change, properties *value.Object) string {
 	switch c.Type {
 	case "AWS::IAM::Role", "AWS::IAM::User", "AWS::IAM::Group", "AWS::SSO::PermissionSet":
@@ -416,8 +416,8 @@ func policyTargets(p *value.Object) string {
 	return texts(slices.Concat(list(p.Value("Queues")), list(p.Value("Topics")), list(p.Value("Bucket")), list(p.Value("SecretId"))))
 }
 
-// singleStatementRules returns the rule for a resource whose properties form a single policy statement, such as a
-// permission on a Lambda function, a layer or an event bus.
+// singleStatementRules returns the rule for a resource whose properties form a single policy
+// statement, such as a permission on a Lambda function, a layer or an event bus.
 func singleStatementRules(p *value.Object) []Rule {
 	if !p.Has("Principal") || !p.Has("Action") {
 		return nil

@@ -75,8 +75,8 @@ func network(resourceType string, p *value.Object) []Rule {
 	return out
 }
 
-// accountEndpointPrefix, followed by an account ID, is the Rule.Who of an SNS subscriber that has an ARN. [Of]
-// uses it to omit subscribers in the stack's own account.
+// accountEndpointPrefix, followed by an account ID, is the Rule.Who of an SNS subscriber that has
+// an ARN. [Of] uses it to omit subscribers in the stack's own account.
 const accountEndpointPrefix = "an endpoint of account "
 
 // subscriber returns the rule for an SNS subscription, which lets its endpoint receive the topic's

@@ -31,8 +31,8 @@ func WithoutDefaults(typ string, properties *value.Object) *value.Object {
 
 var normalizers = map[string]func(*value.Object) *value.Object{"AWS::S3::Bucket": normalizeBucket}
 
-// normalizeBucket adds a match-all filter to each lifecycle rule that has none. S3 requires a filter, so
-// state includes it.
+// normalizeBucket adds a match-all filter to each lifecycle rule that has none. S3 requires a
+// filter, so state includes it.
 func normalizeBucket(properties *value.Object) *value.Object {
 	rules := properties.Object("LifecycleConfiguration").List("Rules")
 	changed := false

@@ -137,8 +137,8 @@ func (c *computation) moved(refs []Reference) bool {
 	})
 }
 
-// hasUnredactedOutputs reports whether the state predates the redaction of outputs: it holds plaintext for
-// an output that is now secret.
+// hasUnredactedOutputs reports whether the state predates the redaction of outputs: it holds
+// plaintext for an output that is now secret.
 func (c *computation) hasUnredactedOutputs() bool {
 	return slices.ContainsFunc(c.in.Outputs, func(o Output) bool {
 		old := c.recordedOutput(o.Name)

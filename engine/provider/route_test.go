@@ -15,8 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// namedProvider is a stub provider. Tests check its name to see where a resource was routed, and never call
-// it.
+// namedProvider is a stub provider. Tests check its name to see where a resource was routed, and
+// never call it.
 type namedProvider struct {
 	Provider
 	name string

@@ -71,8 +71,8 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 	return out, d.refresh(ctx, r, &out)
 }
 
-// validateAndSplit returns an error if the type cannot make the update. Otherwise it divides the changes into
-// those with their own API calls (changed) and those for Resource.Update (rest).
+// validateAndSplit returns an error if the type cannot make the update. Otherwise it divides the
+// changes into those with their own API calls (changed) and those for Resource.Update (rest).
 func (d *Driver) validateAndSplit(r *Request, diff Diff) (changed []Satellite, rest Diff, _ error) {
 	if d.res.CheckUpdate != nil {
 		if _, err := d.res.CheckUpdate(diff); err != nil {
@@ -86,9 +86,9 @@ func (d *Driver) validateAndSplit(r *Request, diff Diff) (changed []Satellite, r
 	return changed, rest, nil
 }
 
-// withoutIgnoredRemovals handles the properties that keep their value in AWS when they are removed from the
-// template, as listed in package catalog. It drops them from Previous, so that the update does not
-// reset them, and tells the user. A rollback request is returned unchanged.
+// withoutIgnoredRemovals handles the properties that keep their value in AWS when they are removed
+// from the template, as listed in package catalog. It drops them from Previous, so that the update
+// does not reset them, and tells the user. A rollback request is returned unchanged.
 func withoutIgnoredRemovals(r *Request) *Request {
 	if r.Rollback {
 		return r

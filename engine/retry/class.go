@@ -150,8 +150,8 @@ func (c Classifier) byText(l link) Class {
 	return Final
 }
 
-// mayBeEventualConsistency reports whether a "not found" error may be caused by eventual consistency, and is
-// therefore worth retrying.
+// mayBeEventualConsistency reports whether a "not found" error may be caused by eventual
+// consistency, and is therefore worth retrying.
 func (c Classifier) mayBeEventualConsistency(text string) bool {
 	if strings.Contains(text, "NoSuchKey") { // S3 objects are strongly consistent
 		return false

@@ -36,8 +36,8 @@ var failures = map[byte]error{
 	'N': awsError("ResourceAlreadyExistsException", "it is taken", 409),
 }
 
-// runFailureScript retries an operation that fails as the script says, with one letter per kind of error. "I*"
-// repeats error I forever, and "I3" three times.
+// runFailureScript retries an operation that fails as the script says, with one letter per kind of
+// error. "I*" repeats error I forever, and "I3" three times.
 func runFailureScript(t *testing.T, p Policy, script string) (attempts int, waits []time.Duration, line string) {
 	t.Helper()
 	var letters []byte

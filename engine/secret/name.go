@@ -33,8 +33,8 @@ func (s *Set) InName(name string) (masked string, found bool) {
 	return masked, masked != name
 }
 
-// distinctiveSecrets returns the known plaintexts that are too distinctive to occur in a name by chance,
-// with their base64 forms, longest first.
+// distinctiveSecrets returns the known plaintexts that are too distinctive to occur in a name by
+// chance, with their base64 forms, longest first.
 func (s *Set) distinctiveSecrets() (texts []string) {
 	if s == nil {
 		return nil

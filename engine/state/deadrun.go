@@ -62,9 +62,9 @@ func (k *Stack) ReleaseDead(ctx context.Context, owner string, ended time.Time) 
 	}
 }
 
-// recordDeadRun records a dead run's end time in the create-token ledger: when its process exited or, if
-// that is unknown, when its next lock renewal was due. If the run was a destroy, recordDeadRun also
-// records in pending.json that the stack's resources may have been deleted.
+// recordDeadRun records a dead run's end time in the create-token ledger: when its process exited
+// or, if that is unknown, when its next lock renewal was due. If the run was a destroy,
+// recordDeadRun also records in pending.json that the stack's resources may have been deleted.
 func (k *Stack) recordDeadRun(ctx context.Context, lock LockRecord, ended time.Time) error {
 	if ended.IsZero() {
 		return errors.Join(k.recordLockHolderEnd(ctx, &lock), k.recordInterruptedDestroy(ctx, lock, Absent))

@@ -185,8 +185,8 @@ func (r *Record) orphaned(typ, physicalID string) bool {
 	return false
 }
 
-// hasResource reports whether the rollback journal records a completed create or update of the resource,
-// or any failed operation on it.
+// hasResource reports whether the rollback journal records a completed create or update of the
+// resource, or any failed operation on it.
 func (j *Journal) hasResource(typ, physicalID string) bool {
 	if j == nil {
 		return false
@@ -209,8 +209,8 @@ func (j *Journal) hasResource(typ, physicalID string) bool {
 	return false
 }
 
-// matchesOwnerTag reports whether the existing resource h carries the ownership tag that an earlier run sent
-// with an unfinished create for the same logical ID.
+// matchesOwnerTag reports whether the existing resource h carries the ownership tag that an earlier
+// run sent with an unfinished create for the same logical ID.
 func (l *Ledger) matchesOwnerTag(h Holder) bool {
 	before := l.earlierRuns.Load()
 	for id, e := range before.sent {
@@ -221,10 +221,10 @@ func (l *Ledger) matchesOwnerTag(h Holder) bool {
 	return false
 }
 
-// provesOwnership looks for creates that earlier runs recorded with the name of the existing resource h.
-// The first result reports whether such a create proves that the stack owns h, and the second
-// whether there is any such create. A create proves nothing if h has a different ownership tag,
-// regardless of when h was created.
+// provesOwnership looks for creates that earlier runs recorded with the name of the existing
+// resource h. The first result reports whether such a create proves that the stack owns h, and the
+// second whether there is any such create. A create proves nothing if h has a different ownership
+// tag, regardless of when h was created.
 func (l *Ledger) provesOwnership(h Holder) (proved, own bool) {
 	before := l.earlierRuns.Load()
 	for id, e := range before.sent {

@@ -24,9 +24,9 @@ func (r *Resource) Sent() *value.Object {
 	return r.Properties
 }
 
-// isDifferentIngressRule reports whether r and o are security group ingress rules with different EC2 rule IDs.
-// It applies only if r has masked NoEcho values, because two rules that differ only in a masked
-// source look the same in state.
+// isDifferentIngressRule reports whether r and o are security group ingress rules with different
+// EC2 rule IDs. It applies only if r has masked NoEcho values, because two rules that differ only
+// in a masked source look the same in state.
 func (r *Resource) isDifferentIngressRule(o *Resource) bool {
 	a, b := r.Attributes.String("Id"), o.Attributes.String("Id")
 	return r.ResourceType == "AWS::EC2::SecurityGroupIngress" && len(r.NoEchoLeaves) > 0 && a != "" && b != "" && a != b

@@ -208,8 +208,9 @@ func (d *ledgerDoc) end(at time.Time) (changed bool) {
 	return false
 }
 
-// recordLockHolderEnd records in the create-token ledger the latest time at which the holder of lock can have
-// been running. That is when its next lock renewal was due or, if the lock has no expiry time, now.
+// recordLockHolderEnd records in the create-token ledger the latest time at which the holder of
+// lock can have been running. That is when its next lock renewal was due or, if the lock has no
+// expiry time, now.
 func (k *Stack) recordLockHolderEnd(ctx context.Context, lock *LockRecord) error {
 	at := time.Now()
 	if lock != nil && !lock.Expires.IsZero() {

@@ -11,7 +11,8 @@ import (
 
 const oldBucket = bucket + "-eu-west-1"
 
-// setUpMigration returns a fake S3 with a legacy state bucket, and a function that migrates that bucket.
+// setUpMigration returns a fake S3 with a legacy state bucket, and a function that migrates that
+// bucket.
 func setUpMigration(t *testing.T) (*cloud, func(edit ...func(*MigrateOptions)) (Migrated, error)) {
 	c := &cloud{Server: newEmptyS3(t)}
 	c.AddBucket(oldBucket, "eu-west-1", "")

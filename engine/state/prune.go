@@ -20,8 +20,8 @@ type Retention struct {
 	OlderThan time.Duration // keep runs newer than this; 0 disables this rule
 }
 
-// runsToDelete returns the IDs whose histories should be deleted. ids may be in any order. An invalid run
-// ID is deleted only with Nothing.
+// runsToDelete returns the IDs whose histories should be deleted. ids may be in any order. An
+// invalid run ID is deleted only with Nothing.
 func (r Retention) runsToDelete(ids []string, now time.Time) []string {
 	if r.Nothing {
 		return ids

@@ -183,8 +183,8 @@ func (g *Registry) warnIfUnavailable(err error, permission string) error {
 	return nil
 }
 
-// scanIfUnavailable handles the result, err, of a registry request. If the request was denied or unsupported,
-// it searches the other state prefixes for the stack instead.
+// scanIfUnavailable handles the result, err, of a registry request. If the request was denied or
+// unsupported, it searches the other state prefixes for the stack instead.
 func (g *Registry) scanIfUnavailable(ctx context.Context, err error, permission string) error {
 	if err == nil {
 		return nil

@@ -70,7 +70,8 @@ func (k *Stack) MayMask(logicalID string) error {
 	return &PinError{k.Name, logicalID + " contains a masked secret, and older releases would send the mask to AWS", k.store.version, versionOfMasks}
 }
 
-// checkSchemaVersion returns a *PinError if r was read in a schema version newer than [Options.Version].
+// checkSchemaVersion returns a *PinError if r was read in a schema version newer than
+// [Options.Version].
 func (k *Stack) checkSchemaVersion(r *Record) error {
 	if r == nil || r.read == nil || r.Version <= k.store.version {
 		return nil

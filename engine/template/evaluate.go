@@ -216,9 +216,9 @@ func args(arg any, minLen, maxLen int) ([]any, error) {
 	return list, nil
 }
 
-// externalValue prepares a value that the [World] returned, such as a resource attribute, for use in the
-// template. It marks a [NoEcho] value as secret, and resolves the dynamic references in any other
-// value.
+// externalValue prepares a value that the [World] returned, such as a resource attribute, for use
+// in the template. It marks a [NoEcho] value as secret, and resolves the dynamic references in any
+// other value.
 func (e *evaluation) externalValue(v any, at string) (any, error) {
 	if n, ok := v.(NoEcho); ok {
 		return e.s.noEcho(n.Value), nil

@@ -334,8 +334,8 @@ func (l *lab) checkRejections(t *testing.T) {
 	t.Logf("rejected by the strict sandbox: %v", counts)
 }
 
-// unexpectedOutcome returns "" if a run ended with the wanted outcome, and a description of its failures and
-// changes if not.
+// unexpectedOutcome returns "" if a run ended with the wanted outcome, and a description of its
+// failures and changes if not.
 func unexpectedOutcome(run *result.Run, err error, want result.Outcome) string {
 	if err == nil && run.Outcome == want {
 		return ""

@@ -115,8 +115,8 @@ func listings(all []resource, exists func(resource) bool) []*listing {
 	return lists
 }
 
-// checkListings runs AWS CLI list queries, and returns how the listed resources differ from the expected
-// ones.
+// checkListings runs AWS CLI list queries, and returns how the listed resources differ from the
+// expected ones.
 func (c *awsCLI) checkListings(lists []*listing, foreign func(id string) bool) (faults []string) {
 	for _, l := range lists {
 		got, err := c.run(l.region, l.args)

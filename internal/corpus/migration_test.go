@@ -113,8 +113,8 @@ func (l *lab) migrate(t *testing.T, e entry) error {
 	return nil
 }
 
-// typesWithTwoIDForms lists the types whose physical ID may differ after an import, because their provider
-// accepts CloudFormation's form of the ID as well as its own.
+// typesWithTwoIDForms lists the types whose physical ID may differ after an import, because their
+// provider accepts CloudFormation's form of the ID as well as its own.
 var typesWithTwoIDForms = []string{
 	"AWS::CloudWatch::AnomalyDetector", "AWS::EC2::SecurityGroupIngress", "AWS::ElasticLoadBalancingV2::ListenerCertificate",
 	"AWS::IAM::UserToGroupAddition",

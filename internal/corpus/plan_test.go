@@ -79,8 +79,8 @@ func listed() iter.Seq[string] {
 	}
 }
 
-// checkPlanResult checks the error from planning an assembly against the expected failures in lists_test.go.
-// It returns the category under which the assembly is counted in the test's log.
+// checkPlanResult checks the error from planning an assembly against the expected failures in
+// lists_test.go. It returns the category under which the assembly is counted in the test's log.
 func checkPlanResult(t *testing.T, e entry, err error) string {
 	message := ""
 	if err != nil {
@@ -311,7 +311,8 @@ func putParameters(t *testing.T, s *sandbox.Sandbox, stacks []*assembly.Stack, v
 	return put
 }
 
-// declaresSSMParameter reports whether one of the stacks declares an SSM parameter resource with the given name.
+// declaresSSMParameter reports whether one of the stacks declares an SSM parameter resource with
+// the given name.
 func declaresSSMParameter(stacks []*assembly.Stack, name string) bool {
 	for _, s := range stacks {
 		for _, r := range s.Template.Resources {

@@ -172,8 +172,8 @@ func archive(t *testing.T) []byte {
 	return b.Bytes()
 }
 
-// customResourceHandler returns a custom resource handler that provides every attribute that the assembly
-// references.
+// customResourceHandler returns a custom resource handler that provides every attribute that the
+// assembly references.
 func customResourceHandler(t *testing.T, dir string) sandbox.Handler {
 	asked := map[string]map[string]any{}
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {

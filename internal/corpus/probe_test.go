@@ -251,9 +251,10 @@ func picks(names ...string) func(resource) any {
 	return func(r resource) any { return r.pick(names...) }
 }
 
-// firstMismatch returns "" if got contains everything in want, and otherwise describes the first mismatch.
-// Lists may be in any order. Scalars are compared as text, because APIs differ in the types they
-// use. A JSON string in got, such as a policy document, is parsed if want is an object or list.
+// firstMismatch returns "" if got contains everything in want, and otherwise describes the first
+// mismatch. Lists may be in any order. Scalars are compared as text, because APIs differ in the
+// types they use. A JSON string in got, such as a policy document, is parsed if want is an object
+// or list.
 func firstMismatch(want, got any) string {
 	if want == nil {
 		return ""

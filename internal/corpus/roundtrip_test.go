@@ -48,8 +48,8 @@ var sampled = []string{"cdk-aws-iam-managed-policy", "cdk-aws-lambda-event-sourc
 // A migrationCounts counts the results of migrating one assembly from CloudFormation and back.
 type migrationCounts struct {
 	stacks, resources int
-	// fromCloudFormation counts the resources imported from CloudFormation. reverted counts the resources whose
-	// drift was found and reverted.
+	// fromCloudFormation counts the resources imported from CloudFormation. reverted counts the
+	// resources whose drift was found and reverted.
 	fromCloudFormation, reverted int
 	// During the export, CloudFormation imports some resources and recreates the others. imported
 	// and recreated count the two groups.
@@ -259,7 +259,8 @@ func (l *lab) createStack(t *testing.T, ctx context.Context, s *assembly.Stack, 
 	}
 }
 
-// wantNoResourceChanges fails the test if a logged request changed a resource, unless its action is in except.
+// wantNoResourceChanges fails the test if a logged request changed a resource, unless its action is
+// in except.
 func (l *lab) wantNoResourceChanges(t *testing.T, what string, except ...string) {
 	t.Helper()
 	for _, r := range l.s.Log() {

@@ -51,7 +51,8 @@ func (in *functionInput) source() *codeInput {
 	return &in.codeInput
 }
 
-// checkAndMirrorCode checks that the code's S3 object exists, as Lambda does, and copies it to moto's S3.
+// checkAndMirrorCode checks that the code's S3 object exists, as Lambda does, and copies it to
+// moto's S3.
 func (s *Sandbox) checkAndMirrorCode(c *call) error {
 	var in functionInput
 	if err := json.Unmarshal(c.body, &in); err != nil {

@@ -39,8 +39,8 @@ func zipped(t *testing.T, files map[string]string) []byte {
 	return out.Bytes()
 }
 
-// createFunction creates a Lambda function in the sandbox, and returns a helper that invokes the function
-// and returns the response's payload and FunctionError.
+// createFunction creates a Lambda function in the sandbox, and returns a helper that invokes the
+// function and returns the response's payload and FunctionError.
 func createFunction(t *testing.T, s *sandbox.Sandbox, name string, runtime lambdatypes.Runtime, files map[string]string) func(event any) (string, string, error) {
 	t.Helper()
 	ctx, cfg := t.Context(), noRetryConfig(s)

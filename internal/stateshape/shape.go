@@ -101,7 +101,8 @@ func list(s shape) shape {
 	}
 }
 
-// omitEmptyList describes an optional list that must be omitted if it is empty. s validates each element.
+// omitEmptyList describes an optional list that must be omitted if it is empty. s validates each
+// element.
 func omitEmptyList(s shape) member {
 	return opt(both(list(s), func(c *checker, at string, v any) {
 		if l, ok := v.([]any); ok && len(l) == 0 {

@@ -45,8 +45,8 @@ func (g *Template) adopt(ctx context.Context, s step.Adopt) error {
 	return g.created(ctx, s.Change, out)
 }
 
-// undeclaredProperties returns the updatable properties that an adopted resource has in AWS but not in the
-// template, so that the update removes them. It applies only to a resource that was found by
+// undeclaredProperties returns the updatable properties that an adopted resource has in AWS but not
+// in the template, so that the update removes them. It applies only to a resource that was found by
 // comparing properties, because that search can also match a similar resource with more settings.
 func (g *Template) undeclaredProperties(c *plan.Change, row *state.Resource, live *value.Object) *value.Object {
 	surplus := &value.Object{}

@@ -194,9 +194,9 @@ func (c *cleanup) undeclared(recovered []string) []inventory.Instance {
 	return without(inventory.CurrentsOf(ids, c.loop.inv.Rows()), c.postponed)
 }
 
-// dropRenamedEntries removes the state entries of old logical IDs whose AWS resources another logical ID
-// now manages. It runs last in the cleanup, so that a rollback before this point still sees the old
-// entries and does not delete the resources.
+// dropRenamedEntries removes the state entries of old logical IDs whose AWS resources another
+// logical ID now manages. It runs last in the cleanup, so that a rollback before this point still
+// sees the old entries and does not delete the resources.
 func (c *cleanup) dropRenamedEntries(ctx context.Context, held []inventory.Held, leaving map[string]*state.Resource) error {
 	l := c.loop
 	for _, h := range held {

@@ -222,9 +222,9 @@ func (r *Remnants) deleteBeforeCreate(ctx context.Context, def step.Definition) 
 	return nil
 }
 
-// failedCreateNeeding returns the logical ID of a custom resource whose failed create still awaits a Delete
-// request, if its handler is or uses the given resource. Otherwise it returns "". The handler must
-// be kept, because a Delete request to a missing handler counts as a success.
+// failedCreateNeeding returns the logical ID of a custom resource whose failed create still awaits
+// a Delete request, if its handler is or uses the given resource. Otherwise it returns "". The
+// handler must be kept, because a Delete request to a missing handler counts as a success.
 func (r *Remnants) failedCreateNeeding(logicalID string) string {
 	for _, id := range run.SortedKeys(r.undeleted) {
 		if r.stack.Inventory.Serves(r.prover.Cloud.Router(), logicalID, r.undeleted[id]) {

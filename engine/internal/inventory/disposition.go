@@ -158,9 +158,9 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	return v
 }
 
-// decideSwitchToEmptyStore decides what happens to a data store when the app switches to a new, empty store. Even
-// if a policy preserves the old data, the app no longer sees that data, so the switch may need the
-// user's approval.
+// decideSwitchToEmptyStore decides what happens to a data store when the app switches to a new,
+// empty store. Even if a policy preserves the old data, the app no longer sees that data, so the
+// switch may need the user's approval.
 func (in Instance) decideSwitchToEmptyStore(cause Cause, needs plan.Consent, consent Consent) Verdict {
 	v := Disposition(in, cause, consent)
 	v.Exchange = (v.action == Retain || v.action == Snapshot) && in.holdsData() && plan.RemovalNeedsConsent(in.Row.ResourceType)

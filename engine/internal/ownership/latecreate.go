@@ -86,8 +86,8 @@ func (f *Finder) lateCreateWindow(ctx context.Context, logicalID, typ string) ti
 	return f.untilArrival(ctx, entry)
 }
 
-// repeatsEarlierCreate reports whether a planned create is a second request for a resource that an earlier
-// request has produced or may still produce. That includes a create that adopts an existing
+// repeatsEarlierCreate reports whether a planned create is a second request for a resource that an
+// earlier request has produced or may still produce. That includes a create that adopts an existing
 // resource, because it is sent even though the resource exists.
 func (f *Finder) repeatsEarlierCreate(ctx context.Context, c *plan.Change) bool {
 	id := c.LogicalID

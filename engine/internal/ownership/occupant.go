@@ -176,8 +176,8 @@ func (p *Prover) hasHost(s slot) bool {
 	return false
 }
 
-// stackOrParentHasHost reports whether the stack or one of its parents has the resource that s is on, such
-// as the bucket of a bucket policy.
+// stackOrParentHasHost reports whether the stack or one of its parents has the resource that s is
+// on, such as the bucket of a bucket policy.
 func (p *Prover) stackOrParentHasHost(s slot) bool {
 	return p != nil && (p.hasHost(s) || p.Parent.stackOrParentHasHost(s))
 }

@@ -18,8 +18,8 @@ import (
 
 // FindEarlier checks whether an earlier run already created the resource that req is about to
 // create. It returns the physical ID, or "" if the create should be sent. Call it after
-// [Intents.Admit]. needsReplacement reports whether a resource differs from the template in a way that no
-// update can fix.
+// [Intents.Admit]. needsReplacement reports whether a resource differs from the template in a way
+// that no update can fix.
 func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, needsReplacement func(physicalID string) bool) (string, error) {
 	driver, entry := p.Cloud.Router().Driver(c.Type), p.Stack.Inventory.EarlierCreate(c.LogicalID)
 	switch {

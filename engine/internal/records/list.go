@@ -34,8 +34,8 @@ func Survey(ctx context.Context, env *run.Env) ([]state.Surveyed, error) {
 	return all, err
 }
 
-// reportIncompleteStacks reports stacks that have files in the state bucket but no state file, and stacks
-// that are being migrated.
+// reportIncompleteStacks reports stacks that have files in the state bucket but no state file, and
+// stacks that are being migrated.
 func reportIncompleteStacks(ctx context.Context, env *run.Env, store *state.Store, traces []state.Trace) {
 	for _, t := range traces {
 		if t.Handover {

@@ -165,8 +165,8 @@ func (s *scrubber) isSecretResponse(body []byte) bool {
 	return answer.String("StackId") == s.client.StackID() && (noEcho == "true" || s.secrets.Contains(string(body)))
 }
 
-// containsSecret reports whether body, an old version of a file in the state bucket, contains a secret that
-// scrubbing would report. Physical IDs do not count, because they are never scrubbed.
+// containsSecret reports whether body, an old version of a file in the state bucket, contains a
+// secret that scrubbing would report. Physical IDs do not count, because they are never scrubbed.
 func (s *scrubber) containsSecret(body []byte) bool {
 	version := &scrubber{secrets: s.secrets, resolved: s.resolved, written: s.written, outputs: s.outputs}
 	if r, err := state.ParseRecord("", body); err == nil {

@@ -114,10 +114,10 @@ func (s *scrubber) clean(where string, o *value.Object, source any, written *val
 	return v.(*value.Object)
 }
 
-// masksForCopies returns an object with [secret.Masked] for each member of o that contains a value which
-// was already masked elsewhere, such as an attribute that repeats a password property. This is the
-// only way to find copies of a secret that has since been rotated, because its old value cannot be
-// looked up.
+// masksForCopies returns an object with [secret.Masked] for each member of o that contains a value
+// which was already masked elsewhere, such as an attribute that repeats a password property. This
+// is the only way to find copies of a secret that has since been rotated, because its old value
+// cannot be looked up.
 func (s *scrubber) masksForCopies(o *value.Object) *value.Object {
 	masks := &value.Object{}
 	for name, v := range o.All() {

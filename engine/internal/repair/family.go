@@ -25,8 +25,9 @@ import (
 // goes in the top-level stack's state, in the Off field of a nested stack's entry. The attachments
 // are restored once all creates and updates are finished or rolled back.
 
-// An attachmentTarget pairs an attachment, such as a policy, with a target that may have been deleted by another
-// stack under the same top-level stack. mark identifies the target as "TYPE NAME".
+// An attachmentTarget pairs an attachment, such as a policy, with a target that may have been
+// deleted by another stack under the same top-level stack. mark identifies the target as "TYPE
+// NAME".
 type attachmentTarget struct{ stack, logicalID, mark string }
 
 func markedHost(mark string) *state.Resource {

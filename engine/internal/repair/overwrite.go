@@ -175,9 +175,9 @@ func (r *Repairer) spareSharedTargets(ctx context.Context, update *provider.Requ
 	return nil
 }
 
-// restoreInUnrelatedStack is like restoreSharedResource, for a resource that is shared with an unrelated stack.
-// It first reads that stack's state again, because the stack may have been deployed in the
-// meantime.
+// restoreInUnrelatedStack is like restoreSharedResource, for a resource that is shared with an
+// unrelated stack. It first reads that stack's state again, because the stack may have been
+// deployed in the meantime.
 func (r *Repairer) restoreInUnrelatedStack(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) (err error) {
 	if c.Row, err = rereadSharedEntry(ctx, r.stack.Run.Store, c); err != nil {
 		reportOverwrite(r.report, logicalID, removed, c, err)
@@ -186,8 +186,8 @@ func (r *Repairer) restoreInUnrelatedStack(ctx context.Context, logicalID string
 	return r.restoreSharedResource(ctx, logicalID, removed, c)
 }
 
-// rereadSharedEntry reads the state of the other stack that c names and returns its entry for the shared
-// resource, or nil if it no longer has one. It fails if that stack is locked.
+// rereadSharedEntry reads the state of the other stack that c names and returns its entry for the
+// shared resource, or nil if it no longer has one. It fails if that stack is locked.
 func rereadSharedEntry(ctx context.Context, store *state.Store, c ownership.Claim) (*state.Resource, error) {
 	stack := store.Stack(c.Stack, c.Region)
 	if lock, err := stack.Peek(ctx); err != nil {
@@ -202,9 +202,9 @@ func rereadSharedEntry(ctx context.Context, store *state.Store, c ownership.Clai
 	return record.Row(c.LogicalID), err
 }
 
-// restoreSharedResource handles an AWS resource that two logical IDs share, when one of them is removed. It
-// updates the resource from the properties in removed to those of the remaining owner, c. An error
-// that a retry cannot fix is reported instead of returned.
+// restoreSharedResource handles an AWS resource that two logical IDs share, when one of them is
+// removed. It updates the resource from the properties in removed to those of the remaining owner,
+// c. An error that a retry cannot fix is reported instead of returned.
 func (r *Repairer) restoreSharedResource(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) error {
 	removed, exists, err := r.attachedPart(ctx, logicalID, removed)
 	if !exists || c.Row == nil {

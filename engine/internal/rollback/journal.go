@@ -169,9 +169,9 @@ func (s *Stack) dropLedgerEntries(ctx context.Context, operations []*state.Opera
 	}
 }
 
-// mayExistOutsideState reports whether a created resource that is in the journal but not in state may still
-// exist. It asks AWS, because there are two possible causes: the deploy could not save its state,
-// or a rollback deleted the resource and was then killed.
+// mayExistOutsideState reports whether a created resource that is in the journal but not in state
+// may still exist. It asks AWS, because there are two possible causes: the deploy could not save
+// its state, or a rollback deleted the resource and was then killed.
 func (s *Stack) mayExistOutsideState(ctx context.Context, op *state.Operation) bool {
 	row := converge.RemnantRow(op)
 	if s.inv.AccountsFor(row) {

@@ -73,8 +73,8 @@ func (p *progress) markDisowned(logicalID string) {
 	p.disowned = append(p.disowned, logicalID)
 }
 
-// keepResourcesUsedBy records that an operation's changes may remain in AWS although state does not show
-// them, so that the rollback keeps the resources they use.
+// keepResourcesUsedBy records that an operation's changes may remain in AWS although state does not
+// show them, so that the rollback keeps the resources they use.
 func (p *progress) keepResourcesUsedBy(op *state.Operation, permanent bool, dependencies ...string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,9 +15,10 @@ import (
 // Shorter values could match unrelated text.
 const minIDLength = 6
 
-// substituteShortAttributes updates references to changed attributes that are too short to search for, such as a
-// Lambda version number. It changes only properties whose name ends in the attribute's name, as an
-// alias's FunctionVersion ends in Version. If nothing changes, it returns values itself.
+// substituteShortAttributes updates references to changed attributes that are too short to search
+// for, such as a Lambda version number. It changes only properties whose name ends in the
+// attribute's name, as an alias's FunctionVersion ends in Version. If nothing changes, it returns
+// values itself.
 func substituteShortAttributes(values *value.Object, original, current *state.Resource) *value.Object {
 	if original == nil || current == nil || restype.IsCustom(current.ResourceType) {
 		return values

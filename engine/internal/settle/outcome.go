@@ -64,8 +64,8 @@ func (o outcome) physicalID() string {
 	return o.op.PhysicalID
 }
 
-// inventoryChanges returns the in-memory inventory changes that tell the rest of the run about the outcome,
-// such as that a resource is still stabilizing.
+// inventoryChanges returns the in-memory inventory changes that tell the rest of the run about the
+// outcome, such as that a resource is still stabilizing.
 func (o outcome) inventoryChanges() (facts []inventory.Transition) {
 	op := o.op
 	op.PhysicalID = o.physicalID()
@@ -105,8 +105,8 @@ func handlerRequest(op state.OpenOperation) *customresource.Sent {
 	return &customresource.Sent{RequestID: op.RequestID, ResponseKey: op.ResponseKey, AnswerBy: time.UnixMilli(op.AnswerBy)}
 }
 
-// resultToDelete describes a resource that a pending operation produced, but that must be deleted instead
-// of added to state.
+// resultToDelete describes a resource that a pending operation produced, but that must be deleted
+// instead of added to state.
 func resultToDelete(op state.OpenOperation, physicalID, reason string) *inventory.Instance {
 	row := &state.Resource{PhysicalID: physicalID, ResourceType: op.ResourceType, ProvisionedBy: op.ProvisionedBy, Properties: cmp.Or(op.Properties, &value.Object{})}
 	in := inventory.Depose(op.LogicalID, row, "")

@@ -22,7 +22,8 @@ import (
 const role = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"RoleName": "worker", "AssumeRolePolicyDocument": {"Version": "2012-10-17",
 	"Statement": [{"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}]}}}`
 
-// inlinePolicyTemplate returns a template with an inline policy of two statements, each about size bytes.
+// inlinePolicyTemplate returns a template with an inline policy of two statements, each about size
+// bytes.
 func inlinePolicyTemplate(size int) string {
 	return fmt.Sprintf(`{"Resources": {%s, "Policy": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "grant", "Roles": [{"Ref": "Role"}],
 		"PolicyDocument": {"Version": "2012-10-17", "Statement": [

@@ -315,8 +315,8 @@ func mayReuse(ctx context.Context, r *provider.Request, h *provider.Holder) bool
 	return mayReuseUnchecked(r) || owns(ctx, r, h)
 }
 
-// mayReuseUnchecked reports whether a create may reuse an existing resource with the requested name without
-// checking who owns it. That is allowed if an earlier lookup showed that the stack owns the
+// mayReuseUnchecked reports whether a create may reuse an existing resource with the requested name
+// without checking who owns it. That is allowed if an earlier lookup showed that the stack owns the
 // resource, or if the template declares the name and RejectAdoption is not set.
 func mayReuseUnchecked(r *provider.Request) bool { return r.Held || r.Declared && !r.RejectAdoption }
 

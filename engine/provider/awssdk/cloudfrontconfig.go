@@ -164,8 +164,8 @@ func completeOrigin(o *types.Origin) {
 	}
 }
 
-// copyLiveSettings copies two values that an update requires from the live configuration to c: the caller
-// reference, and each origin's SSL protocols if the template omits them.
+// copyLiveSettings copies two values that an update requires from the live configuration to c: the
+// caller reference, and each origin's SSL protocols if the template omits them.
 func copyLiveSettings(c, now *types.DistributionConfig) {
 	c.CallerReference = now.CallerReference
 	if c.Origins == nil || now.Origins == nil {

@@ -131,7 +131,8 @@ func vpcAttributes(ctx context.Context, r *provider.Request) (*value.Object, err
 	return known, nil
 }
 
-// describeStableVPC describes the VPC, after waiting up to 30 seconds for pending IPv6 block associations.
+// describeStableVPC describes the VPC, after waiting up to 30 seconds for pending IPv6 block
+// associations.
 func describeStableVPC(ctx context.Context, r *provider.Request) (v *types.Vpc, err error) {
 	w := provider.Waiter{
 		What: "IPv6 blocks of the VPC to be associated", OK: []string{"settled"},

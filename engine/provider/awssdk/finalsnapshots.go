@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// finalSnapshotTag is the tag that links a final snapshot to its volume. The cdkd CLI uses the same tag.
+// finalSnapshotTag is the tag that links a final snapshot to its volume. The cdkd CLI uses the same
+// tag.
 const finalSnapshotTag = "cdkd:final-snapshot-of"
 
 // A finalSnapshot defines how to snapshot a resource before it is deleted, for a type whose delete

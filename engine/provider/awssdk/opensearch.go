@@ -64,8 +64,8 @@ func searchDomainUpdates() provider.Resource {
 	}
 }
 
-// hasRemovedSetting reports whether new lacks a key that old has, at any depth. It ignores the keys of an
-// object that now has Enabled: false.
+// hasRemovedSetting reports whether new lacks a key that old has, at any depth. It ignores the keys
+// of an object that now has Enabled: false.
 func hasRemovedSetting(old, new *value.Object) bool {
 	return new.Value("Enabled") != false && slices.ContainsFunc(old.Keys(), func(name string) bool {
 		return !new.Has(name) || hasRemovedSetting(old.Object(name), new.Object(name))

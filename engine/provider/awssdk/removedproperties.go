@@ -28,8 +28,8 @@ func noticeKeptValues(r *provider.Request, names []string) {
 	}
 }
 
-// reportIrreversible tells the user about a change that a rollback cannot undo, such as a database engine
-// upgrade.
+// reportIrreversible tells the user about a change that a rollback cannot undo, such as a database
+// engine upgrade.
 func reportIrreversible(r *provider.Request, format string, args ...any) {
 	if r.Stays != nil {
 		r.Stays(fmt.Sprintf(format, args...))

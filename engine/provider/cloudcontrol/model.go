@@ -53,8 +53,8 @@ func withOwner(props *value.Object, typ *schema.Type, owner string) *value.Objec
 	return props
 }
 
-// supportsOwnerTag reports whether a type takes the ownership tag: its tags are a map, or a list of keys and
-// values.
+// supportsOwnerTag reports whether a type takes the ownership tag: its tags are a map, or a list of
+// keys and values.
 func supportsOwnerTag(typ *schema.Type) bool {
 	if typ == nil || typ.TagProperty == "" || catalog.Of(typ.Name).RestrictedTagKeys {
 		return false

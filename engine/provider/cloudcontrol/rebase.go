@@ -73,8 +73,8 @@ func (u *update) hasPreviousValue(path []string, live, previous, want any) bool 
 	})
 }
 
-// matchesDeclared reports whether the live value matches the declared one, allowing for AWS's normalization
-// and added defaults.
+// matchesDeclared reports whether the live value matches the declared one, allowing for AWS's
+// normalization and added defaults.
 func (u *update) matchesDeclared(path []string, live, declared any) bool {
 	for _, name := range slices.Backward(path) {
 		live, declared = value.NewObject(name, live), value.NewObject(name, declared)

@@ -52,8 +52,8 @@ var (
 	}
 )
 
-// newUndelivered wraps the error of a request that did not reach its handler, and chooses the schedule, if
-// any, on which to resend the request.
+// newUndelivered wraps the error of a request that did not reach its handler, and chooses the
+// schedule, if any, on which to resend the request.
 func newUndelivered(r *provider.Request, err error) error {
 	notDelivered := &undelivered{err: err}
 	classifier := retry.Classifier{Caller: r.Session.CallerARN()}

@@ -12,9 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// A stackResolver supplies the values that evaluating a stack's template needs, such as the results of Ref
-// and Fn::GetAtt. For a value that the sandbox cannot determine, it returns template.ErrUnknown,
-// and the expression stays unevaluated.
+// A stackResolver supplies the values that evaluating a stack's template needs, such as the results
+// of Ref and Fn::GetAtt. For a value that the sandbox cannot determine, it returns
+// template.ErrUnknown, and the expression stays unevaluated.
 type stackResolver struct {
 	call
 	stack *Stack

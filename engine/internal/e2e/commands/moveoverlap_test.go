@@ -14,8 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
-// deployAfterConcurrentRun starts a deploy with opt and pauses it just before it acquires its first lock. It then
-// calls other, lets the deploy continue, and returns the deploy's result.
+// deployAfterConcurrentRun starts a deploy with opt and pauses it just before it acquires its first
+// lock. It then calls other, lets the deploy continue, and returns the deploy's result.
 func (r *refactoring) deployAfterConcurrentRun(opt engine.DeployOptions, other func()) *result.Run {
 	hold := r.AWS.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "lock.json", Count: 1, Hold: true})
 	e, done := r.Engine(), make(chan *result.Run, 1)

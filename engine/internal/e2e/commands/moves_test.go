@@ -89,8 +89,8 @@ func (r *refactoring) sent(actions ...string) (n int) {
 	return n
 }
 
-// forbidCreatesAndDeletes returns a function that fails the test if a table, queue or topic was created or deleted
-// in the meantime.
+// forbidCreatesAndDeletes returns a function that fails the test if a table, queue or topic was
+// created or deleted in the meantime.
 func (r *refactoring) forbidCreatesAndDeletes() func() {
 	actions := strings.Fields("CreateTable DeleteTable CreateQueue DeleteQueue CreateTopic DeleteTopic")
 	before := r.sent(actions...)

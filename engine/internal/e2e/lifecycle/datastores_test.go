@@ -26,8 +26,8 @@ var (
 	forced    = engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{ProtectData: true, LoseData: []string{"true"}}}
 )
 
-// startStackRejectingTopics returns an empty stack in which every CreateTopic call fails, so that a test can make
-// a deploy fail by declaring failingTopic.
+// startStackRejectingTopics returns an empty stack in which every CreateTopic call fails, so that a
+// test can make a deploy fail by declaring failingTopic.
 func startStackRejectingTopics(t *testing.T, options sandbox.Options) *enginetest.Stack {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, options, "{}")
@@ -68,8 +68,8 @@ func wantRequests(s *enginetest.Stack, action string, want int) {
 	}
 }
 
-// withSuggestedMappingFile renders the plan as a pull request comment, whose last JSON block is a mapping
-// file that confirms the deletes. It returns deploy options that use that mapping file.
+// withSuggestedMappingFile renders the plan as a pull request comment, whose last JSON block is a
+// mapping file that confirms the deletes. It returns deploy options that use that mapping file.
 func withSuggestedMappingFile(s *enginetest.Stack) engine.DeployOptions {
 	s.T.Helper()
 	comment := report.Markdown(&result.Run{Command: "diff", Stacks: []*result.Stack{dryRun(s, protected)}})

@@ -22,8 +22,8 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// A scriptedAccount is a sandbox account in which the test supplies the responses to chosen SDK calls. It
-// deploys the stack Shop on a virtual clock, with the default timeouts.
+// A scriptedAccount is a sandbox account in which the test supplies the responses to chosen SDK
+// calls. It deploys the stack Shop on a virtual clock, with the default timeouts.
 type scriptedAccount struct {
 	*sandbox.Sandbox
 	t           *testing.T

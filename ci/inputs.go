@@ -71,7 +71,7 @@ const (
 // run finished but some resources still need attention.
 type PartialMode string
 
-// The partial modes.
+// The values of [PartialMode].
 const (
 	PartialFail PartialMode = "fail"
 	PartialWarn PartialMode = "warn" // the step stays green

@@ -69,8 +69,8 @@ func (p Program) Command() *cobra.Command {
 	return root
 }
 
-// withoutCommand prints the help on a terminal. In a step it fails, so that doing nothing does not
-// look like success.
+// withoutCommand runs when no command is given. It prints the help, except in a GitHub workflow
+// step, where it fails so that doing nothing does not look like success.
 func (p Program) withoutCommand(c *cobra.Command, _ []string) error {
 	if !p.Surface.InStep() {
 		return c.Help()

@@ -37,8 +37,8 @@ func TestPlanMatchesCdkdCLIDiff(t *testing.T) {
 	}
 }
 
-// dropAdditions removes details that cdkd's diff lacks: unknown values, and output changes caused
-// by a replacement.
+// dropAdditions removes from a JSON plan the details that the cdkd CLI's diff lacks: unknown
+// values, and output changes caused by a replacement.
 func dropAdditions(node *value.Object) {
 	for _, c := range node.List("changes") {
 		for _, p := range c.(*value.Object).List("propertyChanges") {

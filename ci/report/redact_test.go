@@ -95,7 +95,7 @@ func TestDiffShowsWhetherAHiddenValueChanged(t *testing.T) {
 	}
 }
 
-// Control characters are escaped in a way that preserves the meaning of JSON.
+// Control characters are written as JSON's \u escapes, so that escaped JSON keeps its meaning.
 func TestControlCharactersAreEscaped(t *testing.T) {
 	for text, want := range map[string]string{
 		"two\nlines\tand é": "two\nlines\tand é",

@@ -61,7 +61,9 @@ type Sameness int
 const (
 	Same    Sameness = iota // it is the same resource, or nothing shows otherwise
 	Another                 // a different resource was created later with the same ID
-	Unsure                  // the ownership tag is missing, but may have been removed
+	// Unsure means that the resource lacks the ownership tag. Either it is a different resource, or
+	// someone removed the tag.
+	Unsure
 )
 
 // Since reports whether the resource now in AWS (held) is the same resource that had its physical

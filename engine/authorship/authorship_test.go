@@ -8,7 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// A create owns a resource only if its tag or the creation time proves it.
+// A resource counts as created by a request only if the resource's ownership tag or creation time
+// proves it.
 func TestOwnershipNeedsTagOrCreationTime(t *testing.T) {
 	sent := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	ours := map[string]string{provider.OwnerTagKey: "ours"}

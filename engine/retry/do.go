@@ -19,8 +19,8 @@ type Task struct {
 	// Draining, if set, is closed when the run begins to shut down. That ends the delay before a
 	// retry with an [InterruptedError].
 	Draining <-chan struct{}
-	// Crowded, if set, reports whether many operations are in flight. Delays then get 10% jitter,
-	// except those for IAM propagation.
+	// Crowded, if set, reports whether many operations are in flight. Retry delays then get 10%
+	// jitter, except those for IAM propagation.
 	Crowded func() bool
 	// Throttled, if set, is called for each throttled attempt.
 	Throttled func()
@@ -92,8 +92,9 @@ func InSteps(ctx context.Context, t Task) context.Context {
 	return context.WithValue(ctx, taskKey{}, t)
 }
 
-// Step runs one part of an operation and retries it while it is throttled. Once it gives up, outer
-// loops do not retry. Without InSteps, it makes one attempt.
+// Step runs one part of an operation and retries it while it is throttled. If Step gives up,
+// enclosing calls of Step and [Do] do not retry either. It makes only one attempt unless ctx comes
+// from [InSteps].
 func Step(ctx context.Context, step func(context.Context) error) error {
 	t, ok := ctx.Value(taskKey{}).(Task)
 	if !ok {
@@ -144,10 +145,10 @@ type sequence struct {
 	retries        int // total for all error classes
 	propagation    int
 	server         int
-	backoff        time.Duration // total delay of propagation retries
+	backoff        time.Duration // total delay of IAM propagation retries
 	slept          time.Duration
 	handlerTime    time.Duration // time spent in Cloud Control handlers that then failed
-	sawPropagation bool          // whether a propagation error has occurred
+	sawPropagation bool          // whether an IAM propagation error has occurred
 }
 
 // limit returns the maximum number of retries, given the errors so far.
@@ -172,8 +173,8 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 	if s.retries >= p.limit(s) {
 		return 0, false
 	}
-	// IAM propagation errors raise the overall limit, but the other classes together still get only
-	// Generic.Retries.
+	// An IAM propagation error raises the total number of retries allowed, but all other classes of
+	// error together still get only Generic.Retries.
 	if p.Schedule == nil && class != Propagation && s.retries-s.propagation >= Generic.Retries {
 		return 0, false
 	}
@@ -240,7 +241,9 @@ func supportDetails(err error) string {
 	var code int
 	for _, l := range chain(err) {
 		if l.code != "" && (code == 0 || name == "") {
-			name = l.code // prefer the code of the error that has the HTTP status, else the innermost code
+			// Use the error code of the wrapped error that has the HTTP status or, failing that,
+			// the innermost error code.
+			name = l.code
 		}
 		if code == 0 {
 			code = l.status

@@ -275,7 +275,7 @@ func TestGiveUpMessageHasDetailsForAWSSupport(t *testing.T) {
 	}
 }
 
-// A throttled step is retried alone, and outer loops do not retry after it gives up.
+// Only the throttled [Step] is retried. Once it gives up, the enclosing Step and Do do not retry.
 func TestThrottledCallIsRetriedWithoutRestartingTheOperation(t *testing.T) {
 	for throttled, want := range map[int][2]int{3: {1, 4}, 100: {1, 1 + Generic.Retries}} {
 		synctest.Test(t, func(t *testing.T) {

@@ -124,7 +124,8 @@ func TestCreateOnlyPropertiesRequireReplacement(t *testing.T) {
 	}
 }
 
-// Every type decodes, and all of its paths refer to existing properties.
+// The schema of every resource type can be decoded, and its property paths refer to existing
+// properties.
 func TestEveryEmbeddedSchemaIsConsistent(t *testing.T) {
 	names := Names()
 	if len(names) < 1800 {

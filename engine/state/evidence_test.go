@@ -27,9 +27,9 @@ type ownershipCase struct {
 
 	proof    Proof
 	own      bool
-	unread   string // a substring of the read errors
+	unread   string // text expected in the errors from reading the bucket
 	warned   string
-	requests []string // nil: not checked
+	requests []string // the expected S3 requests; nil skips the check
 }
 
 func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
@@ -192,7 +192,6 @@ func TestResourceCreatedByThisRunIsOwned(t *testing.T) {
 	}
 }
 
-// The search for retained resources reads the events of only the 20 newest runs.
 func TestSearchForRetainedResourcesReadsOnlyTheNewestTwentyRuns(t *testing.T) {
 	c, k := shop(t)
 	const kept = `{"timestamp":"2026-01-01T00:00:00.000Z","eventType":"RESOURCE_RETAINED","stackName":"Shop","logicalId":"Q","resourceType":"AWS::SQS::Queue","physicalId":"` + heldURL + `"}`

@@ -166,7 +166,7 @@ func (k *Stack) EarlierVersions(ctx context.Context, wanted func(body []byte) bo
 		n += found
 		errs = append(errs, err)
 		if is[*AccessError](err) {
-			break // the remaining objects need the same permission
+			break // access to the remaining objects would be denied too
 		}
 	}
 	return n, errors.Join(errs...)
@@ -202,7 +202,8 @@ func (s *Store) matchingVersions(ctx context.Context, versions []types.ObjectVer
 		if err == nil {
 			holds[i] = wanted(body)
 		} else if err = s.failed("read an earlier version of", *v.Key, "s3:GetObjectVersion", Absent, err); !errors.Is(err, errAbsent) {
-			errs[i] = err // a version deleted since the listing is not an error
+			// errAbsent is ignored, because a version may have been deleted since it was listed.
+			errs[i] = err
 		}
 	})
 	for i, v := range versions {

@@ -37,7 +37,7 @@ type Migrated struct {
 	// Superseded counts objects that were copied earlier and have since been changed or deleted in
 	// the new bucket. They are not copied again.
 	Superseded int
-	Created    bool   // the new bucket was made
+	Created    bool   // the new bucket was created
 	Removed    bool   // the old bucket was deleted
 	Notice     string // a message for the user, or ""
 }

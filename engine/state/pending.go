@@ -66,9 +66,9 @@ type OpenOperation struct {
 	// omitted or there are none.
 	Properties        *value.Object
 	PropertiesOmitted bool
-	// Sent holds exactly the properties that an update sent. It is set only if Properties differs,
-	// because Properties also includes values that an earlier unfinished update may have left in
-	// AWS.
+	// Sent holds exactly the properties that an update sent, and is set only if they differ from
+	// Properties. They can differ because Properties also includes values that an earlier
+	// unfinished update may have left in AWS.
 	Sent     *value.Object
 	Previous *Resource // the resource's state before an update, delete or replacement
 
@@ -79,7 +79,7 @@ type OpenOperation struct {
 	// RunID identifies the run that sent the request. If it is "", that run is [Pending.RunID],
 	// which last wrote pending.json.
 	RunID string
-	// SealedAt is when the run that sent the request stopped waiting for it, or 0 if that run was
+	// SealedAt is when the run stopped waiting for this operation to finish, or 0 if the run was
 	// still waiting when it wrote the entry.
 	SealedAt int64
 	// Void is set if the stack's state was deleted or migrated after this entry was written. The
@@ -96,8 +96,8 @@ type OpenOperation struct {
 
 // The values of [Leftover.Reason], which say why a resource awaits deletion.
 const (
-	LeftReplaced   = "replaced"   // replaced, and awaiting cleanup
-	LeftRemnant    = "remnant"    // left by a failed create
+	LeftReplaced   = "replaced"   // the old resource of a replacement
+	LeftRemnant    = "remnant"    // a resource left by a failed create
 	LeftSuperseded = "superseded" // another resource has since taken its place in state
 )
 
@@ -108,7 +108,7 @@ type Leftover struct {
 	Previous                                           *Resource
 	Reason                                             string
 	Since                                              int64
-	Undone                                             bool // the new resource of a replacement that was rolled back
+	Undone                                             bool // this is the new resource of a replacement that was rolled back
 	Deleting                                           bool // a later run has begun to delete it
 
 	Void      bool   // the state was deleted or migrated since, so the entry proves no ownership
@@ -167,7 +167,7 @@ func (p *Pending) Avoid() {
 	}
 }
 
-// Enter adds an operation, or replaces the one of the same resource and kind.
+// Enter adds a pending operation, replacing any entry with the same logical ID and change type.
 func (p *Pending) Enter(op OpenOperation) {
 	i := slices.IndexFunc(p.Operations, func(o OpenOperation) bool {
 		return o.LogicalID == op.LogicalID && o.ChangeType == op.ChangeType && o.Malformed == ""
@@ -191,7 +191,7 @@ func (p *Pending) Leave(l Leftover) {
 	}
 }
 
-// readPending returns nil if the object does not exist.
+// readPending reads the stack's pending.json. It returns nil if the file does not exist.
 func (k *Stack) readPending(ctx context.Context) (*Pending, ETag, error) {
 	key := k.key(pendingName)
 	body, etag, err := k.store.get(ctx, key)
@@ -221,8 +221,8 @@ func (k *Stack) OpenBelow(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// UnfinishedBelow is like OpenBelow, but also returns the nested stacks whose create-token ledger
-// has entries. A killed run may have left no other sign of its creates.
+// UnfinishedBelow returns the same nested stacks as [Stack.OpenBelow], and also those whose
+// create-token ledger has entries. Those entries may be the only sign of a killed run's creates.
 func (k *Stack) UnfinishedBelow(ctx context.Context) (open, unconfirmed []string, err error) {
 	err = k.store.listObjects(ctx, k.prefix+"/"+k.Name+"~", "", func(key string, size int64, _ ETag) bool {
 		switch name, object, _ := strings.Cut(strings.TrimPrefix(key, k.prefix+"/"), "/"+k.Region+"/"); {
@@ -280,16 +280,17 @@ func (k *Stack) OpenPending(ctx context.Context, exists bool) (*PendingFile, err
 	return f, nil
 }
 
-// End waits for writes in progress, and cancels them if ctx is done first.
+// End waits for writes of pending.json that are in progress, and cancels them if ctx is done first.
 func (f *PendingFile) End(ctx context.Context) { f.batchWriter.end(ctx) }
 
-// KeepVersions sets whether the object's earlier versions stay in the bucket when it is removed.
+// KeepVersions sets whether the noncurrent S3 versions of pending.json are kept when the file is
+// deleted.
 func (f *PendingFile) KeepVersions(keep bool) { f.batchWriter.keepVersions.Store(keep) }
 
 // Current returns a copy of the last saved contents.
 func (f *PendingFile) Current() *Pending { return f.batchWriter.current().clone() }
 
-// Found returns a copy of the contents that earlier runs left, or nil.
+// Found returns a copy of pending.json as earlier runs left it, or nil if there was no file.
 func (f *PendingFile) Found() *Pending {
 	if f.found == nil {
 		return nil

@@ -134,7 +134,7 @@ func TestPendingOperationsAreSavedInConditionalBatchedWrites(t *testing.T) {
 				wg.Go(func() { change(t, f, func(p *Pending) { p.Enter(openCreate(fmt.Sprint(i))) }) })
 			}
 			wg.Wait()
-			c.wantRequests(t, "PutObject "+pendingKey) // a missing object is not read
+			c.wantRequests(t, "PutObject "+pendingKey) // no GetObject, since the file is known to be absent
 			p, err := k.ReadPending(t.Context())
 			if err != nil || len(p.Operations) != 5 || p.stackName != "Shop" || p.region != "eu-west-1" {
 				t.Errorf("got %+v, %v; want 5 operations of Shop in eu-west-1", p, err)

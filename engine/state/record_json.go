@@ -92,7 +92,8 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 		BaselineRefusalReason: in.text("observedBaselineRefusalReason"),
 		read:                  o,
 	}
-	marks := reader{o.Object("metadata"), where, new([]string)} // malformed metadata counts as absent
+	// The problems that this reader finds are discarded, so malformed metadata counts as absent.
+	marks := reader{o.Object("metadata"), where, new([]string)}
 	row.DeleteSent, row.Stripped, row.Off = marks.time(deleteSentKey), marks.flag(strippedKey), marks.texts(offKey)
 	row.Overwritten = marks.object(overwrittenKey)
 	row.BaselineFailed = marks.time(baselineKey)
@@ -194,7 +195,7 @@ func (r *Record) marshal(version int, cache *rowCache) ([]byte, error) {
 	return value.MarshalIndent(w.o)
 }
 
-// rowOrder returns the logical IDs in stored order, followed by any that were added to the map
+// rowOrder returns the logical IDs in stored order, followed by any that were added to r.Resources
 // directly.
 func (r *Record) rowOrder() []string {
 	if len(r.order) == len(r.Resources) {
@@ -288,8 +289,8 @@ func (r *Resource) object() *value.Object {
 	metadata.object(sourcesKey, r.Sources)
 	metadata.object(updatePolicyKey, r.UpdatePolicy)
 	metadata.object(overwrittenKey, r.Overwritten)
-	// This key is valid only in a state file, where rowCache.encode sets it to the time of the
-	// save.
+	// Omit passwordKey, which stores PasswordHashed. It is valid only in a state file, where
+	// rowCache.encode sets it to the time of the save.
 	metadata.o.Delete(passwordKey)
 	metadata.text(ownerTagKey, r.OwnerTag)
 	metadata.put(deleteSentKey, value.Int(r.DeleteSent), r.DeleteSent != 0)

@@ -12,8 +12,8 @@ func (c *rowCache) encode(r *Record) (*value.Object, error) {
 	rows, encoded := &value.Object{}, make(map[*Resource]value.Fragment, len(r.Resources))
 	for _, id := range r.rowOrder() {
 		row := r.Resources[id]
-		// This resource cannot be cached, because PasswordHashed is stored as the state's
-		// LastModified, which changes with every save.
+		// This resource's JSON cannot be cached. The PasswordHashed flag is stored as a copy of the
+		// state's LastModified timestamp, which changes with every save.
 		if row.PasswordHashed {
 			o := row.object()
 			metadata := newWriter(o.Object("metadata")).o

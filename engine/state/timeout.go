@@ -81,7 +81,7 @@ func (p timeoutClient) Do(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// watch calls giveUp if the response does not arrive in time.
+// watch calls giveUp if the response to an S3 request does not arrive in time.
 func (p timeoutClient) watch(ctx context.Context, length int64, answered <-chan struct{}, giveUp func()) {
 	sending := time.Duration(length) * time.Second / minBytesPerSecond
 	end := time.Now().Add(attemptTimeout + sending)

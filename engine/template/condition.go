@@ -57,7 +57,7 @@ func (s *Scope) Condition(name string) (yes, ok bool) {
 	return d.value, ok
 }
 
-// branch chooses the branch of an Fn::If, unevaluated.
+// branch returns the branch of an Fn::If that its condition selects, without evaluating the branch.
 func (e *evaluation) branch(arg any, at *place) (any, *place, error) {
 	list, err := args(arg, 3, 3)
 	if err != nil {
@@ -132,7 +132,8 @@ func (e *evaluation) logic(name string, arg any, at *place) (any, error) {
 	return !some, nil
 }
 
-// boolean evaluates an operand: a condition by name, or a function.
+// boolean evaluates an expression that must be true or false: either {"Condition": name} or a
+// function such as Fn::Equals.
 func (e *evaluation) boolean(v any, at *place) (bool, error) {
 	if o, ok := v.(*value.Object); ok {
 		if member, name, ok := o.Sole(); ok && member == "Condition" {

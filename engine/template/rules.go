@@ -93,7 +93,9 @@ func (e *evaluation) rule(name string, written any) error {
 		}
 		switch holds, err := e.boolean(o.Value("Assert"), at.at("Assert")); {
 		case errors.Is(err, ErrUnknown):
-			unknown = err // keep going, because a later assertion may still fail
+			// This assertion depends on an unknown value. Keep going, because a later assertion may
+			// still fail.
+			unknown = err
 		case err != nil:
 			return err
 		case !holds:

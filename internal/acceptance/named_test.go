@@ -23,9 +23,9 @@ func fixedName(owner appCopy, id string) string {
 	return "named-" + string(owner) + "-" + strings.ToLower(id)
 }
 
-// withNamed copies an assembly, and adds resources from named.json to one of declarer's stacks.
-// owners maps each resource to add to the copy of the app whose physical name the resource will
-// use.
+// withNamed copies an assembly, and adds resources from named.json to one of declarer's stacks. The
+// keys of owners are the resources to add. Each value is the copy of the app whose physical name
+// that resource will use.
 func withNamed(t *testing.T, assembly string, declarer appCopy, owners map[string]appCopy) string {
 	dir := t.TempDir()
 	check(t, os.CopyFS(dir, os.DirFS(assembly)))

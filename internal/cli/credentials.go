@@ -134,7 +134,7 @@ func (s *session) keep(fresh aws.Credentials) aws.Credentials {
 func (s *session) Renew(ctx context.Context) {
 	s.mu.Lock()
 	if time.Since(s.got) > time.Minute {
-		// Update the time now, so that concurrent callers do not each start a renewal.
+		// Update s.got before the renewal, so that concurrent callers do not each start a renewal.
 		s.got = time.Now()
 		s.cache.Invalidate()
 	}

@@ -53,7 +53,7 @@ func watch(t *testing.T, environ []string, args ...string) *terminal {
 	return watchOn(t, aws, environ, args...)
 }
 
-// watchOn is watch with an existing sandbox.
+// watchOn is like [watch], but runs the command against an existing sandbox.
 func watchOn(t *testing.T, aws *sandbox.Sandbox, environ []string, args ...string) *terminal {
 	t.Helper()
 	w := &terminal{t: t, aws: aws, over: make(chan struct{}), news: make(chan struct{}), vt: vt10x.New(vt10x.WithSize(100, 20))}

@@ -42,8 +42,8 @@ func (s *step) revision(ctx context.Context) engine.Revision {
 	origin.RunURL, origin.RepositoryID, origin.BehaviorVersion = s.runURL(), s.caller().Origin.RepositoryID, s.in.BehaviorVersion
 	var warned sync.Map // deployed commits that have already caused a warning
 	return engine.Revision{Origin: origin, MayFollow: func(ctx context.Context, stack string, deployed state.Deployment) error {
-		// The user asked for an older commit, and checkStack has verified that it was deployed
-		// before.
+		// The user asked for an older commit, and checkStack has verified that the commit was
+		// deployed before, so skip the check of commit order.
 		if s.in.EarlierCommit != "" {
 			return nil
 		}

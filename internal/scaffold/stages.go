@@ -110,8 +110,8 @@ func (p project) accountsOf(app *assembly.Assembly, patterns []string) ([]string
 	if err != nil {
 		return nil, err
 	}
-	// A state bucket that cdk.json names is in the first account, so every stage then needs that
-	// account.
+	// If cdk.json names a state bucket, that bucket is in the first configured account, so every
+	// stage needs that account.
 	used := map[string]bool{all[0]: p.opt.StateBucket != ""}
 	for _, s := range stacks {
 		account := cmp.Or(s.AccountID, all[0])

@@ -127,8 +127,8 @@ func (s *Stack) Cause() Cause { return Cause(s.cause.Load()) }
 // SetCause changes the stack's Cause, for example when a deploy starts to roll back.
 func (s *Stack) SetCause(c Cause) { s.cause.Store(int32(c)) }
 
-// MarkSucceeded records that the deploy is final. It has no effect on a nested
-// stack, which is still rolled back if its parent fails.
+// MarkSucceeded records that the deploy has succeeded and can no longer be rolled back. It has no
+// effect on a nested stack, which is still rolled back if its parent fails.
 func (s *Stack) MarkSucceeded() { s.succeeded.Store(s.Parent == nil) }
 
 // Succeeded reports whether the deploy can no longer be rolled back.

@@ -48,8 +48,8 @@ func (l *Loop) destroyOrphanedStacks(ctx context.Context) error {
 			continue
 		}
 		_, hasRows, err := checkpoint.Contents(ctx, l.stack.Run.Store, l.stack.Target.Name+"~"+o.LogicalID, l.stack.Target.Region)
-		// A nested stack whose state lists more than retained resources was itself retained, and
-		// keeps its state file.
+		// If the nested stack's state still manages resources, the rollback retained the whole
+		// nested stack, so keep its state file.
 		if err == nil && !hasRows {
 			err = l.executor.Apply(ctx, step.DestroyOrphanedStack{LogicalID: o.LogicalID}).Err
 		}

@@ -60,10 +60,10 @@ type Disposal int
 const (
 	Skip   Disposal = iota // no action
 	Delete                 // the resource is deleted
-	Forget                 // it is removed from state, because it has another owner
-	Retain                 // it is removed from state and reported as retained
-	Spare                  // like Retain, but it stays in state until a destroy deletes the state file
-	Orphan                 // like Retain, but state lists it so that a later deploy can readopt it
+	Forget                 // the resource is removed from state, because it has another owner
+	Retain                 // the resource is removed from state and reported as retained
+	Spare                  // like Retain, but the entry stays until a destroy deletes the state file
+	Orphan                 // like Retain, but listed in state so that a later deploy can adopt it again
 )
 
 // A Decision is the choice of a [Policy] for one resource. The zero value leaves the resource

@@ -25,8 +25,10 @@ import (
 // A destroyer takes one top-level or nested stack through a destroy.
 type destroyer struct {
 	stack        *stack
-	stateDeleted func()        // called once the state file is deleted; may be nil
-	consented    *state.Record // the state shown at the confirmation prompt; nil without a prompt
+	stateDeleted func() // called once the state file is deleted; may be nil
+	// consented is the stack's state as it was shown when the user confirmed the destroy. It is nil
+	// if there was no prompt.
+	consented *state.Record
 }
 
 // destroy locks the stack, deletes its resources and state, and releases the lock.
@@ -92,7 +94,8 @@ func (d *destroyer) confirm(ctx context.Context, r checkpoint.Reading) (checkpoi
 		return r, err
 	}
 	s.settler.ReportUnresolved()
-	// Do not report resources that are still starting, because they are about to be deleted.
+	// Do not tell the user about resources that may not be ready yet, because they are about to be
+	// deleted.
 	s.report.Edit(func(res *result.Stack) { res.Unawaited = nil })
 
 	// A stack without a state file may still have other objects to clean up, such as pending
@@ -151,8 +154,8 @@ func (d *destroyer) cleanUpAbsent(ctx context.Context, present state.Presence) e
 
 func (d *destroyer) mayHaveImporters(record *state.Record) bool {
 	nested := d.stack.parent != nil
-	// A nested stack needs its own check only if a deploy removes it. In a destroy, the check of
-	// the top-level stack's importers covers it.
+	// A nested stack needs its own check for stacks that import its exports only if a deploy
+	// removes it. In a destroy, the check of the top-level stack's importers covers it.
 	if record == nil || nested && d.stack.session.selected == nil {
 		return false
 	}

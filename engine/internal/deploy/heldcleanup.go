@@ -34,7 +34,7 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 		}
 		if j := jobs[targets[i]]; j.held != nil {
 			d := j.held
-			// Clearing held ends the recursion if two stacks wait for each other.
+			// Clear j.held first, so that the recursion ends if two stacks wait for each other.
 			j.held = nil
 			awaited := slices.DeleteFunc(slices.Clone(d.hold.awaited), func(c refgraph.Stack) bool {
 				return complete(c) && !d.mayHaveReadOldOutputs(ctx, targets[slices.Index(nodes, c)], c)
@@ -50,8 +50,9 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 		}
 		return results[i].Outcome == result.Success || results[i].Outcome == result.NoChange
 	}
-	// The loop adds every result again. The run's overall outcome stays correct, because a stack's
-	// outcome can only have become worse.
+	// Clear the stack results, because the loop below adds each again after that stack's cleanup.
+	// The run's overall outcome stays correct, because a stack's outcome can only have become
+	// worse.
 	res.Stacks = nil
 	for i, node := range nodes {
 		complete(node)

@@ -23,10 +23,15 @@ import (
 type purpose int
 
 const (
-	forDryRun   purpose = iota // stops at the same errors as a real deploy
-	forApproval                // plans every stack, without start and finish events
-	forDiff                    // plans every stack, even from partly unreadable state
-	forRefusals                // plans every stack, without any event
+	// forDryRun stops at the same errors as a real deploy.
+	forDryRun purpose = iota
+	// forApproval plans every stack, without emitting the events for a stack's start and finish.
+	forApproval
+	// forDiff plans every stack, even if part of its state cannot be read.
+	forDiff
+	// forRefusals plans every stack to find the changes that a deploy would refuse. It emits no
+	// progress events.
+	forRefusals
 )
 
 // A preview plans stacks without locking or writing anything. Each plan assumes that
@@ -34,10 +39,12 @@ const (
 type preview struct {
 	purpose       purpose
 	failOnRefusal bool
-	awaitNames    bool // wait for a taken name to become free; see precheck.Options.Await
+	// awaitNames makes the plan's checks wait for a resource name that is in use to become free;
+	// see precheck.Options.Await.
+	awaitNames bool
 
 	mu        sync.Mutex
-	proposals map[string]*proposal // by target key
+	proposals map[string]*proposal // each stack's plan, by [app.Target.Key]
 }
 
 // previewAll adds the plans of all stacks to res and returns them by target key.

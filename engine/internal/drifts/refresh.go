@@ -22,7 +22,7 @@ type RefreshOptions struct {
 // A Refresh is the result of refreshing one resource's drift baseline.
 type Refresh string
 
-// The results of a refresh.
+// The results of refreshing a resource's drift baseline.
 const (
 	Refreshed      Refresh = "refreshed"  // the baseline was replaced
 	RefreshSame    Refresh = "unchanged"  // the baseline was up to date

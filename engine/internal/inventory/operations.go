@@ -62,7 +62,8 @@ func (t Failed) apply(v *Inventory) {
 	}
 }
 
-// FailureUndone removes a failed operation whose effects have been reverted.
+// FailureUndone removes a failed operation from this run's list of operations, once its effects
+// have been reverted.
 type FailureUndone struct{ Op *state.Operation }
 
 func (t FailureUndone) apply(v *Inventory) {

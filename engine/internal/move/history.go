@@ -25,9 +25,9 @@ func Earlier(r *state.Record, logicalID string) (all []plan.Location) {
 	return all
 }
 
-// earlier is like [Earlier], but also follows the movedTo entries of other stacks backwards. That
-// finds the full history in state from older releases, which stored only the last move with the
-// resource itself.
+// earlier returns the previous locations of the resource at l. Unlike [Earlier], it also follows
+// the movedTo entries in other stacks' state backwards. That is needed for state from older
+// releases, which stored only the last move with the resource itself.
 func (r Records) earlier(l plan.Location) []plan.Location {
 	trail := append([]plan.Location{l}, Earlier(r[l.Stack], l.LogicalID)...)
 	for {

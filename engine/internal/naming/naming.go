@@ -111,8 +111,8 @@ func (r Resource) Next(previous Suffix) Suffix {
 	return Suffix(hex.EncodeToString(sum[:suffixLength/2]))
 }
 
-// FirstFree returns the first suffix that none of the physical IDs uses. It tries start, then
-// Next(start), and so on.
+// FirstFree returns the first suffix for r's generated name that none of the physical IDs uses. It
+// tries start, then Next(start), and so on.
 func (r Resource) FirstFree(start Suffix, ids []string) Suffix {
 	var used []Suffix
 	for _, id := range ids {

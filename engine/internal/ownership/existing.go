@@ -56,8 +56,9 @@ func (p *Prover) findAdoptable(ctx context.Context, c *plan.Change, driver *prov
 			return staterow.WithoutShared(row, nil)
 		}
 	case c.Action == plan.Update:
-	// Skip the lookup for a type such as a Lambda version if the stack already has a version of the
-	// function. The create could only return the latest version, which is then in state.
+	// Look for an existing resource that the create would return. For a type such as a Lambda
+	// version, skip the lookup if the stack already has a version of the function: the create could
+	// only return the latest version, which is then in state.
 	case res.Latest == nil || siblings == nil:
 		row.PhysicalID, err = driver.Duplicate(ctx, req)
 	}

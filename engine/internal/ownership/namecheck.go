@@ -47,8 +47,8 @@ type nameCheck struct {
 func (n *Names) StartChecks(ctx context.Context) { n.startChecks(ctx, n.chooseSuffixes(nil, nil)) }
 
 // Revise chooses the generated names again, now considering earlier runs' creates and the retained
-// resources, and repeats the lookups if a name changes. That is rare, so [Names.StartChecks] does
-// not wait for those two lists to be read.
+// resources, and repeats the lookups if a name changes. Names rarely change, so [Names.StartChecks]
+// starts the lookups without waiting for that information.
 func (n *Names) Revise(ctx context.Context, retained []state.Kept) {
 	suffixes := n.chooseSuffixes(n.stack.Inventory.EarlierCreates(), retained)
 	if !maps.Equal(suffixes, n.suffixes) {
@@ -56,8 +56,8 @@ func (n *Names) Revise(ctx context.Context, retained []state.Kept) {
 	}
 }
 
-// Recheck looks up the generated names again, because a name may have been taken while the caller
-// was waiting.
+// Recheck checks again that the generated names are free. Call it after a wait, during which
+// another create may have taken a name.
 func (n *Names) Recheck(ctx context.Context) {
 	if len(n.checks.byID) > 0 {
 		n.startChecks(ctx, n.suffixes)
@@ -84,7 +84,8 @@ func (n *Names) isFree(logicalID string) bool {
 // isSlow reports whether the lookups of a type take more than one round trip.
 func (n *Names) isSlow(typ string) bool { return slices.Contains(n.checks.queued, typ) }
 
-// checkedName returns the name that is looked up for a create, or "".
+// checkedName returns the generated name that is checked for conflicts before logicalID is created,
+// or "" if there is no such check.
 func (n *Names) checkedName(logicalID string) string {
 	if check := n.checks.byID[logicalID]; check != nil {
 		return check.request.Name
@@ -269,7 +270,8 @@ func (n *Names) awaitDeletion(ctx context.Context, req *provider.Request, holder
 	return false
 }
 
-// chooseNextName chooses and checks the next generated name for a create.
+// chooseNextName gives a create the generated name with the next suffix, because another account
+// owns the current name. It returns an error if the new name cannot be used either.
 func (n *Names) chooseNextName(ctx context.Context, req *provider.Request) error {
 	r, check := n.Namer(req.LogicalID, req.Type, req.Properties), n.checks.byID[req.LogicalID]
 	n.mu.Lock()

@@ -31,8 +31,8 @@ type Prover struct {
 	holders *holderCache
 }
 
-// New returns the Prover of a client's stack. peers may be nil: a nested stack then
-// shares its parent's, and any other stack gets its own.
+// New returns the Prover of a client's stack. peers may be nil: a nested stack then shares its
+// parent's [Peers], and any other stack gets a new Peers.
 func New(client *cloud.Client, peers *Peers, parent *Prover) *Prover {
 	switch {
 	case peers != nil:
@@ -72,8 +72,9 @@ type Planner interface {
 	BindTemplate(context.Context) (*template.Scope, error)
 }
 
-// SetPlanner lets the [Finder] evaluate the template when it searches for the result of a create.
-// Without a planner it uses only literal properties. Call SetPlanner before any step runs.
+// SetPlanner lets the [Finder] evaluate the template when it searches for the resource that a
+// create produced. Without a planner, the Finder uses only literal properties. Call SetPlanner
+// before any step runs.
 func (p *Prover) SetPlanner(planner Planner) { p.Finder.planner = planner }
 
 // Enroll makes the stack's resources and current plan visible to the other stacks of the run.
@@ -98,7 +99,8 @@ func (p *Prover) RowsToDelete() map[string]*state.Resource {
 	return rows
 }
 
-// currentPlan is the plan shared by the parts of a Prover. It is empty until it is set.
+// currentPlan holds the stack's plan, which a [Prover] shares with its components, such as [Names]
+// and [Finder]. It is empty until SetDesired is called.
 type currentPlan struct{ value atomic.Pointer[app.Desired] }
 
 func (p *currentPlan) get() *app.Desired {

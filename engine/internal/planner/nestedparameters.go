@@ -32,8 +32,9 @@ func (p *Plan) NestedTarget(logicalID string, properties *value.Object, masked [
 			child.Withheld[name] = sources
 			continue
 		}
-		// If the old and new values are both masks and use no NoEcho parameter passed to this run,
-		// the value is a secret attribute that has not changed.
+		// A secret's value is masked, so it cannot be compared. If the old and new values are both
+		// masks, and the new value uses no NoEcho parameter passed to this run, it is a resource's
+		// secret attribute that has not changed.
 		same := parameters[name] == secret.Masked && before[name] == secret.Masked && len(suppliedSecrets(p.target, v)) == 0
 		if !same && (slices.Contains(hidden, name) || before[name] != parameters[name]) {
 			child.Renewed = append(child.Renewed, name)
@@ -42,7 +43,8 @@ func (p *Plan) NestedTarget(logicalID string, properties *value.Object, masked [
 	return child, nil
 }
 
-// previewTarget is NestedTarget for a planned change with unknown parameters.
+// previewTarget is like [Plan.NestedTarget], but for use during planning, when the nested stack
+// parameters listed in unknown have no final value yet.
 func (p *Plan) previewTarget(c *plan.Change, row *state.Resource, unknown []string) (*app.Target, error) {
 	known := &value.Object{}
 	for name, v := range c.Desired.Object("Parameters").All() {

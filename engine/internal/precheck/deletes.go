@@ -25,7 +25,8 @@ func (s *pass) checkDelete(ctx context.Context, r *resource) {
 		return
 	}
 	if r.Gone() && staterow.IsUpsert(router, r.row) && s.mayDeclare(probe.Reference{Type: typ, Name: state.NameIn(typ, r.PhysicalID)}) {
-		// A resource of the run may take this one over by name, in which case it is not deleted.
+		// Another resource in this run may declare the same name and adopt this resource, which is
+		// then not deleted.
 		return
 	}
 	const keep = "; to keep it, with the removal policy RETAIN"

@@ -26,7 +26,7 @@ func (r *Repairer) MayCascade(row *state.Resource, typ string) bool {
 	switch {
 	case restype.IsCustom(row.ResourceType), row.ResourceType == restype.NestedStack, row.ProvisionedBy == state.ByCloudFormation:
 		return false
-	case row.Off != nil: // already recorded as detached, so it will be reattached
+	case row.Off != nil: // state marks the resource as detached, so it will be reattached
 		return false
 	case restype.Service(row.ResourceType) != restype.Service(typ):
 		return restype.AttachesAcrossServices(row.ResourceType)

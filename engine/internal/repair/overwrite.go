@@ -33,7 +33,9 @@ func (r *Repairer) RecordOverwrites() {
 			continue
 		}
 		for _, id := range r.Sharers(op.LogicalID, row, nil) {
-			if r.stack.AsRead().Row(id) != nil { // a resource that is also new in this run has no earlier content to restore
+			// Skip a logical ID that is also new in this run, because it has no earlier properties
+			// to restore.
+			if r.stack.AsRead().Row(id) != nil {
 				r.RecordOverwrite(id, row)
 			}
 		}
@@ -104,8 +106,9 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 		case inFamily(r.stack, c.Stack):
 			err = r.restoreSharedResource(ctx, logicalID, row, c)
 		case r.rollingBack():
-			// The resource of an unrelated stack is restored only in a rollback. By the time a later
-			// deploy removes this logical ID, that stack may have been deployed again.
+			// The other stack is outside this top-level stack, so its resource is restored only in
+			// a rollback. By the time a later deploy removes this logical ID, that stack may have
+			// been deployed again.
 			err = r.restoreInUnrelatedStack(ctx, logicalID, row, c)
 		}
 		if err != nil {
@@ -119,8 +122,9 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 // write an AWS resource that it shares with another logical ID. That cannot be known for sure,
 // because an interrupted run does not record which create came last.
 //
-// NoEcho values cannot be sent again. For a resource that has them, the result is therefore true
-// only in a rollback, or if no deploy that contains the resource has succeeded.
+// State stores only masks for NoEcho values, so they cannot be sent again. For a resource that has
+// them, the result is therefore true only in a rollback, or if no deploy that contains the resource
+// has succeeded.
 func (r *Repairer) mayHaveOverwritten(ctx context.Context, logicalID string, row *state.Resource) bool {
 	if !staterow.IsUpsert(r.router, row) || row.DeleteSent != 0 || r.stack.Top().Inventory.Emptying() {
 		return false
@@ -186,8 +190,9 @@ func (r *Repairer) restoreInUnrelatedStack(ctx context.Context, logicalID string
 	return r.restoreSharedResource(ctx, logicalID, removed, c)
 }
 
-// rereadSharedEntry reads the state of the other stack that c names and returns its entry for the
-// shared resource, or nil if it no longer has one. It fails if that stack is locked.
+// rereadSharedEntry reads again the state of another stack, c.Stack, that manages the same AWS
+// resource as this stack. It returns that stack's entry for the resource, or nil if the entry is
+// gone. It fails if that stack is locked.
 func rereadSharedEntry(ctx context.Context, store *state.Store, c ownership.Claim) (*state.Resource, error) {
 	stack := store.Stack(c.Stack, c.Region)
 	if lock, err := stack.Peek(ctx); err != nil {
@@ -212,8 +217,8 @@ func (r *Repairer) restoreSharedResource(ctx context.Context, logicalID string, 
 	}
 	previous, kept := onCommonTargets(removed, c.Row)
 	// When a resource moves to another stack, keep its inline entries, such as a role's Policies.
-	// That stack may declare them as standalone resources, which restoreStandalone cannot see and
-	// so could not restore.
+	// The new stack may declare them as separate resources, such as an AWS::IAM::Policy, which
+	// restoreStandalone cannot see and so could not restore.
 	for _, form := range restype.InlineForms {
 		if c.Stack != r.stack.Target.Name && !r.rollingBack() && form.Host == removed.ResourceType &&
 			previous.Has(form.List) && !value.Equal(previous.Value(form.List), kept.Properties.Value(form.List)) {

@@ -15,8 +15,8 @@ import (
 
 const becauseLive = "because it may hold data written while the release was live"
 
-// loadLiveFlag treats every run in the journal as having served traffic if any one has, because a
-// single plan rolls them all back.
+// loadLiveFlag marks every deploy in the rollback journal as having served traffic if any one of
+// them has, because a single plan rolls them all back.
 func (s *Stack) loadLiveFlag(journal *state.Journal) {
 	if slices.ContainsFunc(journal.Segments, func(segment *state.Segment) bool { return segment.Live }) {
 		s.stack.Journal.SetLive()
@@ -42,8 +42,9 @@ func (g *goal) keepLiveStores() (ids []string) {
 	return ids
 }
 
-// retainLiveReplacement handles a replacement data store that is left in AWS because it has served
-// traffic. It keeps the store's dependencies, and returns a run.SkipError that tells the user.
+// retainLiveReplacement handles a data store that the deploy created as a replacement, and that the
+// rollback leaves in AWS because it has served traffic. It keeps the store's dependencies, and
+// returns a run.SkipError that tells the user.
 func (g *goal) retainLiveReplacement(op *state.Operation, row *state.Resource) error {
 	g.progress.keepResourcesUsedBy(op, true, row.Dependencies...)
 	return &run.SkipError{

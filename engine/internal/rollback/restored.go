@@ -104,8 +104,9 @@ func (r *restored) rebase(op *state.Operation) *state.Operation {
 	return &next
 }
 
-// rebaseInPlace is like rebase, but returns op unchanged if a substitution would change an
-// immutable property.
+// rebaseInPlace is like rebase, which updates op's previous properties to the current IDs and
+// attributes of their dependencies. It returns op unchanged if that would change an immutable
+// property.
 func (r *restored) rebaseInPlace(router *provider.Router, op *state.Operation) *state.Operation {
 	fixed := func(op *state.Operation) *value.Object {
 		return restype.FixedProperties(router, op.ResourceType, op.Previous.Properties)

@@ -99,7 +99,8 @@ type Window interface {
 	Draining() <-chan struct{}
 	// Interrupted reports whether Draining is closed.
 	Interrupted() bool
-	// Seal declares that no call is in progress any more.
+	// Seal ends the draining phase of a shutdown, by declaring that no API call is in progress any
+	// more.
 	Seal()
 	// Context returns the context for calls whose response must not be lost during a shutdown, such
 	// as a create. Interruptible is for calls that are safe to abandon, such as reads. Cleanup is

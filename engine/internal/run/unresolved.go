@@ -26,8 +26,8 @@ type UnresolvedError struct {
 	// Void is set if the stack's state was removed, or the stack exported to CloudFormation, after
 	// the operation was sent.
 	Void     bool
-	Found    string // id of the created resource; "" if unknown
-	Recorded string // id of the resource being replaced; "" for none
+	Found    string // physical ID of the created resource; "" if unknown
+	Recorded string // physical ID of the resource being replaced; "" for none
 	// Disputed is the physical ID of the resource that was being deleted, if someone else may since
 	// have created a resource with the same ID.
 	Disputed string

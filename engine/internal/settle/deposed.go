@@ -36,8 +36,9 @@ func (s *Settler) Survives(ctx context.Context, in inventory.Instance) (bool, er
 	return err == nil && s.Prover().Claims.RecordedBy(stacks, in.Row) == "", err
 }
 
-// foundByName reports whether a lookup by name finds the resource, and it has not been recreated by
-// someone else. Unlike a full read, the lookup needs only the permissions of a deploy.
+// foundByName reports whether a lookup by name finds the original resource, and not one that
+// someone else has since created under that name. Unlike a full read, the lookup needs only the
+// permissions of a deploy.
 func (s *Settler) foundByName(ctx context.Context, in inventory.Instance) bool {
 	if !staterow.IsUpsert(s.Cloud().Router(), in.Row) {
 		return false

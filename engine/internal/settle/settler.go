@@ -69,7 +69,7 @@ func (s *Settler) Prover() *ownership.Prover { return s.repairer.Prover() }
 // Cloud returns the stack's client.
 func (s *Settler) Cloud() *cloud.Client { return s.repairer.Cloud() }
 
-// Stack returns the stack.
+// Stack returns the stack whose pending operations s handles.
 func (s *Settler) Stack() *checkpoint.Stack { return s.stack }
 
 // ETagBefore returns the ETag that the state file had before [Settler.Settle] saved the outcomes of
@@ -161,7 +161,8 @@ func (s *Settler) Reload(ctx context.Context, r checkpoint.Reading, mode Mode) (
 	if err != nil || s.stack.Pending.Loaded() {
 		return r, err
 	}
-	// The create-token ledger in memory is as outdated as the state that was read with it.
+	// Discard the in-memory view of the create-token ledger, because it is based on the outdated
+	// state.
 	s.stack.Ledger.Untrack()
 	return s.Settle(ctx, r, mode)
 }

@@ -11,8 +11,8 @@ import (
 // policies, so both the old and the new policies count as allowed until a deploy succeeds.
 type contents struct {
 	items int
-	// name is the letter of the [variant] that the resource was created with, which determines its
-	// name.
+	// name is the first letter of the [variant] that the resource was created with. That letter
+	// determines the resource's physical name.
 	name byte
 	// locations lists every Stack.LogicalID that the resource has had, ending with the current one.
 	locations []string
@@ -87,8 +87,8 @@ func (m *team) noteIntent(a action) {
 			c.allow(s)
 			c.superseded = c.superseded || s.variant[0] != c.name && a.option("broken") != topStack(s.location)
 		} else if m.adoptedByName(r) && s.variant != "" && s.variant[0] == c.name {
-			// The queue's new logical ID may adopt it by name, and the policy declared there then
-			// applies.
+			// The app declares the same queue name under a new logical ID, which may adopt the
+			// queue. The DeletionPolicy of that declaration then applies.
 			c.retainable = c.retainable || s.deletionPolicy != "Delete"
 		}
 	}

@@ -32,7 +32,7 @@ const (
 // A world is the environment of one test case: the simulated AWS account, the commands that have
 // run in it, and the first violation of an invariant.
 type world struct {
-	newest bool // the sequence uses the newest behavior version
+	newest bool // deploys use the newest behavior version
 	t      *testing.T
 	dir    string // the directory of the cloud assembly
 	timing int
@@ -49,7 +49,7 @@ type world struct {
 	violation  *violation
 	alarm      alarm
 	trace      []string
-	team       *team          // nil unless a history is played
+	team       *team          // nil unless the test runs a [history]
 	counts     map[string]int // statistics that are logged after all seeds have run
 }
 
@@ -257,7 +257,7 @@ func (w *world) unlock(p *process, ended time.Time) {
 	}
 }
 
-// apply lets a call take effect.
+// apply makes an API call take effect in the simulated AWS account.
 func (w *world) apply(p *process, c call) *answer {
 	w.cloud.syncCloudControl()
 	if c.class == change {

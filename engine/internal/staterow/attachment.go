@@ -58,8 +58,8 @@ func SharesTarget(row, other *state.Resource) bool {
 	})
 }
 
-// SharesOn reports whether other attaches the same item as row, such as a policy of the same name,
-// to target. property is the list to search, such as Roles.
+// SharesOn reports whether the resource other attaches the same item to target as row does, such as
+// a policy of the same name to a role. property names the list of targets, such as Roles.
 func SharesOn(row, other *state.Resource, property string, target any) bool {
 	spread, _ := restype.SpreadOf(row.ResourceType)
 	return other.ResourceType == row.ResourceType && other.Properties.String(spread.Key) == row.Properties.String(spread.Key) &&

@@ -99,8 +99,8 @@ func (s createSender) resend(ctx context.Context) (provider.Created, error) {
 	}
 	if provider.HasCode(err, TokenConflict) {
 		switch failed, err := control.FailedSince(ctx, req, s.firstSent()); {
-		// Do not return err itself, because the request token in it may belong to a different
-		// request.
+		// Do not return err itself. FailedSince waits for all creates of the type, so the request
+		// token in err may belong to a different request.
 		case run.Cancelled(err):
 			return provider.Created{}, errors.Join(run.ErrNotStarted, provider.ErrDraining)
 		case failed:
@@ -150,9 +150,9 @@ func (s createSender) withNewToken(ctx context.Context) (provider.Created, error
 	return s.call.create(ctx, s.provider, req)
 }
 
-// withNextName creates a bucket under the next generated name, because another account owns the
-// first. The lookup before the create cannot detect that, because HeadBucket returns 403 both for
-// another account's bucket and for a missing permission.
+// withNextName retries an S3 bucket's create under the next generated name, because another account
+// owns the first name. The lookup before the create cannot detect that, because HeadBucket returns
+// 403 both for another account's bucket and for a missing permission.
 func (s createSender) withNextName(ctx context.Context, collision error) (provider.Created, error) {
 	req := s.step.Request
 	if err := s.x.prover.Intents.UseNextName(ctx, s.step.Change, req); err != nil {

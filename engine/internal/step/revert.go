@@ -61,8 +61,8 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		restored.Attributes, restored.NoEchoAttributes, restored.Off = row.Attributes, row.NoEchoAttributes, row.Off
 		x.stack.Commit(inventory.Recorded{LogicalID: id, Row: restored})
 		return out
-	// The update completed an unfinished create. Do not go back to that create's properties,
-	// because they may be why it failed.
+	// The update being rolled back completed an earlier run's unfinished create. Do not go back to
+	// that create's properties, because they may be why the create failed.
 	case staterow.Begun(x.router, op.Previous) != nil:
 		x.notice(id, op.ResourceType, row.PhysicalID, "left unchanged: the deploy resumed a create that an earlier run started")
 		return out
@@ -107,8 +107,8 @@ func (s Revert) send(ctx context.Context, x *Executor, effects SideEffects, deci
 		ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Properties: previous.Properties,
 		ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy, Dependencies: previous.Dependencies,
 	}
-	// Describe the original failed update in the pending operation, so that its values are not lost
-	// if this revert is interrupted.
+	// If the update being reverted had failed, AWS may have some of its property values. Store them
+	// in the pending operation, so that they are not forgotten if this revert is interrupted.
 	if s.Unsure {
 		entry.Previous, entry.Properties, entry.Sent = previous, row.Properties, previous.Properties
 	}

@@ -75,8 +75,8 @@ func (x *Executor) dropDeletedWithSameName(ctx context.Context, req *provider.Re
 			req.Name == "" || x.prover.Names.Current(in.LogicalID, row).Value != req.Name {
 			continue
 		}
-		// Successor and Exists each miss the resources of some types, so the resource counts as
-		// deleted only if neither finds it.
+		// Neither prover.Successor nor prover.Exists can look up every resource type, so the
+		// resource counts as deleted only if neither finds it.
 		if holder, _, err := x.prover.Successor(ctx, x.cloud.Request(in.LogicalID, req.Type), row, in.Since); holder != nil || err != nil {
 			continue
 		}

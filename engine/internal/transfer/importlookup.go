@@ -28,7 +28,8 @@ type liveResource struct {
 	properties *value.Object // nil if only existence was checked
 }
 
-// locate finds a resource by the given ID, its name or a unique key.
+// locate finds the AWS resource to import for r, by the physical ID that was given for it, by its
+// name or by a unique key.
 func (i *importer) locate(ctx context.Context, r *template.Resource, req *provider.Request, decision provider.Decision) (liveResource, error) {
 	given, named := i.requested[r.LogicalID]
 	// A custom resource or similar type cannot be read from AWS, so use the physical ID that
@@ -235,7 +236,8 @@ func sameName(a, b string) bool {
 	return ok && (before == "" || strings.ContainsAny(before[len(before)-1:], ":/|"))
 }
 
-// primaryID converts an ARN to the type's primary identifier, if that differs.
+// primaryID converts an ARN to the resource's primary identifier, for types whose schema identifies
+// a resource by something other than its ARN.
 func primaryID(typ, id string, properties *value.Object) string {
 	t, ok := schema.Lookup(typ)
 	if !ok || !strings.HasPrefix(id, "arn:") || len(t.PrimaryIdentifier) != 1 {

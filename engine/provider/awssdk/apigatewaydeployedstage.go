@@ -141,7 +141,8 @@ func isCredential(name, text string) bool {
 	return secrets.Discreet(assignment) != assignment
 }
 
-// stageProperties converts a live stage to the input of stagePatch.
+// stageProperties converts a GetStage response to CloudFormation properties, the form that
+// stagePatch takes.
 func stageProperties(live *apigateway.GetStageOutput) *value.Object {
 	shape, _ := schema.Lookup("AWS::ApiGateway::Stage")
 	properties := provider.Unbind(live, shape, provider.Skip("MethodSettings", "Tags"),

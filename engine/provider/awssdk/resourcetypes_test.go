@@ -44,8 +44,8 @@ change, which [overwrites drift](drift.md#deploying-over-drift).
 // If a provider accepted a property without sending it to AWS, the user's setting would be silently
 // ignored. This test also generates docs/resource-types.md.
 func TestEveryPropertyIsSent(t *testing.T) {
-	// recentlyAdded counts the unsupported properties of the most used types that AWS added after
-	// their providers were written.
+	// recentlyAdded counts the properties that are unsupported because AWS added them after the
+	// provider was written. Only the types in mostUsed count.
 	recentlyAdded := 0
 	rec := startRecorder(t)
 	all := Resources()

@@ -147,8 +147,8 @@ func reuseTopic(ctx context.Context, r *provider.Request, refusal error) (provid
 		return provider.Created{}, errCreatedConcurrently(refusal)
 	}
 	if h.Tags[provider.OwnerTagKey] == "" {
-		// The existing topic has no ownership tag, which may be the only difference. Repeat the
-		// create without that tag.
+		// The existing topic has no ownership tag, which may be the only reason that CreateTopic
+		// failed. Repeat the create without that tag.
 		in, err := createTopicInput.Input(r)
 		if err != nil {
 			return provider.Created{}, err

@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Commonly referenced attributes are in each type's model or derived from it.
+// Each commonly used Fn::GetAtt attribute is either returned by a Cloud Control read or computed by
+// the provider.
 func TestCommonAttributesAreAvailable(t *testing.T) {
 	stack := provider.Stack{Name: "Shop", Region: region, AccountID: "123456789012", Partition: "aws"}
 	for typeName, names := range map[string]string{

@@ -35,8 +35,8 @@ type Options struct {
 	// Recorded, if set, reports whether the stack's state has a resource with this type and
 	// identifier. Cleanup after a failed create never deletes such a resource.
 	Recorded func(stack provider.Stack, typeName, identifier string) bool
-	// Timeout returns how long a request of an earlier run may take, by resource
-	// type. The default, and the minimum, is [Limit].
+	// Timeout returns how long to wait for a Cloud Control request that an earlier run started, by
+	// resource type. The default, and the minimum, is [Limit].
 	Timeout func(typeName string) time.Duration
 	// DeleteDirectly returns a function that deletes a resource of the type through the service's
 	// own API, or nil. It is the fallback when Cloud Control's delete handler fails.
@@ -184,7 +184,7 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 	return provider.Deleted{}, err
 }
 
-// Read returns the resource's model.
+// Read returns the resource's current properties, as Cloud Control reports them.
 func (p *Provider) Read(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	props, err := read(ctx, r, Identifier(r))
 	if err != nil {

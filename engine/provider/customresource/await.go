@@ -22,7 +22,7 @@ type budget struct {
 	fallback *outcome
 }
 
-// An outcome is the result of a request.
+// An outcome is the result of a request to a custom resource's handler.
 type outcome struct {
 	answer *answer
 	err    error
@@ -50,8 +50,8 @@ func budgetOf(r *provider.Request, e event) (budget, error) {
 	return budget{limit: time.Duration(seconds) * time.Second, declared: true}, nil
 }
 
-// await polls the S3 object behind the ResponseURL until the handler has uploaded a valid response
-// to it.
+// await polls the S3 object behind the ResponseURL until the custom resource's handler has uploaded
+// a valid response to it.
 func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Sent, invoked *invocation, b budget) (*answer, error) {
 	start := time.Now()
 	end := start.Add(b.limit)
@@ -110,8 +110,8 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 			if b.fallback == nil {
 				return nil, p.openError(r, e, s, err)
 			}
-			// The run is stopping, but the function's own result is available. Read once more, and
-			// then fall back to that result.
+			// The run is stopping, but the Lambda function has already returned a result. Check
+			// once more for an uploaded response, and then fall back to that result.
 			end = time.Time{}
 		}
 		if !b.steady {
@@ -156,7 +156,7 @@ func (p *Provider) finish(ctx context.Context, r *provider.Request, e event, s S
 	return a, err
 }
 
-// drop cleans up a request that cannot have reached a handler.
+// drop cleans up after a custom resource request that cannot have reached its handler.
 func (p *Provider) drop(ctx context.Context, r *provider.Request, s Sent) {
 	p.deleteResponse(ctx, r, s)
 	p.reportUndelivered(s)
@@ -168,12 +168,13 @@ func (p *Provider) reportUndelivered(s Sent) {
 	}
 }
 
-// Discard deletes a request's response object. Call it once the request's outcome has been saved.
+// Discard deletes the S3 object that holds a custom resource handler's response to a request. Call
+// it once the request's outcome has been saved.
 func (p *Provider) Discard(ctx context.Context, r *provider.Request, s Sent) {
 	p.deleteResponse(ctx, r, s)
 }
 
-// deleteResponse deletes the response object, even if ctx is cancelled.
+// deleteResponse deletes the S3 object that holds the handler's response, even if ctx is cancelled.
 func (p *Provider) deleteResponse(ctx context.Context, r *provider.Request, s Sent) {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer stop()
@@ -186,8 +187,8 @@ func (p *Provider) openError(r *provider.Request, e event, s Sent, err error) er
 	return &OpenError{Sent: s, LogicalID: r.LogicalID, Type: r.Type, Request: e.requestType, Err: err}
 }
 
-// Settle waits for the response to a request of an earlier run. The response object is left for the
-// caller to delete, after it has recorded the outcome.
+// Settle waits for a custom resource handler's response to a request that an earlier run sent. The
+// caller must delete the response from S3 after it has recorded the outcome.
 func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType string, s Sent) (provider.Created, error) {
 	delay := 2 * time.Second
 	var unusable string

@@ -18,9 +18,9 @@ const createFailed = "AWSCDK::CustomResourceProviderFramework::CREATE_FAILED"
 // executionName matches valid Step Functions execution names.
 var executionName = regexp.MustCompile(`^[0-9A-Za-z_-]{1,80}$`)
 
-// framework simulates the CDK's provider framework with an isComplete handler. The function starts
-// a state machine execution named after the request and returns nothing. The state machine polls,
-// and finally uploads the response.
+// framework simulates the CDK's provider framework with an isComplete handler. The framework's
+// Lambda function starts a state machine execution named after the request and returns nothing. The
+// state machine polls, and finally uploads the response.
 func (w *world) framework(every time.Duration, polls int, onEvent func(e *value.Object) (id, fails string), end string) {
 	w.handle = func(e *value.Object) reply {
 		if name := e.String("RequestId"); !executionName.MatchString(name) {

@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// recycle forces a cold start with new credentials by changing the function's description. Failures
-// are only logged. Call restore once to revert the description.
+// recycle changes the description of a custom resource's Lambda function, to force a cold start
+// with new credentials. Failures are only logged. Call restore once to revert the description.
 func recycle(ctx context.Context, r *provider.Request, function string) (restore func()) {
 	failed := func(err error) func() {
 		notice(r, fmt.Sprintf("%s (%s): its handler could not be restarted: %v", r.LogicalID, r.Type, err))

@@ -144,7 +144,6 @@ func TestBucketSettingsRoundTrip(t *testing.T) {
 	want(t, "what is not implemented says so", err, "501 NotImplemented")
 }
 
-// A bucket accepts ACLs only without BucketOwnerEnforced.
 func TestBucketACLIsRejectedWhileOwnershipIsBucketOwnerEnforced(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")

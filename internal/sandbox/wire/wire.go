@@ -96,7 +96,7 @@ func FromForm(form url.Values) *Node {
 	return root
 }
 
-// Named returns the children with a name. "*" matches every name.
+// Named returns the children that have the given name. "*" matches every name.
 func (n *Node) Named(name string) []*Node {
 	var found []*Node
 	for _, child := range n.Children {

@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// An overlapClient is an HTTP client that releases the sandbox's held request once stack Made is
-// locked. The held request is the delete of stack Used's entry in the stack registry, so the test
-// passes only if the two destroys overlap.
+// An overlapClient is an HTTP client that checks that two destroys overlap. The sandbox blocks the
+// request that removes the stack "Used" from the stack registry, and this client unblocks it once
+// the stack "Made" is locked.
 type overlapClient struct{ cloud *sandbox.Sandbox }
 
 func (m overlapClient) Do(r *http.Request) (*http.Response, error) {

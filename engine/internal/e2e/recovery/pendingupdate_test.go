@@ -69,8 +69,8 @@ func TestCancelledCustomResourceUpdateResumesEvenIfPropertiesMatchState(t *testi
 			tt.cancel(s)
 			s.Respond(strings.Replace(enginetest.Succeeded, "thing-1", "thing-2", 1))
 			s.DeclareNoEcho(app)
-			// The handler's single response here answers the Delete of the replaced resource,
-			// thing-1.
+			// This deploy invokes the handler only to delete the replaced resource, thing-1, so one
+			// response is enough.
 			s.Want(deployWithResponses(s, engine.DeployOptions{}, false, enginetest.Succeeded), result.Success)
 			if s.WantSettled(); *s.IDOf("X") != "thing-2" {
 				t.Errorf("want physical ID thing-2\n%s", &s.Output)

@@ -45,7 +45,8 @@ func TestRetainedResourceOfNewNestedStackIsReadopted(t *testing.T) {
 	}
 	s.RemoveFault(fault)
 	app := string(enginetest.Must(os.ReadFile(filepath.Join(s.Dir, "Slow.template.json"))))
-	// Deploy a template without the nested stack before returning to the original.
+	// Deploy a template without the nested stack in between. The original template must still adopt
+	// the retained resource afterwards.
 	s.Write("Slow.template.json", enginetest.TopicTemplate)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Write("Slow.template.json", app)

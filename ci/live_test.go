@@ -32,7 +32,8 @@ func TestPausedTerminalDoesNotBlockProgressTable(t *testing.T) {
 		for range 1000 {
 			table.Begin(k, "AWS::SQS::Queue", "create", time.Now())
 			table.Note(k, "waiting")
-			synctest.Wait() // wait until the outlet has drawn the table or is blocked
+			// Wait until the output goroutine has drawn the table or is blocked.
+			synctest.Wait()
 			table.End(k, false)
 			o.stream(terminal).Write([]byte("done\n"))
 		}

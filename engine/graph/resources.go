@@ -13,7 +13,7 @@ import (
 type Resource struct {
 	LogicalID, Type string
 	DependsOn       []string      // the DependsOn attribute from the template
-	References      []string      // ids that its properties refer to
+	References      []string      // logical IDs that the resource's properties refer to
 	Properties      *value.Object // unevaluated; used to infer dependencies that the template omits
 }
 

@@ -28,8 +28,8 @@ func (e *Unroutable) Error() string {
 		e.LogicalID, e.Type, strings.Join(e.Properties, ", "), e.Reason)
 }
 
-// A PreflightError lists all routing and validation errors that block a deploy. It is returned
-// before any change.
+// A PreflightError lists all errors from choosing providers for resources and validating their
+// properties. They block a deploy, and are returned before any change.
 type PreflightError struct{ Faults []error }
 
 func (e *PreflightError) Error() string {
@@ -128,7 +128,8 @@ type migratingToSDK struct {
 
 func (p *migratingToSDK) Update(ctx context.Context, r *Request) (Updated, error) {
 	read := p.cloud.Read
-	// For an SDKOnly type, Cloud Control may be unable to read the resource.
+	// If Cloud Control must not manage the type (SDKOnly), it may also be unable to read the
+	// resource, so read through the SDK.
 	if p.res.SDKOnly != "" {
 		read = p.Driver.Read
 	}

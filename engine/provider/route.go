@@ -68,7 +68,7 @@ func NewRouter(o RouterOptions, cloud, custom Provider, own map[string]Provider,
 	return r
 }
 
-// A Want is a resource to be routed.
+// A Want describes a resource for which a [Router] is to choose a provider.
 type Want struct {
 	LogicalID, Type string
 	Properties      *value.Object // may hold intrinsic functions
@@ -89,7 +89,8 @@ type Want struct {
 type Decision struct {
 	// Provider is nil when the type needs none (CDK metadata).
 	Provider Provider
-	// Direct is set for a provider that must not be wrapped by Retrying.
+	// Direct is set if Provider must be called as it is, without the [Retrying] wrapper that
+	// retries failed operations.
 	Direct bool
 	Route  plan.Route
 	// Dropped lists the dotted paths of properties that the user allowed to be omitted. They are
@@ -167,8 +168,8 @@ func (r *Router) route(w Want) (Decision, error) {
 	case driver == nil:
 		d, err := r.toCloud(w, d, nil, typ)
 		if w.Exists && !onCloud {
-			// State says that the resource was created through the SDK, but there is no SDK
-			// provider for its type here, so another tool created it. Use Cloud Control, but leave
+			// State says that the resource was created through the SDK, but this program has no SDK
+			// provider for its type, so another tool created it. Use Cloud Control, but leave
 			// ProvisionedBy as it is, because it determines the format of the physical ID.
 			d.Route.ProvisionedBy = state.BySDK
 		}

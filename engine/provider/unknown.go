@@ -12,7 +12,8 @@ import (
 // Unknown lists the given properties that are undefined or read-only in the type's schema. Nested
 // properties are returned as dotted paths without list indexes.
 //
-// A nested property that is newer than the schema is accepted if a binding sends it.
+// A nested property that is newer than the schema is accepted if a [Binding] maps it to an SDK
+// input that is sent to AWS.
 func (d *Driver) Unknown(properties *value.Object) (paths []string) {
 	typ, ok := schema.Lookup(d.res.Type)
 	if !ok {
@@ -101,8 +102,9 @@ func drop(v any, path []string) {
 	}
 }
 
-// carries reports whether a binding sends the value at a path automatically. Custom conversion code
-// does not count, because it sends only the fields that it names.
+// carries reports whether any [Binding] of the type automatically copies the property at path into
+// its SDK input. Custom conversion code does not count, because it sends only the fields that it
+// names.
 func (r Resource) carries(path []string) bool {
 	for _, in := range r.inputsOf(path[0]) {
 		if in.untyped().carries(path) {
@@ -112,7 +114,8 @@ func (r Resource) carries(path []string) bool {
 	return false
 }
 
-// carries reports whether the binding sends the value at a path without custom conversion code.
+// carries reports whether m copies the property at path into its SDK input without custom
+// conversion code.
 func (m *mapping) carries(path []string) bool {
 	if !m.takesTop(path[0]) {
 		return false

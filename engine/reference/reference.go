@@ -65,8 +65,9 @@ func (e *Error) Error() string { return e.Doing + ": " + e.Err.Error() }
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// once calls ask once per key and shares the result between concurrent callers. It retries
-// throttling, and does not cache errors, which may be transient.
+// once calls ask once for each distinct question, which is the cache key, and shares the result
+// between concurrent callers. It retries throttling, and does not cache errors, which may be
+// transient.
 func (r *Resolver) once(ctx context.Context, question string, ask func() (any, bool, error)) (any, bool, error) {
 	r.mu.Lock()
 	a, ok := r.asked[question]

@@ -76,9 +76,11 @@ type Replacement int
 
 // The effects of changing a property, from least to most disruptive.
 const (
-	InPlace      Replacement = iota // the schema does not mark the property as create-only
-	MayReplace                      // conditionally create-only: AWS decides during the update
-	ReplaceBelow                    // replaces the resource only if a create-only member of the property changes
+	InPlace Replacement = iota // the schema does not mark the property as create-only
+	// MayReplace means that the property is conditionally create-only: AWS decides during the
+	// update whether the change needs a replacement.
+	MayReplace
+	ReplaceBelow // replaces the resource only if a create-only member of the property changes
 	Replaces
 )
 

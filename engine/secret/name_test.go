@@ -6,7 +6,8 @@ import (
 	"github.com/org/cdkd-action/engine/secret"
 )
 
-// A stack name that matches is rejected, so ordinary names must not match.
+// A stack name that appears to contain a secret is rejected, so ordinary names must not be mistaken
+// for secrets.
 func TestSecretsInNamesAreFoundWithoutFalsePositives(t *testing.T) {
 	known := &secret.Set{}
 	known.AddNoEcho("84729163507")

@@ -245,8 +245,9 @@ func (s *batchWriter[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 		}
 		return written, err
 	}
-	// An earlier write whose response was lost may have created the object. Report a conflict, so
-	// that the caller reads the object to find out.
+	// The document is empty, so the object must be deleted, but no ETag is known for it. An earlier
+	// write whose response was lost may have created the object. Report a conflict, so that the
+	// caller reads the object to find out.
 	if etag == Absent {
 		return Absent, &ConflictError{Key: s.key, ETag: etag}
 	}

@@ -58,8 +58,8 @@ type Deployment struct {
 	Unchanged  bool              `json:"unchanged,omitempty"` // the plan had no changes
 }
 
-// Deployments is the deployment record of a top-level stack: deployed.json. It exists
-// once a workflow has deployed the stack. The cdkd CLI ignores it.
+// Deployments is the content of deployed.json, which lists a top-level stack's recent deploys. The
+// file exists once a workflow has deployed the stack. The cdkd CLI ignores it.
 type Deployments struct {
 	// ReviewKey is the secret key for the hashes that identify changes in pull request comments, so
 	// that readers of a comment cannot guess hidden values from the hashes.

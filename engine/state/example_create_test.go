@@ -86,7 +86,7 @@ func create(ctx context.Context, stack *state.Stack) (err error) {
 		}
 	}
 	if wg.Wait(); nameErr != nil {
-		return nameErr // nothing was made
+		return nameErr // no resource has been created yet
 	}
 
 	made := state.NewRecord(stack.Name, stack.Region)

@@ -67,7 +67,7 @@ func scope(properties *value.Object, name string) string {
 	return text
 }
 
-// Row returns the state entry that a provider needs to delete the resource.
+// Row returns a state entry for l, with the fields that a provider needs to delete the resource.
 func (l Leftover) Row() *Resource {
 	row := l.Previous.Clone()
 	if row == nil {

@@ -24,15 +24,15 @@ type Ledger struct {
 	writer      *batchWriter[*ledgerDoc]
 	recorded    atomic.Bool // this run has saved state
 	untagged    bool        // new creates get no ownership tag; see Untag
-	// beforeSettle is the ledger as it was before SettleAhead removed the finished creates, or nil. Sent
-	// still finds those creates here.
+	// beforeSettle is the ledger as it was before SettleAhead removed the finished creates, or nil.
+	// [Ledger.Sent] still finds those creates here.
 	beforeSettle atomic.Pointer[ledgerDoc]
 }
 
-// OpenLedger reads the create-token ledger. The caller must hold the lock. Pass [Presence.Ledger]
-// as exists; if it is false, no request is sent. r is the state as read, or nil. If the state has
-// been deleted since the ledger was written, the entries no longer prove ownership and the ledger
-// is reset.
+// OpenLedger reads the create-token ledger. The caller must hold the lock. exists, from
+// [Presence.Ledger], says whether the ledger is in the bucket. If it is false, no request is sent.
+// r is the state as read, or nil. If the state has been deleted since the ledger was written, the
+// entries no longer prove ownership and the ledger is reset.
 //
 // An unreadable ledger is never overwritten. [Ledger.Intend] then returns the read error, so
 // creates that must be recorded fail.
@@ -110,8 +110,8 @@ func (l *Ledger) Nonce() string {
 // in state.
 func (l *Ledger) Open() map[string]Entry { return maps.Clone(l.earlierRuns.Load().sent) }
 
-// Sent returns the recorded create of a logical ID and its ownership tag, even if the resource is
-// already in state. It returns the zero Entry if no create is recorded.
+// Sent returns the ledger entry for a logical ID's create, and that create's ownership tag, even if
+// the resource is already in state. It returns the zero Entry if no create is recorded.
 func (l *Ledger) Sent(logicalID string) (e Entry, ownerTag string) {
 	if l.unusable != nil {
 		return Entry{}, ""
@@ -127,8 +127,8 @@ func (l *Ledger) Sent(logicalID string) (e Entry, ownerTag string) {
 	return e, e.OwnerTag(d.nonce, logicalID)
 }
 
-// Abandoned returns the latest time at which the earlier run that left unfinished creates can have
-// been running, or the zero time if that is unknown.
+// Abandoned returns a time by which the earlier run that left unfinished creates had certainly
+// stopped, or the zero time if that is unknown.
 func (l *Ledger) Abandoned() time.Time {
 	if at := l.earlierRuns.Load().abandonedAt; at != 0 {
 		return time.UnixMilli(at)
@@ -136,7 +136,7 @@ func (l *Ledger) Abandoned() time.Time {
 	return time.Time{}
 }
 
-// A Ticket holds the token and tag to send with a create.
+// A Ticket holds the idempotency token and the ownership tag to send with a create.
 type Ticket struct {
 	Token    string // the idempotency token or, for an Intent with a Name, that name
 	OwnerTag string // the value of the ownership tag, or ""
@@ -180,9 +180,9 @@ func (d *ledgerDoc) enter(i Intent, withoutTag bool) (changed bool) {
 		kept := old
 		kept.settings, kept.Repeated = old.withSettings(i.Settings), i.Repeated
 		kept.OwnStack = old.OwnStack || i.OwnStack
-		// Add this attempt's list elements, such as tags, only if the earlier attempt recorded
-		// some. If it recorded none, its elements may be unknown, and a partial list would look
-		// complete.
+		// members records the elements of list properties, such as tags, that attempts of this
+		// create have sent. Add this attempt's elements only if the earlier attempt recorded some.
+		// Otherwise the earlier elements may be unknown, and a partial list would look complete.
 		if old.members != "" {
 			kept.members = union(old.members, i.Members)
 		}
@@ -213,7 +213,8 @@ func (d *ledgerDoc) enter(i Intent, withoutTag bool) (changed bool) {
 
 // Sending adds the current time and the properties to the entry of a create that is about to be
 // sent. The caller must already have searched AWS for a resource from any earlier attempt. Set
-// vacant if the similar resources in [Intent.LookAlikes] no longer exist.
+// vacant if the older resources that could be mistaken for this create's result
+// ([Intent.LookAlikes]) no longer exist.
 //
 // Sending does not wait for the write, because the entry is valid without this update.
 func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
@@ -239,7 +240,8 @@ func (l *Ledger) Entries() (map[string]Entry, error) {
 	return maps.Clone(l.writer.current().sent), l.unusable
 }
 
-// Renote replaces or clears the stored properties of the given entries.
+// Renote replaces the resource properties stored in ledger entries. properties maps each entry's
+// key to the new value, or to "" to clear it.
 func (l *Ledger) Renote(ctx context.Context, properties map[string]string) error {
 	return l.amend(ctx, func(d *ledgerDoc) bool {
 		for id, noted := range properties {

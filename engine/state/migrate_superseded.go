@@ -35,9 +35,10 @@ func (s *Store) allNoncurrentVersions(ctx context.Context) (map[string][]types.O
 	return found, nil
 }
 
-// supersede finds the objects that an earlier migration copied and that were then changed or
-// deleted in the new bucket: the old bucket's copy equals a noncurrent version in the new one. It
-// returns the other keys, split into those that the new bucket never had and those that conflict.
+// supersede finds the objects that are outdated in the old state bucket, because an earlier
+// migration copied them and they were then changed or deleted in the new bucket. Such an object
+// equals a noncurrent version in the new bucket. It returns the other keys, split into those that
+// the new bucket never had and those that conflict.
 //
 // Some objects, such as rollback journals, keep no noncurrent versions. They count as outdated in
 // the old bucket if their stack's state file does.

@@ -109,8 +109,8 @@ func parseLeftover(where string, v any) Leftover {
 	return l
 }
 
-// marshal encodes the object. To meet the size limits it omits properties, largest first, but never
-// the fields that identify a resource.
+// marshal encodes pending.json. To meet the file's size limits it omits resources' properties,
+// largest first, but never the fields that identify a resource.
 func (p *Pending) marshal() ([]byte, error) {
 	p = p.clone()
 	for i := range p.Operations {

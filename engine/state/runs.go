@@ -39,9 +39,10 @@ type runIndex struct {
 
 // A RunIndex is a stack's list of recent runs, as it was read from S3.
 type RunIndex struct {
-	index  *runIndex
-	etag   ETag
-	unread error // a parse error, which prevents overwriting the index
+	index *runIndex
+	etag  ETag
+	// unread is the error from parsing the index. If it is set, the index is not overwritten.
+	unread error
 }
 
 // RunIndex reads the stack's list of recent runs. A missing or malformed index reads as empty.

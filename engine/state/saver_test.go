@@ -44,7 +44,9 @@ func TestSavesAreSerializedAndBatched(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i == 0 {
-			<-under // wait until the first write starts, so that the other five saves share the next
+			// Wait until the first S3 write starts, so that the other five saves share the second
+			// write.
+			<-under
 		}
 	}
 	close(release)
@@ -167,7 +169,7 @@ func TestSavesFailAfterAnotherProcessChangesTheState(t *testing.T) {
 			}
 			<-s.Conflict()
 			c.requests()
-			as[*ConflictError](t, s.Save(stateWithResources(2))) // the conflict is permanent
+			as[*ConflictError](t, s.Save(stateWithResources(2))) // after a conflict, every later save fails too
 			as[*ConflictError](t, s.Flush(t.Context()))
 			c.wantRequests(t)
 			if c.has(recordKey) && c.body(t, recordKey) != "theirs" {
@@ -464,7 +466,7 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 // SaverOptions.Patience.
 func TestWriteIsDelayedBrieflyToIncludeAnAnnouncedSave(t *testing.T) {
 	for name, tt := range map[string]struct {
-		comes time.Duration // when the expected save arrives, after the first write
+		comes time.Duration // the delay from the first write to the announced save
 		rows  int           // the number of resources in the second write
 	}{"in time": {30 * time.Millisecond, 3}, "too late": {60 * time.Millisecond, 2}} {
 		t.Run(name, func(t *testing.T) {
@@ -475,7 +477,9 @@ func TestWriteIsDelayedBrieflyToIncludeAnAnnouncedSave(t *testing.T) {
 				s := NewSaver(t.Context(), k, Absent, SaverOptions{Gather: 10 * time.Millisecond, Patience: 50 * time.Millisecond})
 				came := s.Expect()
 				s.Save(stateWithResources(1))
-				time.Sleep(11 * time.Millisecond) // the first write does not wait for the expected save
+				// Let the first write start. Unlike the second, it does not wait for the save that
+				// Expect announced.
+				time.Sleep(11 * time.Millisecond)
 				s.Save(stateWithResources(2))
 				close(release)
 				time.Sleep(tt.comes)

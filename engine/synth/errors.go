@@ -118,7 +118,7 @@ func (e *TimeoutError) Remedy() string {
 // A NoAssemblyError means that the app succeeded but did not write a valid cloud assembly.
 type NoAssemblyError struct {
 	Command, Dir, Output string
-	Err                  error // the problem with its output, if any
+	Err                  error // why the app's output is not a valid assembly, or nil
 }
 
 func (e *NoAssemblyError) Error() string {

@@ -38,8 +38,9 @@ func (e *evaluation) receive(v any, region string, at *place) error {
 	return nil
 }
 
-// checkForwarded rejects an attribute that contains a dynamic reference that its resource received from
-// another region.
+// checkForwarded returns an error if an attribute of the resource logicalID contains a dynamic
+// reference that the resource received from a stack in another region. If passed on, the reference
+// could later be resolved in the wrong region.
 func (e *evaluation) checkForwarded(attribute any, logicalID string) error {
 	for _, reference := range token.FindAllString(value.JSON(attribute), -1) {
 		if region, ok := e.s.received.Load(received{logicalID, reference}); ok {

@@ -15,7 +15,7 @@ import (
 // A Scope is a template bound to an environment, with its parameters, conditions and loops
 // resolved. It is safe for concurrent use.
 type Scope struct {
-	t       *Template // with loops unrolled
+	t       *Template // the template, with its Fn::ForEach loops expanded
 	env     Environment
 	world   World
 	secrets *secret.Set
@@ -279,8 +279,8 @@ func (s *Scope) Preview(ctx context.Context, logicalID string) (props *value.Obj
 	return s.amended(r, props), unresolved, nil
 }
 
-// Amend passes the evaluated properties of every resource through a function,
-// which must not modify its argument.
+// Amend returns an option that replaces every resource's evaluated properties with the result of
+// amend, which must not modify its argument.
 func Amend(amend func(resourceType string, properties *value.Object) *value.Object) Option {
 	return func(b *binding) { b.amend = amend }
 }

@@ -42,8 +42,8 @@ func (s *step) resolveVersion() error {
 	return nil
 }
 
-// hasExplicitVersion reports whether the run's behavior version was chosen, and is not just the
-// default.
+// hasExplicitVersion reports whether the user set the behavior-version setting, for example in
+// cdk.json, instead of leaving it at its default.
 func (s *step) hasExplicitVersion() bool {
 	return s.explicit("behavior-version") || s.projectVersion() > 0
 }

@@ -18,7 +18,9 @@ func TestPanicIsReportedAsInternalError(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		do   func(s *step) int
-		kept bool // whether the post step is told that the step exited normally
+		// kept is whether GITHUB_STATE tells the Action's post step that the main step exited
+		// normally.
+		kept bool
 	}{
 		{"in the command", func(*step) int { panic("a fault with hunter2-secret") }, false},
 		{"in the event observer", func(s *step) int {

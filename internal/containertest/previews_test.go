@@ -172,7 +172,8 @@ func (p *previews) cli(args string) string {
 	return string(out)
 }
 
-// edit applies the named changes to the app, and gives its function new code.
+// edit turns on the space-separated changes, which the test app reads from changes.txt, and gives
+// the app's Lambda function new code.
 func (p *previews) edit(changes string) {
 	p.write(p.t, "app/changes.txt", changes)
 	p.write(p.t, "app/handler/index.js", fmt.Sprintf("exports.handler = async () => ({statusCode: 200, body: %q});", p.repo.commit))

@@ -47,8 +47,8 @@ func load[T any](t *testing.T, name string) (all []T) {
 	return all
 }
 
-// A replay is a sandbox that can serve recorded responses. If model is set, it supplies the
-// properties that Cloud Control's GetResource returns.
+// A replay is a sandbox that can serve responses recorded from real AWS. If model is set, it
+// supplies the properties that Cloud Control's GetResource returns.
 type replay struct {
 	*sandbox.Sandbox
 	model func(identifier string) *value.Object

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// An answer is a buffered response, which a fault can still replace or drop.
+// An answer is a buffered response, which an injected [Fault] can still replace or drop.
 type answer struct {
 	header http.Header
 	status int
@@ -37,7 +37,7 @@ func (a *answer) send(w http.ResponseWriter) {
 	w.Write(a.body.Bytes())
 }
 
-// ServeHTTP serves an AWS request or a control request.
+// ServeHTTP serves an AWS request, or a request under /_sandbox/ that controls the sandbox itself.
 func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.URL.Path, controlPath) {
 		s.control(w, r)
@@ -77,7 +77,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out.send(w)
 }
 
-// answer serves a call with its configured latency and fault.
+// answer serves a call with simulated latency, and injects fault if it is not nil.
 func (s *Sandbox) answer(c *call, fault *fault) (out *answer, dropped bool) {
 	latency := s.latencyOf(c)
 	// The emulator's processing time counts toward the latency. Sleep for part of the latency
@@ -107,7 +107,8 @@ func (s *Sandbox) answer(c *call, fault *fault) (out *answer, dropped bool) {
 	return out, false
 }
 
-// applyFault applies a fault. It returns the substitute response, if any.
+// applyFault delays, blocks, drops or fails a call, as f specifies. It returns the error response
+// to send in place of the real response, if any.
 func (s *Sandbox) applyFault(c *call, f *fault) (instead *answer, dropped bool) {
 	s.sleep(f.Delay)
 	if f.Hold {

@@ -89,7 +89,8 @@ func (p project) restoreSteps(condition string, checkout ...string) string {
 	return s.String()
 }
 
-// The slim image downloads faster, but cannot build assets.
+// Generated workflows use one of two variants of the Action. The slim variant's image downloads
+// faster, but cannot build assets.
 const (
 	fullAction = "org/cdkd-action@v1"
 	slimAction = "org/cdkd-action/slim@v1"

@@ -30,7 +30,7 @@ type Desired struct {
 	Revisit []string
 }
 
-// Removal returns the Desired that deletes or retains every resource in record.
+// Removal returns a [Desired] whose plan deletes or retains every resource in record.
 func Removal(t *Target, record *state.Record) *Desired {
 	p := &plan.Plan{Stack: t.Name, Region: t.Region}
 	for _, id := range record.LogicalIDs() {

@@ -114,8 +114,8 @@ func (t *Target) IsSecret(p *template.Parameter) bool {
 	return p.NoEcho || slices.Contains(t.Hidden, p.Name)
 }
 
-// ReachesNoEcho reports whether a parameter is passed on to a NoEcho parameter of a
-// nested stack, which makes it a secret too.
+// ReachesNoEcho reports whether a parameter is passed on to a NoEcho parameter of a nested stack,
+// in which case the parent's parameter is a secret too.
 func (t *Target) ReachesNoEcho(name string) bool {
 	for id, child := range t.Nested {
 		r := t.Template.Resource(id)

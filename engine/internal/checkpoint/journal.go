@@ -22,7 +22,8 @@ type Journal struct {
 	inventory *inventory.Inventory
 
 	initial bool
-	// live is set once the deployed changes have served traffic. Nested stacks share it.
+	// live is set once the deployed changes have served traffic. A top-level stack and its nested
+	// stacks share this flag.
 	live   *atomic.Bool
 	before *state.Record // a nested stack's state before this run
 	// appending serializes writes, so that an older list of operations cannot overwrite a newer
@@ -104,8 +105,8 @@ func (j *Journal) EndRollback(ctx context.Context) error {
 // Pop removes this run's operations from the rollback journal.
 func (j *Journal) Pop(ctx context.Context) error { return j.objects.PopSegment(ctx, j.runID) }
 
-// Write replaces the journal. The write is unconditional, so the lock is first
-// verified in the bucket.
+// Write replaces the rollback journal. The S3 write is unconditional, so Write first verifies in
+// the state bucket that this run still holds the stack's lock.
 func (j *Journal) Write(journal *state.Journal) error {
 	ctx, cancel := j.cleanup()
 	defer cancel()

@@ -16,7 +16,7 @@ func TestOperationStaysPendingUntilStateHasItsOutcome(t *testing.T) {
 	for name, tc := range map[string]struct {
 		seal    pendingChanges
 		current string
-		want    []string // response keys of the remaining entries
+		want    []string // the ResponseKey of each operation that stays pending
 	}{
 		"untouched":            {pendingChanges{}, "old", []string{"key"}},
 		"finished":             {pendingChanges{Writes: finished}, "old", nil},

@@ -33,7 +33,7 @@ func (e *RecordError) Error() string { return e.Err.Error() }
 
 func (e *RecordError) Unwrap() error { return e.Err }
 
-// State writes the state file.
+// State saves a stack's in-memory inventory of resources to its state file in S3.
 type State struct {
 	site
 	lock      *Lock
@@ -78,10 +78,11 @@ func (st *State) Written() *state.Record {
 	return nil
 }
 
-// Expect announces an imminent commit, so that the next save can wait for it.
+// Expect announces that a state change is about to be committed, so that the next save can wait to
+// include it. Call committed after the commit.
 func (st *State) Expect() (committed func()) { return st.saver.Load().Expect() }
 
-// Wrote waits until a record that satisfies ok has been saved.
+// Wrote waits until a version of the stack's state for which ok returns true has been saved.
 func (st *State) Wrote(ctx context.Context, ok func(*state.Record) bool) error {
 	return st.saver.Load().Wrote(ctx, ok)
 }
@@ -98,8 +99,8 @@ func (st *State) FlushContext(ctx context.Context) error {
 // not be released.
 func (st *State) Flush() error { return st.await(st.saver.Load().Flush) }
 
-// Discard is Flush for a state file that is about to be deleted: it waits only for
-// the write in progress.
+// Discard is like [State.Flush], for a state file that is about to be deleted. It waits only for
+// the write in progress, and drops queued saves.
 func (st *State) Discard() error { return st.await(st.saver.Load().Discard) }
 
 func (st *State) await(wait func(context.Context) error) error {

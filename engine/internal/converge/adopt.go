@@ -127,7 +127,8 @@ func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wa
 	row.Properties = wanted.Properties.Clone()
 	for _, name := range different {
 		if typ, known := router.Schema(c.Type); known && typ.Replaces(name) == schema.MayReplace {
-			// Leaving the property out of state makes the update try to set it.
+			// This property may be updatable in place. Leave it out of state, so that the update
+			// sees it as new and tries to set it.
 			row.Properties.Delete(name)
 		}
 	}

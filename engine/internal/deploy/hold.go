@@ -30,9 +30,11 @@ import (
 // saved to state in the same write as the new outputs.
 type hold struct {
 	consumers []refgraph.Stack // the top-level stacks for which resources are kept
-	awaited   []refgraph.Stack // consumers that this run must deploy, or the outcome is Partial
-	deletes   []*converge.Leaving
-	whole     bool // all of the stack's deletes are postponed
+	// awaited lists the consumers that this run must also deploy. If it does not, the outcome is
+	// Partial.
+	awaited []refgraph.Stack
+	deletes []*converge.Leaving
+	whole   bool // all of the stack's deletes are postponed
 }
 
 // heldGoal applies a template like [converge.Template], but postpones deleting the resources that
@@ -98,7 +100,7 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 			continue
 		case !holdForAll:
 			// If the consumer reads an output that the plan changes, the plan checks have already
-			// warned of it.
+			// warned about that consumer.
 			if !d.readsOldOutput(ctx, c) || len(d.plan.Plan.Outputs) == 0 {
 				s.report.Warn("stack %s is not in this run and still uses %s, which this deploy removes; deploy that stack next. Behavior version 3 keeps such resources",
 					c.Describe(self.Account), describeInstances(uses))
@@ -167,10 +169,10 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 	return len(reads) > 0
 }
 
-// withoutConflicts removes from kept each old resource whose name another stack needs for a new
-// resource, so that it is deleted now. Its dependents are removed too, because they must be deleted
-// first. A dependent is kept if a consumer uses it, or if it is attached to another resource that a
-// consumer uses.
+// withoutConflicts stops postponing the delete of each old resource whose name another stack needs
+// for a new resource. It returns kept without those resources and without their dependents, which
+// must be deleted first. A dependent stays in kept if a consumer uses it, or if it is attached to
+// another resource that a consumer uses.
 func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []refgraph.Stack) []*converge.Leaving {
 	s := d.stack
 	for _, in := range deletesAmong(kept) {
@@ -241,7 +243,8 @@ func (d *deployer) releaseRemedy(ctx context.Context, consumers []refgraph.Stack
 	return strings.Join(append(steps, last+" to delete the old resources"), "; then ")
 }
 
-// outsideConsumerStep says what to do about a consumer that is in the account but not in the app.
+// outsideConsumerStep returns advice for the user about c, a stack that still uses this stack's old
+// resources and that is in the account but not in the app.
 func outsideConsumerStep(c refgraph.Stack, owner run.Owner) string {
 	if owner.Foreign {
 		return fmt.Sprintf("stack %s belongs to another repository: have its owner deploy it", c.Name)

@@ -107,7 +107,9 @@ func (c *comparison) revertResource(ctx context.Context, r *result.DriftedResour
 	if drifted := differences(c.recorded.Client.Router(), row, actual).Properties(); len(drifted) > 0 {
 		return errors.New("updated, but still drifted: " + strings.Join(drifted, ", ") + "; fix these properties manually or accept the drift")
 	}
-	if row.Observed == nil && row.BaselineFailed != 0 && !row.BaselineRefused { // see MissingProperties
+	// An earlier attempt to save a drift baseline failed, for example because the resource lacked
+	// declared properties (see MissingProperties). It now matches state, so save the baseline.
+	if row.Observed == nil && row.BaselineFailed != 0 && !row.BaselineRefused {
 		baseline := c.recorded.Client.Storable(actual, row.Properties)
 		c.recorded.Stack.Commit(inventory.Amended{LogicalID: r.LogicalID, Edit: func(row *state.Resource) { row.Observed = baseline }})
 	}

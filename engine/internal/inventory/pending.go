@@ -161,7 +161,8 @@ type PartlyApplied struct{ Op state.OpenOperation }
 
 func (t PartlyApplied) apply(v *Inventory) { v.resource(t.Op.LogicalID).pending.partial = &t.Op }
 
-// PartialResolved records that a partly applied operation no longer needs to be stored as pending.
+// PartialResolved reverts [PartlyApplied]: the failed update or delete no longer needs to be stored
+// in pending.json.
 type PartialResolved struct{ LogicalID string }
 
 func (t PartialResolved) apply(v *Inventory) { v.resource(t.LogicalID).pending.partial = nil }
@@ -172,11 +173,13 @@ func (v *Inventory) IsPartlyApplied(logicalID string) bool {
 	return lookup(v, logicalID, func(r *resource) bool { return r.pending.partial != nil })
 }
 
-// Writes are the changes that pending.json needs to match the inventory.
+// Writes are the changes that bring pending.json, the stack's file of unfinished work, up to date
+// with the in-memory inventory.
 type Writes struct {
 	Partial  []state.OpenOperation // operations to add, sorted by logical ID
 	Finished []Finished            // operations to remove
-	Disposed bool                  // whether some listed resources no longer await deletion
+	// Disposed is true if some resources that pending.json lists for deletion no longer await it.
+	Disposed bool
 }
 
 // Empty reports whether there is nothing to write.

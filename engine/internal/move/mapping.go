@@ -27,10 +27,10 @@ func (e *environment) applies(account, region string) bool {
 	return (e.Account == "" || e.Account == account) && (e.Region == "" || e.Region == region)
 }
 
-// A Mapping lists old and new locations.
+// A Mapping lists the resources to move, each with its old and new location (stack and logical ID).
 type Mapping []Entry
 
-// An Entry is one line of a mapping.
+// An Entry maps one resource's old location to its new location.
 type Entry struct{ From, To plan.Location }
 
 var (

@@ -93,7 +93,8 @@ func (p *Prover) PrefetchNames(ctx context.Context) {
 	wg.Wait()
 }
 
-// KnownFree reports whether a create needs no further lookup of its declared name.
+// KnownFree reports whether a create can skip looking up the physical name that the template
+// declares, because the name is known to be free or the create cannot adopt an existing resource.
 func (p *Prover) KnownFree(c *plan.Change, properties *value.Object) bool {
 	return p.declaredName(c, properties) == nil
 }
@@ -114,7 +115,9 @@ func (p *Prover) CheckAdoption(ctx context.Context, c *plan.Change, properties *
 	if ours || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if errors.Is(unread, errOwnerUnknown) { // a rerun can succeed, so do not advise a rename or an import
+	// Only the lookup of the resource's owner failed. A rerun can succeed, so do not advise a
+	// rename or an import.
+	if errors.Is(unread, errOwnerUnknown) {
 		return unread
 	}
 	text := fmt.Sprintf("a resource with %s %s already exists", req.NameProperty, req.Name)
@@ -140,8 +143,8 @@ func (p *Prover) AwaitFree(ctx context.Context, c *plan.Change, properties *valu
 func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	req.RejectAdoption = p.RejectsAdoption()
 	// The CDK declares a named log group for each Lambda function. If the function is the stack's
-	// own, the name is not looked up in advance, because the create itself reports an existing
-	// group.
+	// own, the log group's name is not looked up in advance, because the create itself reports an
+	// existing group.
 	if !p.checksAdoption() || p.hasFunction(functionOfLogGroup(req)) {
 		return nil
 	}
@@ -164,10 +167,10 @@ func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provide
 
 var errOwnerUnknown = errors.New("could not verify the owner of the existing resource")
 
-// MayAdopt reports whether the stack may adopt held, the existing resource that has a declared
-// name. It may if the stack's files in the state bucket list the resource, if another stack is
-// giving it up, or if it is the default log group of one of the stack's functions. unread reports
-// any file that could not be read.
+// MayAdopt reports whether the stack may adopt held, the existing resource whose name the template
+// declares for a new resource. It may if the stack's files in the state bucket list the resource,
+// if another stack is giving it up, or if it is the default log group of one of the stack's
+// functions. unread reports any file that could not be read.
 func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *provider.Holder) (ours bool, unread error) {
 	wanted := wantedName{logicalID: req.LogicalID, typ: req.Type, name: plan.Name{Property: req.NameProperty, Value: req.Name}, properties: req.Properties}
 	isHolder := func(row *state.Resource) bool {
@@ -208,8 +211,8 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 // pending deletion.
 func (p *Prover) deposedInRun(typ string, matches func(*state.Resource) bool) bool {
 	var deposed []inventory.Instance
-	// A plan-only run registers no stacks in Peers, so the next loop does not always cover this
-	// stack and its parents.
+	// Check this stack and its parents directly. The loop over p.peers below does not always cover
+	// them, because a plan-only run registers no stacks there.
 	for at := p; at != nil; at = at.Parent {
 		deposed = append(deposed, at.Stack.Inventory.Inherited()...)
 	}
@@ -247,8 +250,8 @@ func (p *Prover) ownsFunction(ctx context.Context, name string) bool {
 			req.Properties = c.Desired
 			p.Names.Set(req)
 			if held, err := p.Cloud.Router().Driver(c.Type).Holder(ctx, req); held == nil && (err == nil || provider.HasCode(err, "ResourceNotFoundException")) {
-				// Remember that the name was free, because a later call may find the function that
-				// this run is creating.
+				// Remember that the name was free, because a later lookup may find the function
+				// that this run is creating and mistake it for someone else's.
 				p.peers.freeNames.Add(nameKey(req))
 			}
 			return p.peers.freeNames.Has(nameKey(req))

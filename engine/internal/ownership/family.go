@@ -16,7 +16,8 @@ type Relative struct {
 	Name   string
 	Path   []string // logical IDs from the top-level stack to this one
 	Record *state.Record
-	Live   *Prover // nil until the run reaches the stack
+	// Live is the stack's Prover in this run. It is nil until the run starts to work on the stack.
+	Live *Prover
 
 	removed bool // the parent stack's plan removes this stack
 }

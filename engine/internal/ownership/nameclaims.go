@@ -119,15 +119,15 @@ func (c *Claims) takenBy(w wantedName, stack state.Ref, logicalID string, ofApp 
 	return e
 }
 
-// managerOf returns an error that says which stack manages the existing resource with the wanted
-// name. It returns nil if no stack does, or if state cannot be read.
+// managerOf returns an error that says which stack manages the existing resource with the name that
+// a create asks for. It returns nil if no stack does, or if state cannot be read.
 func (c *Claims) managerOf(ctx context.Context, wanted wantedName) *NameTakenError {
 	all, _, _ := c.peers.records.survey(ctx, c.stack)
 	return c.holderIn(ctx, all, wanted)
 }
 
-// holderIn searches the state of the given stacks for another resource with the wanted name. It
-// returns an error that describes the resource, or nil.
+// holderIn searches the state of the given stacks for another resource that has the name which a
+// create asks for. It returns an error that describes the resource, or nil.
 func (c *Claims) holderIn(ctx context.Context, stacks []state.Surveyed, wanted wantedName) *NameTakenError {
 	for _, s := range stacks {
 		for _, id := range s.Record.LogicalIDs() {
@@ -219,9 +219,9 @@ func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live m
 }
 
 // mayHandOver reports whether this stack may take over a resource that another stack of the app has
-// in state but no longer declares. With the RejectAdoption feature, this run must deploy the other
-// stack too, because its changed template may otherwise never be deployed, as on a pull request's
-// branch.
+// in state but no longer declares. With the RejectAdoption feature, that is allowed only if this
+// run deploys the other stack too. Otherwise the template that drops the resource may never be
+// deployed, for example if it exists only on a pull request's branch.
 func (c *Claims) mayHandOver(stack state.Ref) bool {
 	top, _, _ := strings.Cut(stack.Stack, "~")
 	return !c.stack.Top().Target.Features.RejectAdoption ||
@@ -275,8 +275,8 @@ func (c *Claims) readAppStacks(ctx context.Context, targets []*app.Target, typ s
 }
 
 // SurveyEarly starts reading the other stacks' state during planning, so that checkName need not
-// wait for it. It does so only for a new stack that declares a name which a create could adopt.
-// record is the stack's own state.
+// wait for it. It does so only for a new stack that explicitly names a resource whose create would
+// adopt any existing resource of that name. record is the stack's own state.
 func (c *Claims) SurveyEarly(ctx context.Context, record *state.Record) (wait func()) {
 	c.NoteRecord(c.stack.Ref(), record)
 	namesUpsert := func(r *template.Resource) bool {

@@ -22,7 +22,7 @@ import (
 // An ImportError reports that no stack exports an imported name.
 type ImportError struct {
 	Name, Region string
-	Err          error // from CloudFormation, if it was queried
+	Err          error // the error from looking up the export in CloudFormation, if any
 }
 
 func (e *ImportError) Error() string {
@@ -184,7 +184,7 @@ func (ev *Evaluator) Imports() []state.Import {
 	return slices.Clone(ev.imports)
 }
 
-// ImportedValue returns the value that an import had.
+// ImportedValue returns the value to which this evaluator resolved the Fn::ImportValue i.
 func (ev *Evaluator) ImportedValue(i state.Import) any {
 	ev.mu.Lock()
 	defer ev.mu.Unlock()

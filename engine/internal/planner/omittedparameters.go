@@ -13,7 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// checkOmittedParameters reports the omitted parameters that affect the plan.
+// checkOmittedParameters tells the user about the template parameters that were not passed and
+// whose omission affects the plan.
 func (p *Plan) checkOmittedParameters(record *state.Record) error {
 	o := p.target.Omitted
 	if o.Names == nil || record == nil {

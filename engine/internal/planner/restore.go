@@ -132,9 +132,9 @@ func (p *Plan) planRestores() (changed bool) {
 	return changed
 }
 
-// DisplacedPolicy returns the UpdateReplacePolicy to apply to the current resource when an earlier
-// one is put back into use in its place. If deleting the current resource would be refused for
-// losing data, the policy is Retain.
+// DisplacedPolicy returns the UpdateReplacePolicy to apply to the current resource when the deploy
+// swaps it for a previously replaced resource. If deleting the current resource would be refused
+// for losing data, the policy is Retain.
 func (p *Plan) DisplacedPolicy(c *plan.Change, displaced *state.Resource) string {
 	v := step.Decide(p.stack, inventory.Depose(c.LogicalID, displaced, c.UpdateReplacePolicy), inventory.OnRestore)
 	if p.lacksSnapshot(v, displaced) {

@@ -40,7 +40,8 @@ func (p *Plan) staleVersions() (warnings []string) {
 	return warnings
 }
 
-// StaleVersions finds the functions whose settings change without a new version.
+// StaleVersions finds the Lambda functions whose settings the plan changes without publishing a new
+// version.
 func (p *Plan) StaleVersions() (all []StaleVersion) {
 	kept, published := map[string]string{}, map[string]bool{} // keyed by the function's logical ID
 	for _, c := range p.Plan.Changes {

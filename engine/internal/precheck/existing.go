@@ -72,9 +72,9 @@ func (s *pass) reportTaken(r *resource, err error, certain bool) {
 	s.add(f)
 }
 
-// awaitDeletions waits for taken names to become free, for types whose names stay taken for a while
-// after a delete. A create whose name becomes free is not refused. It does not wait if the plan is
-// refused for another reason anyway.
+// awaitDeletions waits for the names that planned creates need to become free, for types whose
+// names stay taken for a while after a delete. A create whose name becomes free is not refused. The
+// wait is skipped if the plan is refused for another reason anyway.
 func (s *pass) awaitDeletions(ctx context.Context) {
 	final := func(f finding) bool {
 		return f.occupied != nil || f.taken != nil && (f.taken.Owner != nil || !restype.NameLingers(f.of.Type))

@@ -55,7 +55,8 @@ func Scrub(ctx context.Context, env *run.Env, opt ScrubOptions) ([]Scrubbed, err
 		return nil, err
 	}
 	var all []*scrubber
-	for _, t := range sel.Targets() { // resolve all secrets before checking any state
+	// Resolve the secrets of all stacks before searching any stack's state for them.
+	for _, t := range sel.Targets() {
 		p := sel.AccountOf(t)
 		all = append(all, newScrubbers(ctx, run.New(p.Env, p.Store, "", run.Options{}), t)...)
 	}
@@ -86,7 +87,7 @@ type scrubber struct {
 	// responses are the custom resource responses that a killed run left in the bucket and that
 	// contain secrets.
 	responses state.Answers
-	masked    []string // values masked so far
+	masked    []string // the plaintext values that have been replaced with masks so far
 }
 
 // newScrubbers returns a scrubber for a stack and for each of its nested stacks, after looking up

@@ -26,7 +26,9 @@ import (
 func (r *Repairer) mayEmpty(ctx context.Context, target *state.Resource) (bool, error) {
 	id := r.inventory.Heir(r.router, "", target, nil)
 	row := r.inventory.Row(id)
-	if row == nil { // the target is pending deletion, or has left the stack
+	// The bucket or repository has no current state entry. It either awaits deletion or has left
+	// the stack.
+	if row == nil {
 		return slices.ContainsFunc(r.inventory.Deposed(), func(in inventory.Instance) bool {
 			return in.Row.Is(target) && in.Row.ProvisionedBy == state.ByCloudControl && step.DecideDeposed(r.stack, r.prover.Desired().Plan, in).Deletes()
 		}), nil

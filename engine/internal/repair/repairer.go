@@ -57,7 +57,7 @@ func (r *Repairer) Executor() *step.Executor { return r.executor }
 // Prover returns the component that checks whether a resource belongs to the stack.
 func (r *Repairer) Prover() *ownership.Prover { return r.prover }
 
-// Cloud returns the stack's read-only client.
+// Cloud returns the stack's client for read-only AWS calls.
 func (r *Repairer) Cloud() *cloud.Client { return r.cloud }
 
 // Stack returns the stack.

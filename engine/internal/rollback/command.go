@@ -19,7 +19,9 @@ import (
 type Options struct {
 	RevertFailed bool     // also revert failed operations
 	Orphan       []string // resources to leave in AWS as they are
-	DropFailed   []string // if set, only remove these failed operations from the journal
+	// DropFailed, if set, makes the command only remove these failed operations from the rollback
+	// journal, without rolling anything back.
+	DropFailed []string
 	// Consent, if set, is asked to confirm the plan.
 	Consent  func(stack string, p *plan.Plan) bool
 	LockWait time.Duration

@@ -20,8 +20,9 @@ import (
 // state.
 func (g *goal) revertNested(ctx context.Context, op *state.Operation) error {
 	id := op.LogicalID
-	// The nested stack's resources are about to refer to their previous dependencies again. No
-	// pending operation of the parent records that, so both sets of dependencies are saved first.
+	// The rollback is about to make the nested stack use its previous dependencies in the parent
+	// again. No pending operation of the parent records that, so first save both the current and
+	// the previous dependencies in the nested stack's state entry.
 	current := g.inv.Row(id).Dependencies
 	if both := run.AppendUnique(slices.Clone(current), op.Previous.Dependencies...); len(both) > len(current) {
 		g.stack.Commit(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) { row.Dependencies = both }})
@@ -50,8 +51,8 @@ func (g *goal) revertNested(ctx context.Context, op *state.Operation) error {
 		previous.Sources = row.Sources
 	}
 	if g.progress.isPermanent(id) && !value.Equal(row.Properties.Value("Parameters"), previous.Properties.Value("Parameters")) {
-		// State keeps the new parameters, because they show which resources the nested stack still
-		// uses.
+		// Part of the nested stack could not be rolled back. Keep the failed deploy's parameters in
+		// state, because they show which resources the nested stack still uses.
 		previous.Properties, previous.Dependencies = row.Properties, run.AppendUnique(previous.Dependencies, row.Dependencies...)
 		previous.Sources, previous.NoEchoLeaves = row.Sources, row.NoEchoLeaves
 		err = skip("it keeps the new parameters because some of its resources could not be restored")
@@ -135,7 +136,8 @@ func (g *goal) undoNested(ctx context.Context, child *Stack) (found bool, err er
 		return found, err
 	}
 	if !child.stack.Pending.Any() {
-		// The nested stack has no unfinished work, so drop the parent's pending operations on it.
+		// The nested stack has no unfinished work, so drop any pending create or update of it that
+		// the parent has recorded.
 		g.inv.Apply(inventory.Finished{LogicalID: logicalID, ChangeType: state.OpCreate}, inventory.Finished{LogicalID: logicalID, ChangeType: state.OpUpdate})
 	}
 	return found, nil

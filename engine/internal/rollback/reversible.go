@@ -206,7 +206,9 @@ func (s *Stack) originalExists(ctx context.Context, op *state.Operation, row *st
 	inherited := s.inv.Inherited()
 	i := slices.IndexFunc(inherited, func(in inventory.Instance) bool { return in.Row.Is(old) })
 	if i < 0 {
-		return true, nil // it does not await deletion, so its policy retained it
+		// The replaced resource does not await deletion, so its UpdateReplacePolicy must have
+		// retained it.
+		return true, nil
 	}
 	switch _, sameness, err := s.prover.Successor(ctx, s.cloud.Request(op.LogicalID, old.ResourceType), old, inherited[i].Since); {
 	case err != nil:

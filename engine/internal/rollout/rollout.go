@@ -30,7 +30,8 @@ var strategies = map[string]Strategy{
 	"AWS::AutoScaling::AutoScalingGroup": instanceRefresh,
 }
 
-// For returns the strategy of a resource type.
+// For returns the strategy that implements a resource type's UpdatePolicy, and whether the type has
+// one.
 func For(typ string) (Strategy, bool) {
 	s, ok := strategies[typ]
 	return s, ok

@@ -37,9 +37,9 @@ func (u *Unconfirmed) Open(ctx context.Context, r checkpoint.Reading) {
 	}
 }
 
-// Keys returns the sorted create-token ledger keys of the creates that this run will not resume,
-// because the key has neither a state entry nor a planned change. They include the keys that
-// [Unconfirmed.SetAside] has added in this run.
+// Keys returns the sorted create-token ledger keys of earlier runs' creates that this run will not
+// resume, because the key (usually a logical ID) has neither a state entry nor a planned change.
+// They include the keys that [Unconfirmed.SetAside] has added in this run.
 func (u *Unconfirmed) Keys() []string {
 	entries := u.stack.Ledger.Tracked()
 	if len(entries) == 0 {
@@ -51,10 +51,10 @@ func (u *Unconfirmed) Keys() []string {
 	return slices.DeleteFunc(run.SortedKeys(entries), func(key string) bool { return u.stack.Inventory.Row(key) != nil })
 }
 
-// SetAside moves an earlier run's create to a separate key in the create-token ledger if this plan
-// does not repeat it. That happens when the logical ID now has another type or name, or keeps the
-// resource that the create was to replace. SetAside first waits for creates that more than one run
-// may have sent.
+// SetAside moves the create-token ledger entry of an earlier run's create from its logical ID to a
+// separate key, where a new create cannot overwrite it. It does so if this plan does not repeat the
+// create. That happens when the logical ID now has another type or name, or keeps the resource that
+// the create was to replace. SetAside first waits for creates that more than one run may have sent.
 func (u *Unconfirmed) SetAside(ctx context.Context) error {
 	if !u.stack.Ledger.Tracking() {
 		return nil
@@ -66,8 +66,8 @@ func (u *Unconfirmed) SetAside(ctx context.Context) error {
 	var keys []string
 	for key, entry := range u.stack.Inventory.EarlierCreates() {
 		switch c := u.prover.Desired().Plan.Change(key); {
-		// The create is handled through its pending operation, which records more than the
-		// create-token ledger entry.
+		// The create also has an entry in pending.json. It is handled through that entry, which
+		// records more than the create-token ledger does.
 		case pending[key]:
 		case c == nil && u.stack.Inventory.Row(key) == nil:
 		case c != nil && intents.MayCreate(c) && entry.Answers(intents.Describe(c)) && !mayBeOutdated(entry):

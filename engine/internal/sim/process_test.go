@@ -39,14 +39,14 @@ type process struct {
 	abort   context.CancelFunc
 
 	sent        map[string]int // the number of attempts of each call
-	matching    int            // calls that matched the fault's target
+	matching    int            // the number of calls so far of the kind that the fault targets
 	faultedCall *call          // the call at which the fault was injected, or nil
 	dead        bool
 	monitoring  bool // the deploy has made its changes and is monitoring alarms
 	changes     int
 	deleted     []*resource
 	warnings    []string
-	retained    []string    // physical IDs that it reported as retained
+	retained    []string    // physical IDs that the process reported as retained
 	result      *result.Run // nil if the process was killed
 }
 
@@ -150,13 +150,13 @@ func (p *process) latency(c call) time.Duration {
 	return 5*time.Millisecond + time.Duration(random.Int64N(int64(spread)))
 }
 
-// arrive applies a call to the account, and injects the process's fault if this is the call that it
-// targets. It returns nil if the caller gets no response.
+// arrive applies a call to the simulated AWS account. If the process's fault targets this call,
+// arrive injects the fault. It returns nil if the caller gets no response.
 func (p *process) arrive(c call) *answer {
 	w, f := p.world, p.fault
 	if p.killed() && w.timing%2 == 1 {
-		// With an odd timing seed, calls that are in flight when the process is killed never
-		// arrive.
+		// In half of the simulations (those with an odd timing seed), calls that are in flight when
+		// the process is killed never reach AWS.
 		return nil
 	}
 	if p.dead || !f.targets(c) {

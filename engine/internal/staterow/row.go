@@ -26,7 +26,9 @@ func IsUpsert(router *provider.Router, row *state.Resource) bool {
 
 // Begun returns the properties sent with an incomplete create, or nil if the create completed.
 func Begun(router *provider.Router, row *state.Resource) *value.Object {
-	if row.Begun == nil || !value.Equal(row.Properties, restype.FixedProperties(router, row.ResourceType, row.Begun)) { // if the properties differ, another tool has updated the resource since
+	// An incomplete create stores only its immutable properties in row.Properties. If
+	// row.Properties differs from those, another tool has updated the resource since the create.
+	if row.Begun == nil || !value.Equal(row.Properties, restype.FixedProperties(router, row.ResourceType, row.Begun)) {
 		return nil
 	}
 	return row.Begun

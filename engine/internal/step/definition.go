@@ -20,7 +20,8 @@ type Definition struct {
 	DeletionPolicy, UpdateReplacePolicy string
 }
 
-// Define returns the definition of a planned change.
+// Define returns the [Definition] of the resource that c changes, from its resolved properties and
+// the stack's plan.
 func (x *Executor) Define(c *plan.Change, resolved template.Resolved) Definition {
 	desired := x.prover.Desired()
 	d := Definition{Change: c, Resolved: resolved, Decision: desired.Decisions[c.LogicalID], Dependencies: desired.Dependencies[c.LogicalID]}

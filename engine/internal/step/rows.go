@@ -91,7 +91,8 @@ func (x *Executor) KeepDependencies(logicalID string, dependencies []string) {
 	x.dependencies[logicalID] = dependencies
 }
 
-// RecordedPath converts the path of a secret to its form in state.
+// RecordedPath converts the property path of a secret to the form that state stores, in which list
+// indexes are JSON numbers.
 func RecordedPath(path secret.Path) []any {
 	out := make([]any, len(path))
 	for i, element := range path {
@@ -144,8 +145,8 @@ func (x *Executor) RecordDetached(host *state.Resource) {
 	}
 }
 
-// MarkDeleteFailed returns the transitions that record in state that a resource's delete was sent
-// but did not succeed. lastSeen is when the resource was last known to belong to the stack.
+// MarkDeleteFailed returns the state changes that record that a resource's delete was sent but did
+// not succeed. lastSeen is when the resource was last known to belong to the stack.
 func (x *Executor) MarkDeleteFailed(logicalID string, row *state.Resource, lastSeen time.Time, hadEffect bool) (marks []inventory.Transition) {
 	if !x.inventory.Row(logicalID).Is(row) || tracksItself(row.ResourceType) {
 		return nil

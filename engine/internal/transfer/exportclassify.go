@@ -138,8 +138,8 @@ func handoverOf(row *state.Resource) catalog.Handover {
 	return cmp.Or(entry.Handover, catalog.Duplicate)
 }
 
-// pending returns the state entries of the resources that CloudFormation still has to recreate with
-// method h.
+// pending returns the state entries of the resources that CloudFormation still has to take over in
+// the way that h names, such as by creating a duplicate.
 func (x *exporter) pending(h catalog.Handover) map[string]*state.Resource {
 	rows := map[string]*state.Resource{}
 	for id, handover := range x.handovers {

@@ -127,7 +127,8 @@ func (i *importer) lock(ctx context.Context) (err error) {
 	return i.stack.Handover.Confirm(ctx)
 }
 
-// checkOverwrite rejects overwriting existing state without force.
+// checkOverwrite returns an error if the import would overwrite existing state and --force is not
+// set.
 func (i *importer) checkOverwrite() error {
 	if i.before.Record == nil || i.opt.Force {
 		return nil
@@ -141,8 +142,8 @@ func (i *importer) checkOverwrite() error {
 	}
 	var recorded []string
 	for _, id := range run.SortedKeys(i.requested) {
-		// This run may have just added the requested resource to state, as the result of an earlier
-		// run's interrupted create. Any other existing entry is a conflict.
+		// An existing state entry is a conflict, with one exception: this run has just added the
+		// requested resource itself, while recovering an earlier run's interrupted create.
 		if row := i.before.Record.Row(id); row != nil && (i.opt.DryRun || row.Is(i.unsettled.Row(id)) || row.PhysicalID != i.requested[id]) {
 			recorded = append(recorded, fmt.Sprintf("%s as %s", id, row.PhysicalID))
 		}

@@ -12,7 +12,8 @@ import (
 // DocumentDB and Neptune use the RDS API and endpoint, where each is a database engine. See
 // https://docs.aws.amazon.com/general/latest/gr/docdb.html
 
-// engineClusterInputs holds the bindings of a DocumentDB or Neptune cluster.
+// engineClusterInputs holds the bindings that convert a DocumentDB or Neptune cluster's properties
+// to RDS API inputs.
 type engineClusterInputs struct {
 	clusterInputs
 	modify *provider.Binding[rds.ModifyDBClusterInput]
@@ -85,7 +86,8 @@ func docDBOrNeptuneCluster(typ string, in engineClusterInputs) provider.Resource
 	}
 }
 
-// engineInstanceInputs holds the bindings of a DocumentDB or Neptune instance.
+// engineInstanceInputs holds the bindings that convert a DocumentDB or Neptune instance's
+// properties to RDS API inputs.
 type engineInstanceInputs struct {
 	create *provider.Binding[rds.CreateDBInstanceInput]
 	modify *provider.Binding[rds.ModifyDBInstanceInput]

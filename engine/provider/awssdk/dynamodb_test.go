@@ -113,7 +113,8 @@ func TestTableIsFoundByOwnershipTag(t *testing.T) {
 	}
 }
 
-// Checks the order of calls, which the emulator does not enforce because it is never busy.
+// DynamoDB needs several ordered UpdateTable calls for some changes. This test checks the order
+// directly, because the emulator's tables are never busy and so it does not enforce the order.
 func TestTableUpdateIsSplitIntoOrderedCalls(t *testing.T) {
 	keys := `"AttributeDefinitions": [{"AttributeName": "g", "AttributeType": "S"}]`
 	index := func(name, projection, extra string) string {

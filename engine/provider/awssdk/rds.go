@@ -213,7 +213,8 @@ func invalidCombination(err error, message string) bool {
 	return provider.HasCode(err, "InvalidParameterCombination") && strings.Contains(err.Error(), message)
 }
 
-// propertyBinding is a binding of any input type.
+// A propertyBinding is a [provider.Binding] of any SDK input type. Takes reports whether that input
+// accepts a template property.
 type propertyBinding interface{ Takes(property string) bool }
 
 // postRestoreProperties returns the properties, such as the password, that the create call accepts

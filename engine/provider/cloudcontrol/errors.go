@@ -106,7 +106,7 @@ func (e *OpenError) Unwrap() error { return e.Err }
 // Terminal always forbids a retry, because the operation may still succeed.
 func (e *OpenError) Terminal() bool { return true }
 
-// A TimeoutError is an operation that took too long.
+// A TimeoutError reports that a Cloud Control operation did not finish in time.
 type TimeoutError struct {
 	LogicalID, Type          string
 	Operation                types.Operation

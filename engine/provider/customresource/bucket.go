@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// Responses stores the responses that handlers upload.
+// Responses stores the responses that custom resource handlers upload.
 type Responses interface {
 	// Key is the name of a request's response object. It cannot be guessed without the request's
 	// ID.
@@ -28,7 +28,7 @@ type Responses interface {
 	Delete(ctx context.Context, key string) error
 }
 
-// ErrNoResponse means that a handler has not responded yet.
+// ErrNoResponse means that a custom resource's handler has not responded yet.
 var ErrNoResponse = errors.New("no response yet")
 
 // A Bucket keeps responses in an S3 bucket, outside the prefix of the state.

@@ -31,35 +31,36 @@ const (
 	stackID = "arn:aws:cloudformation:eu-west-1:123456789012:stack/Shop/1"
 )
 
-// A world is an account with one function, topic and bucket, in a synctest bubble. Tests use the
-// real SDK clients.
+// A world is a fake AWS account with one Lambda function, SNS topic and S3 bucket, in a synctest
+// bubble. Tests call it through the real SDK clients.
 type world struct {
 	t       *testing.T
 	s3      *emulator.Server
 	session *provider.Session
 	start   time.Time
 	events  []*value.Object
-	at      []time.Duration // when each event came
+	at      []time.Duration // when each of events arrived, relative to start
 	notices []string
 	sent    []Sent
 
-	// states are the function's successive State/LastUpdateStatus values or error codes. The last
-	// one repeats.
+	// states are the results of successive reads of the Lambda function, each
+	// "State/LastUpdateStatus" or an error code. The last result repeats.
 	states []string
 	reason string // the function's StateReason
-	// refusals are the codes and messages with which the first publishes are refused.
+	// refusals are the errors, as "code: message", that the first SNS Publish calls return.
 	refusals []string
-	// handle implements the function.
+	// handle acts as the custom resource's Lambda function.
 	handle func(e *value.Object) reply
 	mu     sync.Mutex
-	// description is the function's description, and described lists the updates to it.
+	// description is the Lambda function's Description, and described lists the values that updates
+	// have set it to.
 	description string
 	described   []string
 }
 
 type reply struct {
 	payload  string
-	failed   bool // a function error
+	failed   bool // the Invoke response reports a FunctionError
 	log      string
 	status   int // HTTP status of a Lambda API error, with code and message
 	code     string

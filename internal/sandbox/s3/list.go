@@ -133,7 +133,8 @@ func (s *Server) listObjects(c *call, b *bucket) error {
 		} else if p.truncated {
 			break
 		} else if p.folded != "" {
-			// The next page starts after all keys under the prefix.
+			// The key was grouped under a common prefix. The next page starts after all keys under
+			// that prefix.
 			last = max(last, p.folded)
 		}
 	}

@@ -47,7 +47,8 @@ func TestReplacedResourceIsNotDeletedIfAnotherOwnerRecreatedIt(t *testing.T) {
 					s.Want(s.Process().DeployWith(opt), outcome)
 				case "destroy":
 					s.Want(s.Process().Destroy(), outcome)
-					// The destroy still deletes the stack's own replacement.
+					// Expect one more delete, because the destroy still deletes the stack's own,
+					// newer resource.
 					deletes++
 				case "rollback":
 					s.Want(s.Process().Rollback(), result.Failed)

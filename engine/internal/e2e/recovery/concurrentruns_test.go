@@ -116,7 +116,7 @@ func writeVersions(t *testing.T) string {
 	return apps
 }
 
-// An interleaving runs a deployPair in one order of requests.
+// An interleaving runs two concurrent deploys, with their AWS requests in one particular order.
 type interleaving struct {
 	t    *testing.T
 	aws  *sandbox.Sandbox

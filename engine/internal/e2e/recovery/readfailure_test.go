@@ -26,7 +26,7 @@ func TestDeleteOfKilledRunStaysPendingWhileResourceCannotBeRead(t *testing.T) {
 	for name, tt := range map[string]struct {
 		gone   bool
 		next   []string
-		denied result.Outcome // the outcome while reads are denied
+		denied result.Outcome // the next deploy's outcome while it may not read the queue
 		open   bool           // the delete is still pending afterwards
 		want   string
 	}{

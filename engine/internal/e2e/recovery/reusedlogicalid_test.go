@@ -33,8 +33,8 @@ func TestResourceOfKilledDeployIsNotLeakedWhenItsLogicalIDIsReused(t *testing.T)
 	for name, tt := range map[string]struct {
 		base, token string // the killed create's entry in the create-token ledger
 		first       string // the app that is deployed beforehand, if any
-		now         string // the new declaration of X; "" to destroy
-		left        string // the remaining ledger entry, if any
+		now         string // the new declaration of X, or "" to destroy the stack
+		left        string // the base of the entry that must stay in the ledger, if any
 	}{
 		"a queue becomes a parameter":             {"adopt-by-name:AWS::SQS::Queue", "Shop-X", "", parameter, ""},
 		"a generated name becomes a declared one": {"adopt-by-name:AWS::SQS::Queue", "Shop-X", "", named, ""},

@@ -64,7 +64,7 @@ func TestBehaviorVersionComesFromInputOrEnvironment(t *testing.T) {
 	}
 }
 
-func TestCDKFlagsAreAccepted(t *testing.T) {
+func TestCommandLineFlagsOfTheCDKCLIAreAccepted(t *testing.T) {
 	wantInputs(t, defaults(Deploy, func(in *Inputs) {
 		in.App, in.Output, in.OutputsFile, in.Exclusively, in.Verbose = "app", "out", "o.json", true, true
 		in.Progress, in.Explicit = ProgressPlain, []string{"cdk-compat", "rollback", "outputs-file"}

@@ -112,7 +112,7 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 	}
 }
 
-func TestShowValuesRevealsPathsButNotSecrets(t *testing.T) {
+func TestShowValuesOptionRevealsSelectedPropertiesButNotSecrets(t *testing.T) {
 	const environment = `{"Variables":{"LEVEL":"debug","KEY":"AKIAIOSFODNN7EXAMPLE","PASSWORD":"sup3r-s3cret-v4lue"}}`
 	for _, tt := range []struct {
 		show []string

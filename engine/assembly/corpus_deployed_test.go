@@ -74,7 +74,7 @@ func TestCorpusTemplatesEvaluateOnceResourcesExist(t *testing.T) {
 		})
 	}
 	if secrets == 0 {
-		t.Error("no template of the corpus held a secret")
+		t.Error("no template in the corpus contains a secret")
 	}
 }
 
@@ -102,7 +102,7 @@ func evaluate(t *testing.T, tmpl *template.Template, env template.Environment) (
 		}
 		clear, stored := value.JSON(v.Clear), value.JSON(v.Stored)
 		if hasUnresolved(v.Clear) {
-			t.Errorf("stack %s: %s still holds functions: %s", env.StackName, r.LogicalID, clear)
+			t.Errorf("stack %s: %s still contains intrinsic functions: %s", env.StackName, r.LogicalID, clear)
 		}
 		if strings.Contains(stored, plaintext) {
 			t.Errorf("stack %s: %s would be stored with a secret: %s", env.StackName, r.LogicalID, stored)

@@ -137,10 +137,10 @@ func TestResourceNeedsOnlyTheAssetsItReferences(t *testing.T) {
 	}
 	uses := value.NewObject("Code", value.NewObject("S3Key", "abc.zip"))
 	if got := asset.Needed(files, uses); len(got) != 1 {
-		t.Errorf("want the file that is named, got %v", got)
+		t.Errorf("want the asset that S3Key refers to, got %v", got)
 	}
 	if got := asset.Needed(files, value.NewObject("UserData", base64.StdEncoding.EncodeToString([]byte("get abc.zip")))); len(got) != 1 {
-		t.Errorf("want the file that a script names, got %v", got)
+		t.Errorf("want the asset that UserData refers to, got %v", got)
 	}
 	if got := asset.Needed(files, value.NewObject("Name", "n")); len(got) != 0 {
 		t.Errorf("want none, got %v", got)
@@ -190,7 +190,7 @@ func TestConcurrentPublishesOfAnAssetUploadItOnce(t *testing.T) {
 	}
 	wg.Wait()
 	if len(b.requests) != 2 {
-		t.Errorf("want one look and one upload, got %q", b.requests)
+		t.Errorf("want one existence check and one upload, got %q", b.requests)
 	}
 	if got := string(b.objects["/cdk-assets-123456789012-eu-west-1/abc.zip"]); got != "text" {
 		t.Errorf("want the file uploaded unchanged, got %q", got)
@@ -255,7 +255,7 @@ func TestPublishErrorsNameTheAssetAndTheCause(t *testing.T) {
 			}
 			var refused *asset.BucketError
 			if errors.As(err, &refused) != c.refused {
-				t.Errorf("a BucketError: want %v, got %v", c.refused, err)
+				t.Errorf("error is a BucketError: want %v, got %v", c.refused, err)
 			}
 		})
 	}
@@ -356,7 +356,7 @@ func TestZipIsReproducibleAndRejectsUnsafeSymlinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := asset.Zip(filepath.Join(dir, "src/a"), dir); err == nil || !strings.Contains(err.Error(), "a/out is a symlink that points outside the assembly") {
-			t.Errorf("a link to %s outside: want a refusal, got %v", what, err)
+			t.Errorf("symlink to %s outside the assembly: want an error, got %v", what, err)
 		}
 		if err := os.Remove(out); err != nil {
 			t.Fatal(err)
@@ -370,6 +370,6 @@ func TestZipIsReproducibleAndRejectsUnsafeSymlinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := asset.Zip(filepath.Join(dir, "src"), dir); err == nil || !strings.Contains(err.Error(), "a symlink to one of its parent directories") {
-		t.Errorf("want an error for a link in a circle, got %v", err)
+		t.Errorf("want an error for a symlink cycle, got %v", err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // A resource counts as created by a request only if the resource's ownership tag or creation time
 // proves it.
-func TestOwnershipNeedsTagOrCreationTime(t *testing.T) {
+func TestOwnershipIsProvedOnlyByOwnershipTagOrCreationTime(t *testing.T) {
 	sent := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	ours := map[string]string{provider.OwnerTagKey: "ours"}
 	for name, tt := range map[string]struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestOrderIsDriftOnlyWhereItMatters(t *testing.T) {
+func TestReorderedListIsDriftOnlyForOrderSensitiveProperties(t *testing.T) {
 	for _, c := range []struct {
 		typ, properties string
 		matters         bool
@@ -37,7 +37,7 @@ func TestOrderIsDriftOnlyWhereItMatters(t *testing.T) {
 	}
 }
 
-func TestEscapedMediaTypeIsNotDrift(t *testing.T) {
+func TestEscapedSlashInAPIGatewayBinaryMediaTypeIsNotDrift(t *testing.T) {
 	row := &state.Resource{ResourceType: "AWS::ApiGateway::RestApi", Properties: value.NewObject("BinaryMediaTypes", []any{"*~1*"})}
 	if got := drift.Compare(row, value.NewObject("BinaryMediaTypes", []any{"*/*"})).Differences; got != nil {
 		t.Error(got)

@@ -26,7 +26,7 @@ func TestDocsListStatefulTypesAndReplacementRules(t *testing.T) {
 	}
 	for typ, entry := range catalog.All() {
 		if entry.Replacement.If != nil && !strings.Contains(guide, typ) {
-			t.Errorf("docs/plan.md does not name %s, which replaces under a condition", typ)
+			t.Errorf("docs/plan.md does not name %s, which has a conditional replacement rule", typ)
 		}
 	}
 }

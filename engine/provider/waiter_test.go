@@ -13,7 +13,7 @@ import (
 
 // Request.Waiting receives the status at every poll. The once-a-minute log line goes to
 // Request.Waiting if that is set, and to Request.Notice otherwise.
-func TestWaitReportsProgress(t *testing.T) {
+func TestWaiterReportsStatusAtEveryPollAndLogsItOnceAMinute(t *testing.T) {
 	const line = "Orders: waiting for table ACTIVE for 1m0s (CREATING)"
 	for name, tt := range map[string]struct {
 		follow        bool
@@ -51,7 +51,7 @@ func TestWaitReportsProgress(t *testing.T) {
 
 // A temporary failure to read the status must not fail the wait, because the rollback that follows
 // would delete a healthy resource.
-func TestWaitToleratesFailedReads(t *testing.T) {
+func TestWaiterKeepsPollingThroughTemporaryReadFailures(t *testing.T) {
 	down, refused := &net.OpError{Op: "dial", Err: errors.New("no route")}, errors.New("denied")
 	for name, tt := range map[string]struct {
 		state   string
@@ -88,7 +88,7 @@ func TestWaitToleratesFailedReads(t *testing.T) {
 
 // A waiter gives up on a resource that reads have not found for two minutes. If a network outage
 // counted toward that time, an existing resource could be reported as missing and be created twice.
-func TestOutageDoesNotCountAsNotFound(t *testing.T) {
+func TestWaiterDoesNotCountNetworkOutageTowardItsNotFoundTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		w := &Waiter{OK: []string{"ready"}, Read: func(context.Context, *Request) (state, detail string, err error) {

@@ -60,7 +60,7 @@ func runFailureScript(t *testing.T, p Policy, script string) (attempts int, wait
 		var last time.Time
 		task := Task{Name: "Res", GaveUp: func(l string) {
 			if line != "" {
-				t.Errorf("a second give-up line: %s", l)
+				t.Errorf("GaveUp was called a second time: %s", l)
 			}
 			line = l
 		}}
@@ -205,12 +205,12 @@ func TestShutdownEndsTheRetryDelayAtOnce(t *testing.T) {
 			t.Errorf("want an InterruptedError that keeps the last failure, got %v", err)
 		}
 		if took := time.Since(start); took != 300*time.Millisecond || calls != 1 {
-			t.Errorf("want one call and an end at 300ms, got %d calls and %s", calls, took)
+			t.Errorf("want one call and a return after 300ms, got %d calls and %s", calls, took)
 		}
 	})
 }
 
-func TestRecreateRetriesNameConflict(t *testing.T) {
+func TestNameConflictIsRetriedOnRecreateButNotOnCreate(t *testing.T) {
 	taken := awsError("BucketAlreadyExists", "it is taken", 409)
 	synctest.Test(t, func(t *testing.T) {
 		calls := 0

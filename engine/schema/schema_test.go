@@ -129,7 +129,7 @@ func TestCreateOnlyPropertiesRequireReplacement(t *testing.T) {
 func TestEveryEmbeddedSchemaIsConsistent(t *testing.T) {
 	names := Names()
 	if len(names) < 1800 {
-		t.Errorf("%d types: the archive lost some", len(names))
+		t.Errorf("the archive has only %d types, want at least 1800", len(names))
 	}
 	if n := len(archive); n > 550_000 {
 		t.Errorf("the archive has %d bytes; every run of the action loads them", n)
@@ -138,7 +138,7 @@ func TestEveryEmbeddedSchemaIsConsistent(t *testing.T) {
 	for _, name := range names {
 		typ, ok := Lookup(name)
 		if !ok || typ.Name != name {
-			t.Fatalf("%s is listed and cannot be looked up", name)
+			t.Fatalf("%s is listed but cannot be looked up", name)
 		}
 		if !typ.Provisionable {
 			refused++
@@ -151,7 +151,7 @@ func TestEveryEmbeddedSchemaIsConsistent(t *testing.T) {
 		for _, p := range slices.Concat(typ.CreateOnly, typ.ConditionalCreateOnly, typ.WriteOnly, typ.PrimaryIdentifier) {
 			top, _, _ := strings.Cut(p, "/")
 			if typ.Properties[top] == nil {
-				t.Errorf("%s: %s is not below a property", name, p)
+				t.Errorf("%s: path %s does not start with a known property", name, p)
 			}
 		}
 	}
@@ -199,7 +199,7 @@ func TestConcurrentLookupsReturnTheSameType(t *testing.T) {
 	g.Wait()
 	for _, typ := range got {
 		if typ == nil || typ != got[0] {
-			t.Fatal("two values for one type")
+			t.Fatal("lookups of the same type returned different pointers")
 		}
 	}
 }

@@ -350,7 +350,7 @@ func TestDefaultBucketLookupStaysInTheConfiguredAWSPartition(t *testing.T) {
 	}
 	for range 2 {
 		if s := <-signatures; !strings.Contains(s, "/us-gov-west-1/s3/") {
-			t.Errorf("signed as %s", s)
+			t.Errorf("request signed as %s, want region us-gov-west-1", s)
 		}
 	}
 }

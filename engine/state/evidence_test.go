@@ -177,14 +177,14 @@ func TestEventsOfTheParentProveThatANestedStackRetainedAResource(t *testing.T) {
 	}
 }
 
-func TestResourceCreatedByThisRunIsOwned(t *testing.T) {
+func TestResourceCreatedByCurrentRunCountsAsOwnedByTheStack(t *testing.T) {
 	_, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	e := k.Evidence(nil, l)
 	h := Holder{LogicalID: "Q", Type: typeQueue, Name: heldName, PhysicalID: heldURL}
 	intend(t, l, Intent{LogicalID: "Q", Type: typeQueue, Name: heldName})
 	if v := e.License(t.Context(), h); v.Proof != "" {
-		t.Errorf("want no proof from the run's own intent, got %+v", v)
+		t.Errorf("want no proof of ownership from the run's own ledger entry, got %+v", v)
 	}
 	e.Made(typeQueue, heldURL)
 	if v := e.License(t.Context(), h); v.Proof != ProvedByRecord {

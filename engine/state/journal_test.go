@@ -72,7 +72,7 @@ const fullJournal = `{"journalVersion":1,"future":1,"stackName":"Shop","region":
 "previousOutputs":{"outputs":{}},"previousCrossStackReads":{"imports":[]},"supersededLogicalIds":["C"],
 "importedResources":[{"logicalId":"B"}]}]}`
 
-func TestJournalPreservesUnknownMembers(t *testing.T) {
+func TestJournalPreservesUnknownJSONFields(t *testing.T) {
 	j, err := ParseJournal("k", []byte(fullJournal))
 	if err != nil {
 		t.Fatal(err)
@@ -199,11 +199,11 @@ func TestUnreadableJournalIsNotOverwritten(t *testing.T) {
 	as[*MalformedError](t, k.appendSegment(t.Context(), segment(run1, "A")))
 	as[*MalformedError](t, k.PopSegment(t.Context(), run1))
 	if c.body(t, journalKey) != "torn" {
-		t.Error("it was overwritten")
+		t.Error("the existing file was overwritten")
 	}
 }
 
-func TestJournalWriteIsRetried(t *testing.T) {
+func TestJournalWriteIsRetriedAfterS3ServerErrors(t *testing.T) {
 	for _, tt := range []struct {
 		failures int
 		ok       bool
@@ -268,7 +268,7 @@ func FuzzJournal(f *testing.F) {
 		}
 		again, err := ParseJournal(journalKey, out)
 		if err != nil {
-			t.Fatalf("%v, after\n%s", err, out)
+			t.Fatalf("%v, when parsing the encoded output:\n%s", err, out)
 		}
 		if twice, err := again.Marshal(); err != nil || !bytes.Equal(out, twice) {
 			t.Errorf("a second encoding differs (%v):\n%s", err, cmp.Diff(string(out), string(twice)))
@@ -276,7 +276,7 @@ func FuzzJournal(f *testing.F) {
 	})
 }
 
-func TestOlderJournalsInferRetentionFromUpdateReplacePolicy(t *testing.T) {
+func TestOldRetainedFlagIsInferredFromUpdateReplacePolicyIfJournalLacksIt(t *testing.T) {
 	body := []byte(`{"journalVersion":1,"stackName":"S","region":"r","segments":[{"operations":[{"logicalId":"A","changeType":"UPDATE","resourceType":"T","physicalId":"new",
 		"previousState":{"physicalId":"old","resourceType":"T","properties":{},"updateReplacePolicy":"Retain"}}]}]}`)
 	// The first pass infers OldRetained from UpdateReplacePolicy. The second reads the explicit
@@ -284,7 +284,7 @@ func TestOlderJournalsInferRetentionFromUpdateReplacePolicy(t *testing.T) {
 	for _, want := range []bool{true, false} {
 		j, err := ParseJournal("key", body)
 		if err != nil || j.Segments[0].Operations[0].OldRetained != want {
-			t.Fatalf("%v: want it kept: %v, in %s", err, want, body)
+			t.Fatalf("error %v; want OldRetained = %v for %s", err, want, body)
 		}
 		j.Segments[0].Operations[0].OldRetained = false
 		body, _ = j.Marshal()

@@ -98,7 +98,7 @@ const fullPending = `{
   "future": 4
 }`
 
-func TestPendingOperationsFileFormat(t *testing.T) {
+func TestPendingOperationsFileIsUnchangedAfterParsingAndEncoding(t *testing.T) {
 	p, err := ParsePending("k", []byte(fullPending))
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestPendingOperationsAreSavedInConditionalBatchedWrites(t *testing.T) {
 		})
 		change(t, f, func(p *Pending) { p.Operations = nil })
 		if !c.has(pendingKey) {
-			t.Fatal("the object was deleted while it had a leftover")
+			t.Fatal("pending.json was deleted while it listed a resource that awaits deletion")
 		}
 		c.requests()
 		change(t, f, func(p *Pending) { p.Leftovers = nil })
@@ -161,7 +161,7 @@ func TestPendingOperationsAreSavedInConditionalBatchedWrites(t *testing.T) {
 		}
 		change(t, f, func(p *Pending) { p.Enter(openCreate("B")) })
 		if !c.has(pendingKey) {
-			t.Error("it was not written again")
+			t.Error("pending.json was not written again")
 		}
 	})
 	t.Run("an entry of the same resource and kind is replaced", func(t *testing.T) {
@@ -187,7 +187,7 @@ func TestPendingOperationsAreSavedInConditionalBatchedWrites(t *testing.T) {
 			as[*ConflictError](t, f.Change(t.Context(), func(p *Pending) { p.Enter(openCreate("A")) }))
 			as[*ConflictError](t, f.Change(t.Context(), func(p *Pending) { p.Operations, p.Leftovers = nil, nil }))
 			if c.body(t, pendingKey) != "theirs" {
-				t.Error("it was overwritten")
+				t.Error("the existing file was overwritten")
 			}
 		})
 	}
@@ -216,7 +216,7 @@ func TestPendingOperationsAreSavedInConditionalBatchedWrites(t *testing.T) {
 			}
 			change(t, f, func(p *Pending) { p.Operations = nil; p.Enter(openCreate("B")) })
 			if !c.has(pendingKey) {
-				t.Error("it was not written again")
+				t.Error("pending.json was not written again")
 			}
 		})
 	})
@@ -272,7 +272,7 @@ func TestMalformedPendingOperationsFileIsRejected(t *testing.T) {
 	})
 }
 
-func TestOversizedPendingOperationsOmitProperties(t *testing.T) {
+func TestPropertiesAreOmittedFromPendingOperationsFileIfTooLarge(t *testing.T) {
 	props := func(n int) *value.Object { return value.NewObject("Text", strings.Repeat("x", n)) }
 	marshal := func(p *Pending) *Pending {
 		t.Helper()
@@ -325,7 +325,7 @@ func TestOversizedPendingOperationsOmitProperties(t *testing.T) {
 	p.Operations = []OpenOperation{op("A", 10, 1<<20), op("B", 1000, 0)}
 	again := marshal(p)
 	if got := omitted(again); got != "A" || again.Operations[0].Previous.PhysicalID != "old" || again.Operations[0].Previous.Properties.Len() != 0 {
-		t.Errorf("a large row before: omitted %q, %+v; want A with its previous ID but no properties", got, again.Operations[0].Previous)
+		t.Errorf("large previous state entry: omitted %q, %+v; want A with its previous ID but no properties", got, again.Operations[0].Previous)
 	}
 	p.Operations = nil
 	for range pendingEntries {
@@ -338,7 +338,7 @@ func TestOversizedPendingOperationsOmitProperties(t *testing.T) {
 	}
 }
 
-func TestPendingOperationsProveNoOwnershipAfterStateIsDeleted(t *testing.T) {
+func TestPendingOperationsDoNotProveOwnershipAfterStateIsDeleted(t *testing.T) {
 	record := func(modified int64) *Record { r := recordOf(); r.LastModified = modified; return r }
 	for _, tt := range []struct {
 		name   string
@@ -379,7 +379,7 @@ func FuzzPending(f *testing.F) {
 		}
 		again, err := ParsePending(pendingKey, out)
 		if err != nil {
-			t.Fatalf("%v, after\n%s", err, out)
+			t.Fatalf("%v, when parsing the encoded output:\n%s", err, out)
 		}
 		if len(again.Operations) != len(p.Operations) || len(again.Leftovers) != len(p.Leftovers) {
 			t.Error("an entry was lost")

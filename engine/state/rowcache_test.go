@@ -33,6 +33,6 @@ func TestEncodingCacheDoesNotChangeTheStateFile(t *testing.T) {
 		}
 	}
 	if cache.encoded[changed] == nil || len(cache.encoded) != 2 {
-		t.Errorf("the cache has %d rows, want the two current ones without a password", len(cache.encoded))
+		t.Errorf("the cache has %d resources, want the two current ones without a password", len(cache.encoded))
 	}
 }

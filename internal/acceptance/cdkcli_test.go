@@ -98,6 +98,6 @@ func TestViolationOfCDKValidationRuleStopsDeploy(t *testing.T) {
 		t.Error("no error at the queue's source line")
 	}
 	if created := c.Dev.Resources(); len(created) > 0 {
-		t.Errorf("created %s", strings.Join(created, ", "))
+		t.Errorf("created %s, want no resources", strings.Join(created, ", "))
 	}
 }

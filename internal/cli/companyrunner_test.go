@@ -18,7 +18,7 @@ import (
 
 // A self-hosted runner has container credentials, but the role trusts only OIDC, and GitHub is
 // reached through a corporate CA. Following the advice in each error must make the command succeed.
-func TestErrorAdviceFixesOIDCOnSelfHostedRunner(t *testing.T) {
+func TestFollowingAdviceInErrorsMakesOIDCWorkOnSelfHostedRunner(t *testing.T) {
 	t.Parallel()
 	aws, err := startSandbox(t, sandbox.Options{})
 	if err != nil {

@@ -233,7 +233,7 @@ func TestProgressTableIsClearedAfterCtrlC(t *testing.T) {
 }
 
 // A suspended terminal (Ctrl-S) blocks neither the deploy nor its exit after a signal.
-func TestSuspendedTerminalDoesNotBlock(t *testing.T) {
+func TestTerminalPausedWithCtrlSBlocksNeitherDeployNorExit(t *testing.T) {
 	released := func(w *terminal) {
 		ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 		defer cancel()
@@ -297,7 +297,7 @@ func TestProgressTableIsDisabledByFlagsOrEnvironment(t *testing.T) {
 	}
 }
 
-func TestProgressTableSuppressesHeartbeats(t *testing.T) {
+func TestPeriodicWaitMessagesAreNotLoggedWhileProgressTableIsShown(t *testing.T) {
 	var log bytes.Buffer
 	s := &step{log: newLog(&log, false)}
 	ev := engine.Event{Stack: "Shop", Region: "us-east-1", LogicalID: "Orders", Type: "AWS::DynamoDB::Table", Action: plan.Create, Time: time.Now()}

@@ -87,7 +87,7 @@ Old
 	}
 	wantLast := `{"stackName":"Old","region":null,"parentStack":null,"parentLogicalId":null,"parentRegion":null,"children":[]}`
 	if diff := cmp.Diff(wantLast, value.JSON(got[2])); diff != "" {
-		t.Errorf("a record that does not say its region (-want +got):\n%s", diff)
+		t.Errorf("a state file without a region (-want +got):\n%s", diff)
 	}
 }
 

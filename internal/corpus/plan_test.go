@@ -59,11 +59,11 @@ func TestExceptionListsNameOnlyExistingAssemblies(t *testing.T) {
 	}
 	for name := range listed() {
 		if !known[name] {
-			t.Errorf("%s is on a list and not in the corpus", name)
+			t.Errorf("%s is listed as an exception but is not in the corpus", name)
 		}
 	}
 	if len(lookups) > 11 || len(macros) > 6 {
-		t.Errorf("%d assemblies with missing lookups, %d with macros: there are only 11 and 6", len(lookups), len(macros))
+		t.Errorf("%d assemblies with missing lookups, %d with macros; want at most 11 and 6", len(lookups), len(macros))
 	}
 }
 
@@ -116,7 +116,7 @@ func checkPlanResult(t *testing.T, e entry, err error) string {
 	case hasTypes:
 		got := unsupportedTypes(message)
 		if !slices.Equal(got, types) {
-			t.Errorf("%v cannot be provisioned, and %v are listed", got, types)
+			t.Errorf("got unsupported types %v, want %v", got, types)
 		}
 		switch {
 		case err == nil:

@@ -98,7 +98,7 @@ func waitForLog(t *testing.T, step *Step, text string) {
 	}
 }
 
-func TestContainerStepRunsAsOnGitHub(t *testing.T) {
+func TestSimulatedRunnerRunsContainerStepLikeGitHubRunner(t *testing.T) {
 	image := probeImage(t)
 
 	t.Run("what a step writes is read when it ends", func(t *testing.T) {
@@ -169,7 +169,7 @@ func TestContainerStepRunsAsOnGitHub(t *testing.T) {
 			t.Errorf("exit %d, want -1 after both signals; log:\n%s", r.ExitCode, r.Log)
 		}
 		if r.CancelTook < sigtermDelay+sigkillDelay {
-			t.Errorf("the client was gone after %v, want the whole ladder", r.CancelTook)
+			t.Errorf("the docker client exited after %v, want at least sigtermDelay+sigkillDelay", r.CancelTook)
 		}
 		if running, err := step.Running(t.Context()); err != nil || !running {
 			t.Errorf("the container runs: %t, %v; want it to outlive its client", running, err)

@@ -40,7 +40,7 @@ func TestWorkflowsUseSlimActionUnlessTheyMayBuildImages(t *testing.T) {
 	}
 }
 
-func TestOnlyPullRequestsCachePackages(t *testing.T) {
+func TestOnlyTheDiffWorkflowCachesPackageDownloads(t *testing.T) {
 	for _, app := range apps {
 		_, workflows := generate(t, app.dir, app.command, app.files)
 		for _, file := range workflows {

@@ -91,7 +91,7 @@ func WantAllowed(t *testing.T, aws *sandbox.Sandbox, policy map[string][]string,
 		}
 		any = true
 		if policy[name] == nil {
-			t.Errorf("%s asks for %s, which its policy does not allow", purpose, name)
+			t.Errorf("%s called %s, which its policy does not allow", purpose, name)
 		}
 	}
 	return any

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDeleteListMatchesByAccountRegionAndStackPattern(t *testing.T) {
+func TestDeletionsInMappingFileAreMatchedByAccountRegionAndStackPattern(t *testing.T) {
 	for _, c := range []struct{ environment, location, want string }{
 		{`"delete": ["A.X"]`, "A.X", "true"},
 		{`"delete": ["A.X"]`, "A.X2", "false"},

@@ -180,7 +180,7 @@ func TestMoveCanBeCompletedAfterFaultAtAnyRequest(t *testing.T) {
 
 // A deploy moves a stream into a new stack and then fails. The rollback must neither undo the move
 // nor delete the stream, and a later deploy can move the stream back.
-func TestMovedStreamSurvivesRollbackAndCanBeMovedBack(t *testing.T) {
+func TestStreamMovedToAnotherStackSurvivesRollbackAndCanBeMovedBack(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		before := layout{"Stream": "App.Stream", "Parameter": "App.Stays"}
 		after := layout{"Stream": "Data.Events", "Parameter": "App.Stays", brokenID: "Data.Broken"}
@@ -207,7 +207,7 @@ func (w *world) mustKeepResources() {
 	}
 }
 
-func TestMistypedMappingLosesNoData(t *testing.T) {
+func TestTypoInMappingFileFailsDeployInsteadOfDeletingMovedStream(t *testing.T) {
 	for _, m := range [][2]string{{"App.Stream", "App.Events"}, {"App.Stream", "Data.Events"}, {"App~Inner.Stream", "App.Events"}} {
 		simulateMoves(t, 0, func(w *world) {
 			from, to := m[0], m[1]
@@ -226,7 +226,7 @@ func TestMistypedMappingLosesNoData(t *testing.T) {
 	}
 }
 
-func TestMovingBackFromStackThatLeftTheAppRequiresMappingEntry(t *testing.T) {
+func TestMovingResourceBackFromRemovedStackRequiresEntryInMappingFile(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		at := func(location string) { w.synthesize(layout{"Stream": location, "Parameter": "App.Stays"}, "a0") }
 		moves := object{"App.Stream": "Data.Stream", "Data.Stream": "Data.Events"}
@@ -243,7 +243,7 @@ func TestMovingBackFromStackThatLeftTheAppRequiresMappingEntry(t *testing.T) {
 	})
 }
 
-func TestRollbackOfFirstDeployKeepsResourceMovedInAfterwards(t *testing.T) {
+func TestRollbackOfFirstDeployKeepsResourceThatWasLaterMovedIntoTheStack(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		w.synthesize(layout{"Stream": "Data.Stream", "Queue": "App.Queue", brokenID: "App.Broken"}, "a0")
 		w.runWithMoves(step{command: "deploy", noRollback: true}, nil)
@@ -277,7 +277,7 @@ func TestMoveIsRejectedWhileSourceStackHasUnfinishedDeploy(t *testing.T) {
 
 // A moved queue keeps its generated name, which a new queue under the old logical ID would get too.
 // CreateQueue would then return the moved queue, so the new one needs another name.
-func TestReusedLogicalIDDoesNotAdoptMovedResource(t *testing.T) {
+func TestNewQueueWithOldLogicalIDOfMovedQueueIsCreatedSeparately(t *testing.T) {
 	for _, to := range []string{"App.Jobs", "Data.Jobs"} {
 		simulateMoves(t, 0, func(w *world) {
 			// Enable versioning, because the engine reads earlier versions of state to recognize

@@ -108,7 +108,7 @@ func TestExportKeepsStateIfChangeSetFailedDespiteCompleteStatus(t *testing.T) {
 	f.AWS.AddFault(sandbox.Fault{Action: "DescribeChangeSet", Replace: [2]string{"EXECUTE_COMPLETE", "EXECUTE_FAILED"}})
 	_, err = f.Export()
 	if wantError(t, err, "UPDATE_COMPLETE", "EXECUTE_FAILED"); f.Step() != "importing" {
-		t.Errorf("the step is %q", f.Step())
+		t.Errorf("the export is at step %q, want importing", f.Step())
 	}
 }
 
@@ -211,7 +211,7 @@ func TestExportRejectsResourceNameBuiltFromStackID(t *testing.T) {
 
 // Two CloudFormation stacks can both manage one SNS topic, but the import must reject that. It must
 // not reject inline policies that have the same name but belong to different roles.
-func TestImportDetectsResourceSharedByTwoStacks(t *testing.T) {
+func TestImportRejectsResourceManagedByTwoCloudFormationStacks(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigration(t, "")
 	var artifacts []string

@@ -148,7 +148,7 @@ func TestExportStopsInsteadOfReplacingAResource(t *testing.T) {
 	}
 }
 
-func TestImportKeepsNonASCIIText(t *testing.T) {
+func TestImportFromCloudFormationPreservesNonASCIIPropertyValues(t *testing.T) {
 	t.Parallel()
 	const template = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "Grüße 🙂?"}}}}`
 	for name, c := range map[string]struct {

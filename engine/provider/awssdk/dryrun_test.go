@@ -81,7 +81,7 @@ func TestDryRunRejectsTheSameValuesAsDeploy(t *testing.T) {
 			rejections++
 		}
 		if (rehearsed == nil) != (sent == nil) {
-			t.Errorf("%s: rehearsal: %v; deploy: %v", what, rehearsed, sent)
+			t.Errorf("%s: dry run: %v; deploy: %v", what, rehearsed, sent)
 		}
 	}
 	for _, r := range Resources() {

@@ -55,13 +55,13 @@ func TestECSClusterIsCreatedUpdatedAndDeleted(t *testing.T) {
 	d := provider.Drive(resourceDefinition(t, "AWS::ECS::Cluster"), nil)
 	r := &provider.Request{Session: s, Stack: stack, LogicalID: "C", Type: "AWS::ECS::Cluster", Name: "Shop-Cluster"}
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
-		t.Errorf("a deleted cluster holds its name: %+v, %v", h, err)
+		t.Errorf("a deleted cluster's name counts as in use: %+v, %v", h, err)
 	}
 	if _, err := c.CreateCluster(t.Context(), &ecs.CreateClusterInput{ClusterName: &r.Name, Tags: []types.Tag{{Key: aws.String("a"), Value: aws.String("1")}}}); err != nil {
 		t.Fatal(err)
 	}
 	if h, err := d.Lookup(t.Context(), r); err != nil || h == nil || h.PhysicalID != "Shop-Cluster" || h.Tags["a"] != "1" {
-		t.Errorf("holder is %+v, %v; want Shop-Cluster with tag a=1", h, err)
+		t.Errorf("lookup found %+v, %v; want Shop-Cluster with tag a=1", h, err)
 	}
 }
 

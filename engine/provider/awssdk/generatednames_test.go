@@ -9,7 +9,7 @@ import (
 )
 
 // A name that is optional in CloudFormation but required by the API must be generated.
-func TestOptionalNamesAreGenerated(t *testing.T) {
+func TestEveryTypeWithAnOptionalNameHasARuleToGenerateOne(t *testing.T) {
 	for _, r := range Resources() {
 		s, ok := schema.Lookup(r.Type)
 		if _, ruled := plan.NameRuleOf(r.Type); r.Name == "" || ruled || !ok || slices.Contains(s.Required, r.Name) {

@@ -44,7 +44,7 @@ func TestLambdaPermissionIsCreatedAndDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if id, err := d.Find(t.Context(), r); id != made.PhysicalID || err != nil {
-		t.Errorf("found %q, %v, want what an unanswered create made: %q", id, err, made.PhysicalID)
+		t.Errorf("found %q, %v, want the ID of the created permission: %q", id, err, made.PhysicalID)
 	}
 	// The delete must also accept Cloud Control's ID format, which starts with the function's ARN.
 	r.PhysicalID = "arn:aws:lambda:eu-west-1:123456789012:function:Shop-Permitted|" + made.PhysicalID

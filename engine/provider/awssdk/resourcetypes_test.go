@@ -70,7 +70,7 @@ func TestEveryPropertyIsSent(t *testing.T) {
 				case routed && listed:
 					used[r.Type+" "+above] = true
 				case routed:
-					t.Errorf("%s is left to Cloud Control: give the reason", above)
+					t.Errorf("%s is left to Cloud Control; add the reason to cloudControlProperties", above)
 				case other != "":
 					used[r.Type+" "+other] = true
 				default:
@@ -108,11 +108,11 @@ func TestEveryPropertyIsSent(t *testing.T) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(cloudControlProperties)) {
 		if !used[key] {
-			t.Errorf("%s is listed as left out, and is sent", key)
+			t.Errorf("%s is listed in cloudControlProperties, but the SDK provider sends it", key)
 		}
 	}
 	if sentOfMostUsed*100 < (ofMostUsed-recentlyAdded)*99 {
-		t.Errorf("of the most used types %d of %d properties are sent, want 99%%", sentOfMostUsed, ofMostUsed)
+		t.Errorf("%d of %d properties of the most used types are sent, want 99%%", sentOfMostUsed, ofMostUsed)
 	}
 	text := resourceTypesHead + fmt.Sprintf("Of the fifty types that CDK apps use most, %d of %d properties are sent. AWS added %d of the others recently.\n\n", sentOfMostUsed, ofMostUsed, recentlyAdded) +
 		"| Type | Sent | Create | Update | Delete | Resent |\n| --- | --- | --- | --- | --- | --- |\n" + table.String() +
@@ -160,6 +160,6 @@ func golden(t *testing.T, file, got string) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s is not what the code does (-want +got); rewrite it with -update:\n%s", file, diff)
+		t.Errorf("%s is out of date (-want +got); rewrite it with -update:\n%s", file, diff)
 	}
 }

@@ -47,7 +47,7 @@ func TestSecretIsCreatedUpdatedAndDeleted(t *testing.T) {
 					first = generated
 					o, err := value.ParseObject([]byte(first))
 					if err != nil || o.String("user") != "me" || len(o.String("password")) != 20 {
-						t.Errorf("the generated value is not as asked for (length %d)", len(first))
+						t.Errorf("the generated value does not match the requested settings (length %d)", len(first))
 					}
 					got, err := seen(ctx, id)
 					if generated != first {

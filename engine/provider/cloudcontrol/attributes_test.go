@@ -13,7 +13,7 @@ import (
 
 // Each commonly used Fn::GetAtt attribute is either returned by a Cloud Control read or computed by
 // the provider.
-func TestCommonAttributesAreAvailable(t *testing.T) {
+func TestProviderReturnsCommonlyUsedGetAttAttributes(t *testing.T) {
 	stack := provider.Stack{Name: "Shop", Region: region, AccountID: "123456789012", Partition: "aws"}
 	for typeName, names := range map[string]string{
 		"AWS::S3::Bucket":                                 "Arn",

@@ -6,7 +6,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestPatchKeepsReservedTags(t *testing.T) {
+func TestTagUpdateKeepsAWSReservedTagsAndOwnershipTag(t *testing.T) {
 	for _, text := range []string{
 		`{"declared": {"a": "2"}, "live": {"a": "1", "aws:x": "S", "old": "1"}, "want": {"a": "2", "aws:x": "S"}}`,
 		`{"live": [{"Key": "old", "Value": "1"}, {"Key": "aws:x", "Value": "S"}], "want": [{"Key": "aws:x", "Value": "S"}]}`,

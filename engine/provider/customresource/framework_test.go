@@ -24,7 +24,7 @@ var executionName = regexp.MustCompile(`^[0-9A-Za-z_-]{1,80}$`)
 func (w *world) framework(every time.Duration, polls int, onEvent func(e *value.Object) (id, fails string), end string) {
 	w.handle = func(e *value.Object) reply {
 		if name := e.String("RequestId"); !executionName.MatchString(name) {
-			w.t.Errorf("an execution cannot be called %s", name)
+			w.t.Errorf("%s is not a valid Step Functions execution name", name)
 		}
 		answer := value.NewObject("Status", "SUCCESS", "Reason", "SUCCESS")
 		for _, name := range []string{"StackId", "RequestId", "PhysicalResourceId", "LogicalResourceId"} {

@@ -20,7 +20,7 @@ func send(l *Layer, request string, respond func() string) string {
 
 func empty() string { return "{}" }
 
-func TestRequestsAreRejectedIfTooEarlyOverQuotaOrInvalid(t *testing.T) {
+func TestRequestIsRejectedIfInvalidOrOverQuotaOrResourceIsNotReady(t *testing.T) {
 	type exchange struct{ request, response, want string }
 	for name, exchanges := range map[string][]exchange{
 		"a new role is rejected once, and a role with a longer name is not": {

@@ -200,7 +200,7 @@ func TestOutputIsSkippedUntilEC2InstanceHasAnAddress(t *testing.T) {
 
 // While a database has no endpoint, Fn::GetAtt of Endpoint.Address returns its identifier, with a
 // warning. With strict-getatt, the deploy fails instead.
-func TestMissingDatabaseEndpointFallsBackToIdentifier(t *testing.T) {
+func TestEndpointAttributeReturnsDBIdentifierUntilDatabaseHasAnEndpoint(t *testing.T) {
 	t.Parallel()
 	described := func(endpoint string) func() (int, string, string) {
 		return func() (int, string, string) {
@@ -214,7 +214,7 @@ func TestMissingDatabaseEndpointFallsBackToIdentifier(t *testing.T) {
 			l.answer = described("")
 			stack, record := l.deploy(t, true)
 			if stack.Outcome != result.Failed || record.Outputs.Has("Out") {
-				t.Errorf("strictly: outcome %s, output %v; want a failure and no output", stack.Outcome, record.Outputs.Value("Out"))
+				t.Errorf("with StrictGetAtt: outcome %s, output %v; want a failure and no output", stack.Outcome, record.Outputs.Value("Out"))
 			}
 			stack, record = l.deploy(t, false)
 			if got := record.Outputs.Value("Out"); got != "db-1" {
@@ -260,14 +260,14 @@ func TestUnresolvableOutputKeepsStoredValue(t *testing.T) {
 	}
 	for _, r := range l.aws.Log() {
 		if r.Service == "ec2" || r.Service == "cloudcontrolapi" {
-			t.Errorf("%s:%s in a deploy without changes", r.Service, r.Action)
+			t.Errorf("a deploy without changes called %s:%s", r.Service, r.Action)
 		}
 	}
 }
 
 // With strict-getatt, an unresolvable output fails the deploy. The new resources and the old
 // outputs stay until a manual rollback.
-func TestOutputFailureDoesNotRollBack(t *testing.T) {
+func TestUnresolvableOutputFailsStrictDeployWithoutRollback(t *testing.T) {
 	t.Parallel()
 	l := startLateAttributeStack(t, "AWS::EC2::Instance", "i-1", `{"ImageId": "ami-1"}`, "PublicIp", `{"Fixed": "old"}`)
 	l.write(t, "Late.template.json", `{
@@ -277,7 +277,7 @@ func TestOutputFailureDoesNotRollBack(t *testing.T) {
 	l.answer = denied
 	stack, record := l.deploy(t, true)
 	if stack.Outcome != result.Failed || record.Row("N") == nil {
-		t.Errorf("outcome %s, %d rows; want a failure with N in state", stack.Outcome, len(record.Resources))
+		t.Errorf("outcome %s, %d resources; want a failure with N in state", stack.Outcome, len(record.Resources))
 	}
 	if want := `{"Fixed":"old"}`; value.JSON(record.Outputs) != want {
 		t.Errorf("outputs %s, want %s", value.JSON(record.Outputs), want)
@@ -294,7 +294,7 @@ func TestOutputFailureDoesNotRollBack(t *testing.T) {
 	}
 	for _, r := range l.aws.Log() {
 		if r.Action == "DeleteParameter" {
-			t.Error("it was rolled back")
+			t.Error("the new parameter was deleted; want no rollback")
 		}
 	}
 }

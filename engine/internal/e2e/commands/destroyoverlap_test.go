@@ -30,7 +30,7 @@ func (m overlapClient) Do(r *http.Request) (*http.Response, error) {
 // After deleting a stack's resources, a destroy still updates retained.json, the stack registry and
 // the export index. The next stack's destroy starts without waiting for those writes. Each stack
 // finishes them under its own lock, and the stacks do so in order.
-func TestDestroyStartsNextStackDuringFinalStateBucketWrites(t *testing.T) {
+func TestDestroyStartsNextStackBeforePreviousStackFinishesStateCleanup(t *testing.T) {
 	t.Parallel()
 	cloud, err := enginetest.StartSandbox(t, sandbox.Options{})
 	if err != nil {

@@ -151,14 +151,14 @@ func (s *tenant) wantSeparate(resource string, theirs *state.Resource) {
 	s.rollBack(resource)
 	s.want(s.deploy(resource), result.Success)
 	if s.record().Row("P").Is(theirs) {
-		s.t.Errorf("it adopted %s", theirs.PhysicalID)
+		s.t.Errorf("the second stack adopted %s", theirs.PhysicalID)
 	}
 	s.destroy()
 	// Drop the parent's part of a compound ID, because both resources have the same parent.
 	id := theirs.PhysicalID[strings.LastIndex(theirs.PhysicalID, "|")+1:]
 	for _, write := range s.writes {
 		if strings.Contains(write, id) {
-			s.t.Errorf("it wrote to the existing resource: %s", write)
+			s.t.Errorf("the second stack wrote to the existing resource: %s", write)
 		}
 	}
 }

@@ -139,7 +139,7 @@ func TestDeployRecreatesQueueDeletedByDestroyThatCouldNotSaveState(t *testing.T)
 	kept := aws.AddFault(sandbox.Fault{Service: "sqs", Action: "DeleteQueue", Mentions: "/a", Status: 400, Code: "InvalidAddress"})
 	unsaved := aws.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "/state.json", Status: 403, Code: "AccessDenied"})
 	if run, err := f.Destroy(f.Engine()); err == nil && run.Outcome.ExitCode() == 0 {
-		t.Errorf("it ended with %s; want a nonzero exit code", run.Outcome)
+		t.Errorf("the run ended with %s; want a nonzero exit code", run.Outcome)
 	}
 	aws.RemoveFault(kept)
 	aws.RemoveFault(unsaved)
@@ -156,7 +156,7 @@ func TestDeployRecreatesQueueDeletedByDestroyThatCouldNotSaveState(t *testing.T)
 
 // AWS accepts a table's delete but denies the calls that poll for its completion. The destroy
 // reports the table as not deleted, and the next run checks whether it still exists.
-func TestNextRunVerifiesDeleteThatCouldNotBePolled(t *testing.T) {
+func TestNextRunChecksWhetherTableExistsIfPollingItsDeleteWasDenied(t *testing.T) {
 	t.Parallel()
 	for _, next := range []string{"deploy", "destroy", "orphan"} {
 		t.Run(next, func(t *testing.T) {

@@ -151,15 +151,15 @@ func TestOneRunDeploysAndDestroysStacksOfSeveralAccountsInOrder(t *testing.T) {
 		{theirs, o.theirs, []string{"shop"}, []string{"Shop"}},
 	} {
 		if queues := enginetest.NamesOf(tt.aws.Log(), "CreateQueue"); len(queues) != len(tt.queues) {
-			t.Errorf("made in %s: %v, want %v", tt.account, queues, tt.queues)
+			t.Errorf("created in %s: %v, want %v", tt.account, queues, tt.queues)
 		}
 		for _, stack := range []string{"Network", "Shop", "Report"} {
 			record, there := tt.aws.S3.Object("cdkd-state-"+tt.account, "cdkd/"+stack+"/us-east-1/state.json")
 			if there != slices.Contains(tt.records, stack) {
-				t.Errorf("bucket of %s has a record of %s: %v; want the opposite", tt.account, stack, there)
+				t.Errorf("bucket of %s has a state file for %s: %v; want the opposite", tt.account, stack, there)
 			}
 			if there && !strings.Contains(string(record.Body), tt.account) {
-				t.Errorf("%s is not recorded as of account %s: %s", stack, tt.account, record.Body)
+				t.Errorf("the state of %s does not name account %s: %s", stack, tt.account, record.Body)
 			}
 			if _, held := tt.aws.S3.Object("cdkd-state-"+tt.account, "cdkd/"+stack+"/us-east-1/lock.json"); held {
 				t.Errorf("the lock of %s is held", stack)
@@ -214,7 +214,7 @@ func TestSameStackNameInTwoAccountsHasSeparateState(t *testing.T) {
 	}
 }
 
-func TestFailureInOneAccountStopsOnlyDependents(t *testing.T) {
+func TestFailureInOneAccountStopsOnlyDependentStacks(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name    string
@@ -277,7 +277,7 @@ func TestMultiAccountDeployFailsWithAnExplicitStateBucket(t *testing.T) {
 	}
 }
 
-func TestOtherAccountNeedsNoBucketInCallerAccount(t *testing.T) {
+func TestDeployToAnotherAccountNeedsNoStateBucketInCallerAccount(t *testing.T) {
 	t.Parallel()
 	e, _ := newOrganization(t, ours)
 	opt := enginetest.DeployAll(t, alternatingAccountsApp(t))
@@ -329,7 +329,7 @@ func TestLocksAreReleasedInEveryAccount(t *testing.T) {
 	}
 	left, err := engine.New(o.config(t)).CleanUpAfter(t.Context(), "me@test-"+t.Name(), time.Now(), locked)
 	if err != nil || len(left) != 2 || !left[0].Released || !left[1].Released {
-		t.Errorf("after a dead run: %v %+v; want both locks released", err, left)
+		t.Errorf("after a killed run: %v %+v; want both locks released", err, left)
 	}
 	locks, answered := e.ReleaseLocks(t.Context())
 	if len(locks) != 2 {
@@ -370,7 +370,7 @@ func TestPlanDigestAndSuggestedCommandAreSpecificToTheAccount(t *testing.T) {
 	opt := enginetest.DeployAll(t, appOf(t, accountStack{id: "A", name: "Shop", account: ours, resources: queueNamed("shop")}, accountStack{id: "B", name: "Shop", account: theirs, resources: queueNamed("shop")}))
 	run, err := e.Deploy(t.Context(), opt)
 	if err != nil || run.Stacks[0].Plan.Digest() == run.Stacks[1].Plan.Digest() {
-		t.Fatalf("one digest for both accounts: %v", err)
+		t.Fatalf("both accounts have the same plan digest: %v", err)
 	}
 	o.theirs.AddFault(sandbox.Fault{Service: "sqs", Action: "DeleteQueue", Status: 400, Code: "Refused"})
 	run, _ = engine.New(config).Destroy(t.Context(), engine.DestroyOptions{Selection: opt.Selection, ResourceTimeout: time.Minute})

@@ -165,11 +165,11 @@ func TestPermissionCheckListsMissingActions(t *testing.T) {
 	aws.AddFault(sandbox.Fault{Service: "iam", Action: "SimulatePrincipalPolicy", Status: 403, Code: "AccessDenied"})
 	p, err = e.Permissions(t.Context(), opt)
 	if p == nil || len(p.Documents) == 0 || err == nil || engine.Remedy(err) == "" {
-		t.Errorf("a refused simulation: %v, want the policy and what to do", err)
+		t.Errorf("with policy simulation denied: %v, want the policy and advice", err)
 	}
 }
 
-func TestPermissionCheckTreatsLookupsDuringPlanAsOptional(t *testing.T) {
+func TestPermissionCheckDoesNotRequireActionsThatPlanUsesOnlyForDiagnostics(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -35,7 +35,7 @@ func wantOnlyReads(t *testing.T, reference *authorize.Reference, allowed map[str
 		if reference.HasLevel(action, "Write") || covers("secretsmanager:getsecretvalue", "secretsmanager:batchgetsecretvalue") ||
 			slices.Contains(resources, "*") && covers("s3:getobject", "s3:getobjectversion", "dynamodb:getitem", "cassandra:select",
 				"ssm:getparameter", "ssm:getparameters", "ssm:getparametersbypath", "ssm:getparameterhistory") {
-			t.Errorf("a reading policy allows %s on %v", action, resources)
+			t.Errorf("a read-only policy allows %s on %v", action, resources)
 		}
 	}
 }
@@ -84,7 +84,7 @@ func TestPlanAndDriftPoliciesAreReadOnlyForEveryType(t *testing.T) {
 			for _, action := range reference.Handlers[typ]["read"] {
 				named := func(note string) bool { return strings.Contains(note, action+",") && strings.Contains(note, typ+";") }
 				if allowed[action] == nil && !slices.ContainsFunc(drift.Notes, named) {
-					t.Errorf("%s: %s is neither allowed nor named", typ, action)
+					t.Errorf("%s: %s is neither allowed by the policy nor listed in its notes", typ, action)
 				}
 			}
 		}
@@ -118,7 +118,7 @@ func TestPlanPolicyAllowsOnlyTheReferencedSSMParameters(t *testing.T) {
 	}
 }
 
-func TestPlanReportsADeniedParameterAsNotChecked(t *testing.T) {
+func TestPlanReportsSSMParameterAsNotCheckedIfReadingItIsDenied(t *testing.T) {
 	t.Parallel()
 	s := restrictedStack{enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::SNS::Topic"}}}`)}
 	outdated := s.engine(permission.Plan)

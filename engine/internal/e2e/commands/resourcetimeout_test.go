@@ -36,7 +36,7 @@ func TestCloudControlHonoursResourceTimeout(t *testing.T) {
 					s := run.Stacks[0]
 					if timeout < time.Hour {
 						if s.Outcome == result.Success || len(s.Pending) != 1 || s.Counts.Created != 1 {
-							t.Fatalf("want a failure with one pending operation that keeps its bucket, got %+v", s)
+							t.Fatalf("want a failure with one pending operation and one created resource, got %+v", s)
 						}
 					} else if s.Outcome != result.Success || s.Counts.Created == 0 {
 						t.Fatalf("want the create counted, got %+v", s)

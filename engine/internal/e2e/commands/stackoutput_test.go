@@ -95,7 +95,7 @@ func TestOutputOfAnotherAccountIsReadThroughAnAssumedRole(t *testing.T) {
 
 // The output is a Secrets Manager dynamic reference. The consuming stack stores that reference in
 // its state, never the secret's value.
-func TestSecretOutputIsResolvedInProducerRegion(t *testing.T) {
+func TestSecretInStackOutputIsReadInTheRegionOfThatStack(t *testing.T) {
 	t.Parallel()
 	const expression = "{{resolve:secretsmanager:db}}"
 	e, cloud := enginetest.NewEngine(t)

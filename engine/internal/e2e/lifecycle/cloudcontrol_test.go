@@ -25,7 +25,7 @@ func TestPropertyThatCannotBeRemovedIsReportedByEveryDeploy(t *testing.T) {
 	wantRequests(s, "UpdateResource", 1)
 }
 
-func TestReplacementWithTheSameIdentifierIsRefused(t *testing.T) {
+func TestReplacementIsRefusedIfNewResourceWouldHaveTheSameIdentifier(t *testing.T) {
 	s := startDeployed(t, `"R": {"Type": "AWS::Pipes::Pipe", "Properties": {"Name": "p", "RoleArn": "r", "Source": "first", "Target": "t"}}`)
 	s.Edit("first", "second")
 	wantAdvice(t, deployEdited(s, result.Failed), "same Name.*change the declared Name; or set replace")
@@ -44,7 +44,7 @@ func TestReplacementIsAllowedIfItsNameRefersToAReplacedResource(t *testing.T) {
 	deployEdited(s, result.Success)
 }
 
-func TestFailedRevertAdvisesDiscardingThePendingUpdate(t *testing.T) {
+func TestErrorAdvisesDiscardingPendingUpdateIfOldValuesCannotBeRestored(t *testing.T) {
 	s := startDeployed(t, `"R": {"Type": "AWS::RAM::ResourceShare", "Properties": {"Name": "s", "Principals": ["first"]}}`)
 	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "UPDATE", Code: "InvalidRequest", Message: "refused", Times: 99})
 	s.Edit("first", "second")

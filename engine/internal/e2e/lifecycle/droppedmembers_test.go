@@ -76,13 +76,13 @@ func TestDeployAfterKilledCreateDetachesPolicyThatTheAppDropped(t *testing.T) {
 	}
 }
 
-func TestSecretTagKeyOfKilledCreateIsReportedNotRemoved(t *testing.T) {
+func TestDeployAfterKilledCreateWarnsInsteadOfRemovingTagWhoseKeyIsSecret(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Parameters": {"Secret": {"Type": "String", "NoEcho": true, "Default": "pw"}},
 		"Resources": {"R": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": {"Fn::Sub": "key-${Secret}"}, "Value": "1"}]}}}}`)
 	s.KillAfter("CreateQueue", s.Process().Deploy)
 	if ledger := s.Object(enginetest.SlowKey + "create-tokens.json"); !strings.Contains(ledger, "member!=Tags=?") {
-		t.Errorf("the ledger identifies a secret member: %s", ledger)
+		t.Errorf("the create-token ledger does not hide the secret tag key: %s", ledger)
 	}
 	s.Declare(`"R": {"Type": "AWS::SQS::Queue"}`)
 	if s.Want(s.Process().Deploy(), result.Success); !strings.Contains(s.Output.String(), "applied entries of Tags") || s.CountRequests("UntagQueue") > 0 {

@@ -44,7 +44,7 @@ func (s *scriptedAccount) deployFailingHandler(out lambda.InvokeOutput, log stri
 	return string(published)
 }
 
-func TestHandlerLogAppearsOnlyInAPrivateLog(t *testing.T) {
+func TestCustomResourceLambdaLogIsShownOnlyIfDeployLogIsPrivate(t *testing.T) {
 	for name, out := range map[string]lambda.InvokeOutput{
 		"reports failure":  {Payload: []byte(`{"Status": "FAILED"}`)},
 		"crashes":          {FunctionError: new("Unhandled")},
@@ -68,7 +68,7 @@ func TestHandlerLogAppearsOnlyInAPrivateLog(t *testing.T) {
 	}
 }
 
-func TestTruncatedHandlerOutputRevealsNoPartOfASecret(t *testing.T) {
+func TestTruncatedCustomResourceHandlerOutputRevealsNoPartOfASecret(t *testing.T) {
 	withScripted(t, func(s *scriptedAccount) {
 		s.privateLogs = true
 		text := strings.Repeat(resolvedPassword+"\n", 200)

@@ -80,7 +80,7 @@ func TestQueuePoliciesCanMergeSplitAndMove(t *testing.T) {
 	}
 }
 
-func TestRollbackRestoresStageDeployment(t *testing.T) {
+func TestRollbackPointsAPIGatewayStageBackAtPreviousDeployment(t *testing.T) {
 	t.Parallel()
 	app := func(id string) []string {
 		return []string{`"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "api"}}`,
@@ -121,7 +121,7 @@ func TestRollbackRestoresDefaultEgressRuleOfSecurityGroup(t *testing.T) {
 			got += *p.IpProtocol
 		}
 		if got != protocols {
-			t.Fatalf("%s it lets out %q, want %q\n%s", when, got, protocols, &s.Output)
+			t.Fatalf("%s: the group allows egress for protocols %q, want %q\n%s", when, got, protocols, &s.Output)
 		}
 	}
 	s.Declare(group)
@@ -170,7 +170,7 @@ func TestChangeWithLostResponseIsUndoneEvenIfItsRetryIsRejected(t *testing.T) {
 	})
 }
 
-func TestRollbackReportsChangesOfEarlierRuns(t *testing.T) {
+func TestRollbackReportsChangesThatRemainFromEarlierFailedDeploys(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.ThenQueue(enginetest.OldTopic)...)
@@ -219,7 +219,7 @@ func TestKMSKeyRetainedByRollbackGetsItsPolicyAgainOnRedeploy(t *testing.T) {
 	s.WantOnce("CreateKey", "PutKeyPolicy")
 }
 
-func TestDNSRecordRenamedToATakenNameIsNotDeleted(t *testing.T) {
+func TestRenamingDNSRecordToNameInUseFailsWithoutDeletingTheRecord(t *testing.T) {
 	t.Parallel()
 	record := func(id, name string) string {
 		return `"` + id + `": {"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "` + name + `.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["10.0.0.1"]}}`

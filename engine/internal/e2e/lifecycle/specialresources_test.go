@@ -23,7 +23,7 @@ import (
 // If the handler answers an Update with a new physical ID, the old resource gets a Delete at the
 // end of the deploy, with its old ID and properties, unless UpdateReplacePolicy retains it. The
 // next run retries a Delete that failed. Changing ServiceToken causes only an Update.
-func TestNewPhysicalIDReplacesCustomResource(t *testing.T) {
+func TestCustomResourceIsReplacedIfUpdateReturnsNewPhysicalID(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -71,7 +71,7 @@ func TestNewPhysicalIDReplacesCustomResource(t *testing.T) {
 	refuse = true
 	s := deploy("handler", "four", "", result.Partial, "Update three of four", "Delete three of three")
 	if len(s.Unaddressed) != 1 || s.Unaddressed[0].PhysicalID != "three" {
-		t.Errorf("left: %+v; want only three", s.Unaddressed)
+		t.Errorf("unaddressed resources: %+v; want only the one with physical ID three", s.Unaddressed)
 	}
 	refuse = false
 	deploy("other", "four", "", result.Success, "Update four of four", "Delete three of three")
@@ -115,7 +115,7 @@ func TestNestedStackHasItsOwnState(t *testing.T) {
 	}
 	row := enginetest.RecordOf(t, cloud, enginetest.ShopKey).Row("In")
 	if row.PhysicalID != "arn:cdkd-local:us-east-1:123456789012:nested-stack/Shop/In" || row.Attributes.String("Outputs.Out") != "/in" || row.Attributes.String("Outputs.in-out") != "/in" {
-		t.Errorf("its row is %+v; want a local ARN, the output and the export", row)
+		t.Errorf("the nested stack's state entry is %+v; want a local ARN, the output and the export", row)
 	}
 	exports, _ := cloud.S3.Object(enginetest.Bucket, "cdkd"+enginetest.ExportsKey)
 	if !strings.Contains(string(exports.Body), `"in-out"`) {

@@ -119,7 +119,7 @@ func (f *rollouts) group(operation, body string) string {
 	return ""
 }
 
-func TestUpdatePolicyRolloutsCompleteResumeAndRollBack(t *testing.T) {
+func TestCanaryAndRollingUpdatesCanBeCompletedResumedAndRolledBack(t *testing.T) {
 	t.Parallel()
 	const (
 		refresh = "UpdateAutoScalingGroup StartInstanceRefresh"
@@ -178,7 +178,7 @@ func TestUpdatePolicyRolloutsCompleteResumeAndRollBack(t *testing.T) {
 			policy := value.JSON(enginetest.Must(s.Process().Engine.Permissions(ctx, engine.PermissionsOptions{Selection: opt.Selection, For: permission.Deploy})).Documents[0])
 			for _, action := range f.writes {
 				if !strings.Contains(policy, ":"+action+`"`) {
-					t.Errorf("permissions lacks %s", action)
+					t.Errorf("the generated deploy policy lacks %s", action)
 				}
 			}
 		})

@@ -52,7 +52,7 @@ func (a *interleaving) beforeEffect(t *enginetest.Turn) {
 	a.note("%s", t)
 	bucket, key, _ := strings.Cut(t.Resource, "/")
 	if after, ok := a.lostLockAt[t.Owner]; ok && t.Arrival > after && slices.Contains(mutatingCalls, t.Call) && !a.updateInProgress(t) {
-		a.t.Errorf("%s started after its engine learned that it lost the stack", t)
+		a.t.Errorf("%s started after its engine learned that it had lost the lock", t)
 	}
 	switch {
 	case t.Call == "s3:PutObject" && (key == recordKey || key == lockKey || key == ledgerKey):
@@ -196,7 +196,7 @@ func (a *interleaving) checkOneBucket(ends []*result.Stack) {
 	a.must(a.deployAlone(bucket, a.pair.apps[1]))
 	a.checkStateMatchesAWS(bucket)
 	if again := a.deployAlone(bucket, a.pair.apps[1]); again.Outcome != result.NoChange {
-		a.t.Errorf("a deploy of the same ends with %s %s; want no change", again.Outcome, again.Message)
+		a.t.Errorf("deploying the same app again ended with %s %s; want no change", again.Outcome, again.Message)
 	}
 	for _, o := range a.aws.S3.Objects(bucket) {
 		name, own := strings.CutPrefix(o.Key, enginetest.ShopKey)

@@ -22,7 +22,7 @@ const (
 
 // If a resource cannot be rolled back, the new resources that it uses are not deleted until a later
 // rollback restores it.
-func TestRollbackKeepsResourcesInUse(t *testing.T) {
+func TestRollbackKeepsNewResourceUntilItsDependentIsRolledBack(t *testing.T) {
 	t.Parallel()
 	for name, before := range map[string][]string{
 		"a replacement":  {enginetest.OldTopic, enginetest.UserOf(`{"Ref": "It"}`)},
@@ -49,7 +49,7 @@ func TestRollbackKeepsResourcesInUse(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsOnlyUsedNestedResources(t *testing.T) {
+func TestIncompleteRollbackKeepsOnlyNestedStackResourcesThatParentStillUses(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	inner := func(topic, more string) {
@@ -103,7 +103,7 @@ func TestRollbackWarnsThatRecreatedQueueIsEmpty(t *testing.T) {
 
 // The confirmation prompt of destroy counts replaced resources that still await deletion. If the
 // app has since set UpdateReplacePolicy to Retain, they are neither counted nor deleted.
-func TestDestroyPromptListsReplacedResources(t *testing.T) {
+func TestDestroyPromptCountsReplacedResourcesThatAwaitDeletion(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		stack, policy string
@@ -133,7 +133,7 @@ func TestDestroyPromptListsReplacedResources(t *testing.T) {
 				return true
 			}}))
 			if shown != tt.shown || s.CountRequests("DeleteTopic") != tt.sent {
-				t.Errorf("got %d deletes were shown and %d sent; want 2 each, or 1 with Retain\n%s", shown, s.CountRequests("DeleteTopic"), &s.Output)
+				t.Errorf("%d deletes were shown and %d sent; want 2 each, or 1 with Retain\n%s", shown, s.CountRequests("DeleteTopic"), &s.Output)
 			}
 		})
 	}
@@ -164,7 +164,7 @@ func TestSecondRollbackDeletesRenamedPolicyThatFirstHadToKeep(t *testing.T) {
 	}
 }
 
-func TestRollbackReportsIrreversibleParameterTier(t *testing.T) {
+func TestRollbackReportsThatSSMParameterStaysInAdvancedTier(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.OldTopic, enginetest.UserOf(`"v"`))

@@ -111,7 +111,7 @@ func TestDeployRemovesRolePoliciesAddedByTwoInterruptedUpdates(t *testing.T) {
 	s.RemoveFault(refused)
 	s.Want(s.Process().Deploy(), result.Success)
 	if names := enginetest.Must(iam.NewFromConfig(s.Config()).ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: s.IDOf("Role")})).PolicyNames; len(names) > 0 {
-		t.Errorf("it has %q; want no policies\n%s", names, &s.Output)
+		t.Errorf("the role has policies %q; want none\n%s", names, &s.Output)
 	}
 }
 
@@ -134,7 +134,7 @@ func TestDestroyKeepsTableThatSomeoneElseRecreatedAfterCancelledDeploy(t *testin
 	}
 }
 
-func TestDestroyContinuesIfCreateStatusIsDenied(t *testing.T) {
+func TestDestroyDeletesOtherResourcesIfPollingAPendingCreateIsDenied(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.OldTopic, `"Group": {"Type": "AWS::Athena::WorkGroup", "DependsOn": "It", "Properties": {"Name": "group"}}`)

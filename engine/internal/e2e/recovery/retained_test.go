@@ -18,7 +18,7 @@ const (
 	keptGroup = `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`
 )
 
-func TestRollbackOrphansResourceOfNewNestedStack(t *testing.T) {
+func TestRollbackWithOrphanOptionLeavesResourceOfNewNestedStackInAWS(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, keptGroup+`, "Value": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}}`)
 	s.FailDeploy()
@@ -55,7 +55,7 @@ func TestRetainedResourceOfNewNestedStackIsReadopted(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestRollbackOfNewNestedStackResumes(t *testing.T) {
+func TestRollbackCommandFinishesIncompleteRollbackOfNewNestedStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, keptGroup)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
@@ -66,7 +66,7 @@ func TestRollbackOfNewNestedStackResumes(t *testing.T) {
 	s.Want(s.Process().Rollback(), result.Success)
 	for _, o := range s.S3.Objects(enginetest.Bucket) {
 		if strings.HasSuffix(o.Key, "/state.json") || strings.HasSuffix(o.Key, "/rollback-journal.json") || len(s.WorkGroups()) > 0 {
-			t.Errorf("left are %s and %q; want no state, journal or group\n%s", o.Key, s.WorkGroups(), s.Output.String())
+			t.Errorf("object %s and work groups %q remain; want no state, journal or work group\n%s", o.Key, s.WorkGroups(), s.Output.String())
 		}
 	}
 }
@@ -87,7 +87,7 @@ func TestRollbackSucceedsIfNestedStackIsAlreadyRolledBack(t *testing.T) {
 	s.Want(s.Process().Rollback(), result.Success)
 }
 
-func TestRollbackHonorsRetainFromLaterRun(t *testing.T) {
+func TestRollbackKeepsNewResourceIfLaterFailedDeploySetItToRetain(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+keptGroup+`, "Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}}}`)
 	s.Finish()
@@ -106,11 +106,11 @@ func TestDestroyAndOrphanReportReplacedResourceThatWasNotDeleted(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Failed)
 	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter"})
 	if st := s.Process().Destroy(); len(st.Unaddressed) != 2 {
-		t.Errorf("got %+v; want both instances", st.Unaddressed)
+		t.Errorf("got %+v; want both the old and the new topic reported", st.Unaddressed)
 	}
 	enginetest.Must(s.Process().Engine.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Resources: []string{"Place"}}))
 	if !strings.Contains(s.Output.String(), ":old, which was pending deletion, is also removed from state") {
-		t.Errorf("want the deposed topic reported as removed from state\n%s", s.Output.String())
+		t.Errorf("want the replaced topic reported as removed from state\n%s", s.Output.String())
 	}
 }
 
@@ -166,7 +166,7 @@ func TestDestroyKeepsHandlerFunctionIfCustomResourceDeleteFails(t *testing.T) {
 
 // A nested stack's own rollback fails to delete a resource, but the parent's rollback then deletes
 // it. The result must not list the resource as left behind.
-func TestResourceDeletedByParentRollbackIsNotReported(t *testing.T) {
+func TestResourceDeletedByParentStackRollbackIsNotReportedAsLeftBehind(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, keptGroup+`, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}`)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
@@ -176,7 +176,7 @@ func TestResourceDeletedByParentRollbackIsNotReported(t *testing.T) {
 	}
 }
 
-func TestRollbackDropFailedAcceptsNestedStackPath(t *testing.T) {
+func TestRollbackOptionDropFailedAcceptsPathToResourceInNestedStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, `"Bad": {"Type": "AWS::SQS::Queue"}`)
 	s.FailDeploy()
@@ -187,7 +187,7 @@ func TestRollbackDropFailedAcceptsNestedStackPath(t *testing.T) {
 	s.Want(s.Process().Rollback(), result.Success)
 }
 
-func TestRollbackReportsUnrevertedPartialUpdate(t *testing.T) {
+func TestRollbackIsPartialIfHalfAppliedUpdateIsNotReverted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}}}`)
 	s.Want(s.Process().Deploy(), result.Success)

@@ -20,7 +20,7 @@ import (
 
 // An SSM parameter cannot be rolled back until the role that it depends on has been restored. The
 // rollback must then retry the parameter, and delete the new topic that the parameter was using.
-func TestRollbackRetriesAfterRestoringDependency(t *testing.T) {
+func TestRollbackRetriesFailedResourceAfterRestoringItsDependency(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	user := strings.Replace(enginetest.UserOf(`{"Ref": "It"}`), `"Type"`, `"DependsOn": "Role", "Type"`, 1)
@@ -42,7 +42,7 @@ func TestRollbackRetriesAfterRestoringDependency(t *testing.T) {
 
 // A resource that a rollback recreates gets a new physical ID. Its dependents are updated to that
 // ID, or only reported if the update would replace them.
-func TestRollbackPropagatesNewPhysicalID(t *testing.T) {
+func TestRollbackUpdatesDependentsToNewPhysicalIDOfRecreatedResource(t *testing.T) {
 	t.Parallel()
 	const gateway = `"It": {"Type": "AWS::EC2::InternetGateway"}`
 	for name, tt := range map[string]struct{ more, named string }{
@@ -62,7 +62,7 @@ func TestRollbackPropagatesNewPhysicalID(t *testing.T) {
 				named += u.LogicalID
 			}
 			if named != tt.named || st.RolledBack != (named == "") || s.Parameter("User") != *s.IDOf("It")+","+*s.IDOf("It") {
-				t.Errorf("want User on the new ID, and %q unaddressed\n%s", tt.named, &s.Output)
+				t.Errorf("want parameter User updated to the new ID, and %q unaddressed\n%s", tt.named, &s.Output)
 			}
 		})
 	}
@@ -71,7 +71,7 @@ func TestRollbackPropagatesNewPhysicalID(t *testing.T) {
 // Restoring a table's stream settings creates a stream with a new ARN. The first rollback, which is
 // incomplete, updates an SSM parameter to that ARN. The second must not change the parameter back
 // to the old ARN.
-func TestRollbackPropagatesNewStreamARN(t *testing.T) {
+func TestRollbackUpdatesDependentsToNewDynamoDBStreamARN(t *testing.T) {
 	t.Parallel()
 	const table = `"It": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "StreamSpecification": {"StreamViewType": %q},
 		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
@@ -88,7 +88,7 @@ func TestRollbackPropagatesNewStreamARN(t *testing.T) {
 	s.Want(s.Process().Rollback(), result.Success)
 	live := enginetest.Must(dynamodb.NewFromConfig(s.Config()).DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: s.IDOf("It")})).Table.LatestStreamArn
 	if s.Parameter("User") != *live || s.CountRequests("PutParameter") > 0 {
-		t.Errorf("want User on the live stream without another update\n%s", &s.Output)
+		t.Errorf("want parameter User to have the current stream ARN without another update\n%s", &s.Output)
 	}
 	s.Declare(fmt.Sprintf(table, "KEYS_ONLY"), user)
 	s.Want(s.Process().Deploy(), result.NoChange)
@@ -100,7 +100,7 @@ func oldTopicAs(logicalID, name string) string {
 
 // Restoring GenerateSecretString generates a new value, not the original one, so the rollback is
 // only partial.
-func TestRollbackOfGeneratedSecretIsPartial(t *testing.T) {
+func TestRollbackIsPartialIfGeneratedSecretValueCannotBeRestored(t *testing.T) {
 	t.Parallel()
 	const secret = `"It": {"Type": "AWS::SecretsManager::Secret", "Properties": {"GenerateSecretString": {"PasswordLength": %d}}}`
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -136,7 +136,7 @@ func TestRollbackReportsAddedPropertyThatAWSKeeps(t *testing.T) {
 
 // Cognito cannot remove a custom attribute from a user pool, so the rollback leaves it. The app
 // must afterwards deploy both with and without the attribute.
-func TestRollbackReportsAddedUserPoolAttribute(t *testing.T) {
+func TestRollbackReportsUserPoolAttributeThatCognitoCannotRemove(t *testing.T) {
 	t.Parallel()
 	const pool, a, b = `"It": {"Type": "AWS::Cognito::UserPool", "Properties": {"Schema": [%s]}}`, `{"Name": "a", "AttributeDataType": "String"}`, `, {"Name": "b", "AttributeDataType": "String"}`
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -152,7 +152,7 @@ func TestRollbackReportsAddedUserPoolAttribute(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 }
 
-func TestRollbackPropagatesNewFunctionURL(t *testing.T) {
+func TestRollbackUpdatesDependentsToNewURLOfRecreatedFunction(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	app := []string{fmt.Sprintf(enginetest.Role, ""), enginetest.UserOf(`{"Fn::GetAtt": ["URL", "FunctionUrl"]}`),
@@ -197,7 +197,7 @@ func TestRollbackRecreatesChildrenOfDeletedParent(t *testing.T) {
 
 // A replacement deletes a database, and the rollback recreates it empty. Each of the two deletes
 // takes a final snapshot. The warning must name the older snapshot, which has the data.
-func TestRollbackThatRecreatesDatabaseNamesSnapshotWithItsData(t *testing.T) {
+func TestRollbackThatRecreatesDatabaseReportsWhichSnapshotHasTheData(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

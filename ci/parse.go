@@ -72,7 +72,7 @@ func (e *InputError) Page() guide.Page {
 type given map[string][]string
 
 // fromEnvironment reads the INPUT_* variables, which the runner sets from a step's "with". unknown
-// lists the names that are not in the table.
+// lists the names that are not in the table of supported inputs.
 func fromEnvironment(environ []string) (g given, unknown []string) {
 	byKey := map[string]string{}
 	for _, in := range table {
@@ -166,7 +166,8 @@ func blank(entries []string) bool {
 	return !slices.ContainsFunc(entries, func(e string) bool { return strings.TrimSpace(e) != "" })
 }
 
-// misplaced finds inputs that the command does not use.
+// misplaced returns a fault or a warning for each input that was set but does not apply to command
+// c.
 func (g given) misplaced(c Command) (faults []Fault, warnings []string) {
 	for _, row := range table {
 		entries, ok := g[row.Name]

@@ -31,7 +31,8 @@ type Options struct {
 	Client ClientOptions
 	// App and Key distinguish several comments on one pull request.
 	App, Key string
-	// PullRequest overrides the pull request of the event, unless it is 0.
+	// PullRequest, if not 0, is the number of the pull request to use instead of the one that
+	// triggered the workflow.
 	PullRequest int
 	// Commit is the commit that was checked out for PullRequest. Default: its head.
 	Commit string
@@ -41,14 +42,16 @@ type Options struct {
 	// Repost hides the previous run's comment and posts a new one at the end of the conversation.
 	// The jobs of one run share it.
 	Repost bool
-	// OnlyChanges suppresses a first comment that would report no changes.
+	// OnlyChanges skips posting if the report has no changes and there is no earlier comment to
+	// update.
 	OnlyChanges bool
 	// Rest is a sentence that tells readers where to find the rest of a truncated comment.
 	Rest string
 	// Limit is the time limit for the operation. Default: [TimeLimit] when posting a comment, and
 	// [Limit] for other operations.
 	Limit time.Duration
-	// Settling overrides how long to wait for another job's concurrent write.
+	// Settling overrides how long a job waits, after writing the shared comment, before it checks
+	// whether another job overwrote its section.
 	Settling time.Duration
 }
 
@@ -175,7 +178,8 @@ func runOf(s report.Section) string {
 	return run
 }
 
-// pause waits for about d, and reports whether enough time remains to continue.
+// pause waits for about d, and reports whether enough time remains before ctx's deadline to
+// continue.
 func pause(ctx context.Context, d time.Duration) bool {
 	d += rand.N(d/2 + 1) // jitter keeps jobs from colliding again
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < 2*d {
@@ -191,7 +195,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// find returns our comments whose first line is one of the markers, oldest first.
+// find returns this tool's comments on the pull request whose first line is one of the markers,
+// oldest first.
 func (c *client) find(ctx context.Context, pr PullRequest, markers ...string) ([]*github.IssueComment, error) {
 	return c.findFunc(ctx, pr, func(first string) bool { return slices.Contains(markers, first) })
 }

@@ -127,7 +127,8 @@ func (h *History) isHeadOfFeatureBranch(ctx context.Context) bool {
 		}
 	}
 	text, _ := os.ReadFile(h.getenv("GITHUB_EVENT_PATH"))
-	// If the event is unreadable, the default branch is unknown and the result is false.
+	// If the workflow's event file is unreadable, the default branch is unknown and the result is
+	// false.
 	_ = json.Unmarshal(text, &event)
 	branch, ok := strings.CutPrefix(h.origin.Ref, "refs/heads/")
 	if main := event.Repository.DefaultBranch; !ok || main == "" || branch == main {

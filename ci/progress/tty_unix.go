@@ -17,8 +17,8 @@ func (t TTY) Foreground() bool {
 	return err != nil || group == unix.Getpgrp()
 }
 
-// Follow delivers a signal when the terminal is resized, or when the program resumes after a stop
-// and the shell may have written below the table.
+// Follow delivers a signal when the terminal is resized, or when the program resumes after being
+// suspended. In the latter case, the shell may have written below the progress table.
 func (t TTY) Follow() (changes <-chan os.Signal, stop func()) {
 	// A resize signal that is dropped does no harm, because every draw reads the terminal's size.
 	c := make(chan os.Signal, 4)

@@ -38,7 +38,7 @@ func risksOf(run *result.Run, kind result.RiskKind) (all []result.Risk) {
 	return all
 }
 
-// riskPlace says where a risk's resource is declared.
+// riskPlace formats the stack and source line that declare the resource that r warns about.
 func riskPlace(r result.Risk, quote func(string) string) (text string) {
 	if r.Stack != "" {
 		text = " in " + quote(r.Stack)

@@ -201,7 +201,8 @@ func (r *reader) metadata(f *folder, s *Stack, path string) {
 	maps.Copy(s.sources, more.sources())
 }
 
-// template reads a file once, however many stacks are made from it.
+// template reads and parses a template file. The result is cached, because several stacks can use
+// the same file.
 func (r *reader) template(file, stack, name string) *template.Template {
 	if t, ok := r.templates[file]; ok {
 		return t

@@ -98,7 +98,7 @@ func (r Row) bucket(name string) (string, bool) {
 	return "", false
 }
 
-// iam derives the ARN of an IAM resource, which includes its path.
+// iam derives the Arn attribute of an IAM resource. The ARN includes the resource's Path property.
 func (r Row) iam(name string) (string, bool) {
 	path, ok := r.Properties.Get("Path")
 	if !ok {

@@ -50,7 +50,7 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 	const secretRef = `"{{resolve:secretsmanager:db}}"`
 	for _, tt := range []struct {
 		name, typ          string
-		declared, observed string // observed is "" if there is no observed baseline
+		declared, observed string // observed is the drift baseline, or "" if there is none
 		read               string
 		want               []string
 	}{

@@ -98,7 +98,8 @@ func (d *Driver) search(ctx context.Context, r *Request, find func(context.Conte
 	id, err := retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
 		return find(ctx, d.prepare(r))
 	})
-	// The resource that would contain the result does not exist, so there is nothing to find.
+	// "Not found" means that the parent of the resource being searched for does not exist, so there
+	// is nothing to find.
 	if err != nil && errors.Is(d.translateNotFound(r, err), ErrNotFound) {
 		return "", nil
 	}

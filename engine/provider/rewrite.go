@@ -8,15 +8,19 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Rewrite restructures the value at a path with a function, then binds the result by name. Paths in
-// opts are relative to that path. Use it when CloudFormation and the API differ in structure, not
-// only in names. The function must not modify its argument. The field must have type T or *T.
+// Rewrite returns an option for [Bind] that passes the template property at path through the
+// function rewrite, and copies the result into the SDK input by matching field names. The SDK field
+// must have type T or *T. Use Rewrite when CloudFormation and the API differ in structure, not only
+// in names.
+//
+// Paths in opts are relative to path. The function must not modify its argument.
 func Rewrite[T any](path string, rewrite func(any) any, opts ...Option) Option {
 	return Custom(path, Shape[T](rewrite, opts...))
 }
 
-// Shape returns the conversion that Rewrite uses, for values outside a binding, such as list
-// elements that each need their own call.
+// Shape returns a function that converts a template value to the SDK type T as [Rewrite] does. Use
+// it for values that no [Binding] converts, such as list elements that each need their own API
+// call.
 func Shape[T any](rewrite func(any) any, opts ...Option) func(v any) (T, error) {
 	b := Bind[T](opts...)
 	return func(v any) (T, error) {

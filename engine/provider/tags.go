@@ -76,7 +76,8 @@ func (d *Driver) withOwnerTag(r *Request) *Request {
 		c.Properties = with(r.Properties, []string{t.Property}, with(tags, []string{OwnerTagKey}, r.OwnerTag))
 	case []any, nil:
 		list, _ := tags.([]any)
-		// Bindings convert the list to the call's tag format.
+		// Add the tag in CloudFormation's Key and Value form. The list is converted to the API's
+		// tag format later, when a [Binding] builds the SDK input.
 		c.Properties = with(r.Properties, []string{t.Property},
 			append(slices.Clone(list), value.NewObject("Key", OwnerTagKey, "Value", r.OwnerTag)))
 	}

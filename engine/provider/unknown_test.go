@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// No property is silently dropped: one that neither the schema nor a binding knows is reported at
-// any depth.
+// No property is silently dropped. A property that is neither in the schema nor mapped to a field
+// of the SDK input is reported, however deeply it is nested.
 func TestUnknownPropertiesAreReportedAtAnyDepth(t *testing.T) {
 	type sse struct{ Enabled, KMSMasterKeyId, YoungerThanTheSchema *string }
 	type input struct {

@@ -64,7 +64,8 @@ func terminal(err error) bool {
 type Classifier struct {
 	// Deleting is set for a delete. A "does not exist" error is then not retried.
 	Deleting bool
-	// Unprotected is set if deletion protection was just disabled, which a delete may not see yet.
+	// Unprotected is set if deletion protection was just disabled. A delete that AWS still rejects
+	// as protected is then retried, because the change may not have propagated yet.
 	Unprotected bool
 	// Caller is the ARN of the identity that makes the calls, or "" if unknown. An error that
 	// denies access to this identity is not retried, except for iam:PassRole on a new role (see
@@ -207,7 +208,7 @@ type link struct {
 	code, message string
 	status        int
 	requestID     string
-	handler       bool // a Cloud Control handler's code, not a service's
+	handler       bool // code comes from a Cloud Control handler, not from the service
 }
 
 // chain returns the AWS details of err and its causes, outermost first. The SDK reports the HTTP

@@ -96,7 +96,9 @@ func TestRunEventsAreWrittenInBatches(t *testing.T) {
 func TestFinishingARunHistoryTakesTwoS3RoundTrips(t *testing.T) {
 	c, k := shop(t)
 	var both sync.WaitGroup
-	both.Add(2) // deadlocks unless the history is written while the index is read
+	// The test deadlocks unless the write of the run's events and the read of the run index are in
+	// flight together.
+	both.Add(2)
 	meet := beforeRequest(func() { both.Done(); both.Wait() })
 	c.on("PutObject", ".jsonl", 0, 1, meet)
 	c.on("GetObject", "index.json", 0, 1, meet)

@@ -25,7 +25,7 @@ type HandoverStep string
 
 // The steps of a migration from CloudFormation, then those of a migration to it.
 const (
-	Recording HandoverStep = "recording" // CloudFormation has not been changed
+	Recording HandoverStep = "recording" // the CloudFormation stack has not been changed yet
 	Retaining HandoverStep = "retaining" // CloudFormation still manages the stack; its templates are being set to retain everything
 	Retiring  HandoverStep = "retiring"  // the CloudFormation stacks are being deleted
 

@@ -98,7 +98,7 @@ func TestInterruptedDestroyIsRecordedEvenIfLockTakeoverFails(t *testing.T) {
 }
 
 // If a dead run's creates all use idempotency tokens, force-unlock stores the run's end time in
-// each create's ledger entry instead of once for the whole ledger.
+// each create's entry in the create-token ledger, instead of once for the whole ledger.
 func TestUnlockRecordsEndTimeOfCreatesWithIdempotencyTokens(t *testing.T) {
 	cloud, k := shop(t)
 	cloud.PutObject(bucket, lockKey, fmt.Appendf(nil, `{"owner":"dead","operation":"deploy","timestamp":4,"expiresAt":%d}`, LockTTL.Milliseconds()+5))

@@ -31,28 +31,28 @@ type Record struct {
 
 	ParentStack, ParentLogicalID, ParentRegion string
 
-	// TerminationProtection is the app's setting at the last deploy. It extends cdkd's format, so
-	// other tools may drop it.
+	// TerminationProtection is the app's setting at the last deploy. The cdkd CLI's state format
+	// lacks this field, so other tools may drop it.
 	TerminationProtection bool
-	// StackID is the ID of the CloudFormation stack that this stack was imported from, or "". It
-	// extends cdkd's format.
+	// StackID is the ID of the CloudFormation stack that this stack was imported from, or "". The
+	// cdkd CLI does not define this field.
 	StackID string
 	// MovedTo holds the destination, as Stack.LogicalID, of each resource that was moved away, by
-	// its former logical ID. It extends cdkd's format, and may be nil.
+	// its former logical ID. It may be nil. The cdkd CLI does not define this field.
 	MovedTo *value.Object
 	// MovedFrom lists the earlier locations of each moved resource, latest first, by its logical
-	// ID. Unlike Resource.MovedFrom, it survives a replacement. It extends cdkd's format, and may
-	// be nil.
+	// ID. Unlike Resource.MovedFrom, it survives a replacement. It may be nil. The cdkd CLI does
+	// not define this field.
 	MovedFrom *value.Object
 	// Siblings names the app's other stacks, as earlier releases recorded them. It is kept but not used.
 	Siblings []string
-	// CleanupAwaits lists the stacks that may still use earlier values of the outputs. Replaced and
-	// removed resources are not deleted until those stacks are deployed. The field extends cdkd's
-	// format.
+	// CleanupAwaits lists the other stacks that may still use earlier values of this stack's
+	// outputs. Replaced and removed resources are not deleted until those stacks are deployed. The
+	// cdkd CLI does not define this field.
 	CleanupAwaits []StackAddress
 	// ValuesRead lists the values that a top-level stack and its nested stacks read from other
 	// stacks. It includes the values in use and those that a rollback would restore, and is nil if
-	// they are unknown. The field extends cdkd's format.
+	// they are unknown. The cdkd CLI does not define this field.
 	ValuesRead []ValueRead
 
 	LastModified int64 // Unix milliseconds of the save

@@ -133,8 +133,8 @@ func (k *Stack) RetainedResources(ctx context.Context) ([]Kept, error) {
 }
 
 // Retain updates the list of retained resources at the end of a deploy: it adds kept, and removes
-// resources that are back in the state r. Pass [Presence.Retained] as exists. An unchanged list is
-// not written.
+// resources that are back in the state r. exists says whether the list is already in S3; pass
+// [Presence.Retained]. An unchanged list is not written.
 func (k *Stack) Retain(ctx context.Context, exists bool, kept []Kept, r *Record) error {
 	if !exists && len(kept) == 0 {
 		return nil
@@ -154,8 +154,9 @@ func (k *Stack) Retain(ctx context.Context, exists bool, kept []Kept, r *Record)
 	return k.keep(ctx, list, etag, kept)
 }
 
-// RetainLast adds kept to the retained list after the stack's state is deleted. It creates the list
-// even if it is empty, to record that nothing was retained.
+// RetainLast adds kept to retained.json, the list of resources that the stack left in AWS, after
+// the stack's state is deleted. It creates the list even if it is empty, to record that nothing was
+// retained.
 func (k *Stack) RetainLast(ctx context.Context, kept []Kept) error {
 	if len(kept) == 0 {
 		return k.writeEmptyRetained(ctx)
@@ -175,7 +176,8 @@ func (k *Stack) RetainLast(ctx context.Context, kept []Kept) error {
 	return k.keep(ctx, list, etag, kept)
 }
 
-// RetainNothing empties the retained list when the stack's resources pass to another owner.
+// RetainNothing empties the stack's list of retained resources, so that the stack cannot adopt them
+// again. It is called when the stack's resources pass to another owner.
 func (k *Stack) RetainNothing(ctx context.Context) error {
 	body, _, err := k.store.get(ctx, k.key(retainedName))
 	switch {
@@ -238,7 +240,9 @@ func (k *Stack) keep(ctx context.Context, list *Retained, etag ETag, kept []Kept
 		}
 		written, err := k.store.persist(ctx, key, body, etag)
 		if errors.Is(err, errUnsupported) && etag != unseen {
-			written, err = k.store.persist(ctx, key, body, Legacy) // the endpoint has no conditional writes, so only the stack lock protects the list
+			// This S3 endpoint does not support conditional writes, so only the stack's lock
+			// protects the list from concurrent changes.
+			written, err = k.store.persist(ctx, key, body, Legacy)
 		}
 		etag = written
 		return err

@@ -14,8 +14,8 @@ const maxLoopDepth = 5
 // memory. It is far above CloudFormation's limit of 500 resources per stack.
 const maxIterations = 20000
 
-// unroll returns the template's body with every Fn::ForEach expanded, and the computed targets of
-// Ref and Fn::GetAtt resolved.
+// unroll returns the template's body with every Fn::ForEach expanded. It also resolves any
+// intrinsic function that computes the target of a Ref or Fn::GetAtt.
 func (s *Scope) unroll(ctx context.Context) (*value.Object, error) {
 	s.conditions = map[string]decision{}
 	u := &unrolling{evaluation: &evaluation{context: ctx, s: s, early: true}}

@@ -209,7 +209,7 @@ func (d *dependence) condition(name string) {
 	d.named(written)
 }
 
-// named follows a condition's references to other conditions.
+// named visits each condition that the expression v refers to with {"Condition": name}.
 func (d *dependence) named(v any) {
 	switch v := v.(type) {
 	case []any:

@@ -22,11 +22,12 @@ type appCopy string
 const (
 	// dev is the deployment that the test's commits change.
 	dev appCopy = "dev"
-	// prod shares its state bucket, its mapping file and the stack named Ci with dev.
+	// prod is a deployment that shares its state bucket, its mapping file and the stack named Ci
+	// with dev.
 	prod appCopy = "prod"
-	// preview keeps its state in a different bucket from dev's.
+	// preview is a deployment that keeps its state in a different bucket from dev's.
 	preview appCopy = "preview"
-	// legacy is managed by CloudFormation, and has only the resources in named.json.
+	// legacy is a deployment that CloudFormation manages. It has only the resources in named.json.
 	legacy appCopy = "legacy"
 )
 
@@ -86,7 +87,8 @@ func (e *environment) deployBystanders(t *testing.T) {
 	}
 }
 
-// runAs runs a command for a copy of the app other than dev. It must succeed.
+// runAs runs a command on c, a deployment of the app other than dev, and fails the test if the
+// command fails.
 func (u *user) runAs(c appCopy, args ...string) {
 	if output, code := u.start(c, u.env.baseline.assemblies[c], args); code != 0 {
 		u.t.Fatalf("the command of %s exited with %d:\n%s", c, code, output)

@@ -40,8 +40,8 @@ func (s *step) export(ctx context.Context) error {
 		return s.confirmMigration(ctx, describe(all), "Export the "+amount.Form(len(all), "stack to CloudFormation and remove its", "stacks to CloudFormation and remove their")+" state?")
 	})
 	r := describe(all)
-	// With changed cleared, finishMigration prints only the error of a failed export, so that JSON
-	// output has the error and not the report.
+	// If the export failed, clear r.changed. finishMigration then prints only the error, so the
+	// JSON output holds the error instead of the report.
 	r.changed = r.changed && err == nil
 	return s.finishMigration(r, err)
 }

@@ -30,8 +30,8 @@ import (
 	"github.com/org/cdkd-action/internal/stateshape"
 )
 
-// planted holds the secrets by location. They contain characters that encodings escape: quotes,
-// HTML and URL metacharacters, spaces and newlines.
+// planted holds the test's secrets, keyed by where each is placed. They contain characters that
+// encodings escape: quotes, HTML and URL metacharacters, spaces and newlines.
 var planted = map[string]string{
 	"NoEcho":       `Nq7"zT4&mK<9w/Vb+2 xL0'hD5rYc`,
 	"lines":        "kA3vP8sJ2mX6qW9e\ntF5bN1yH7uR4zC0d\ngL8oI2pE6nV3xS9a",
@@ -63,7 +63,7 @@ var allowedInState = []string{"secretString", "environment", "tag", "shaped", "d
 // enough to find a truncated secret.
 const window = 12
 
-// forms returns the encodings of a text.
+// forms returns text in each encoding in which a secret could leak, such as JSON or base64.
 func forms(text string) map[string]string {
 	quoted := func(escape bool) string {
 		var b bytes.Buffer
@@ -242,7 +242,7 @@ func (w *leakWorld) echo(service, action, mentions string) {
 	w.aws.AddFault(sandbox.Fault{Service: service, Action: action, Mentions: mentions, Status: 400, Code: "ValidationException", Message: "invalid:" + text.String()})
 }
 
-// drift changes a deployed queue outside the stack.
+// drift causes drift by tagging a deployed queue directly, with secrets as the tag values.
 func (w *leakWorld) drift() {
 	queues := sqs.NewFromConfig(w.aws.Config())
 	queue, err := queues.GetQueueUrl(w.t.Context(), &sqs.GetQueueUrlInput{QueueName: aws.String("planted")})

@@ -213,7 +213,7 @@ func TestCancelDoesNotWaitForGitHub(t *testing.T) {
 			t.Errorf("the shutdown deadline did not end the wait for GitHub:\n%s", &p.out)
 		}
 
-		// The post step must not report a completed deploy as cancelled.
+		// The Action's post step must not report a completed deploy as cancelled.
 		state, err := os.ReadFile(kept)
 		if err != nil {
 			t.Fatal(err)

@@ -103,8 +103,8 @@ func (s *step) stateDestroy(ctx context.Context) error {
 	return s.destroyFromState(ctx, engine.RecordSelection{Stacks: s.in.Stacks, All: s.in.All, Region: strings.ToLower(s.in.StackRegion)}, s.in.All)
 }
 
-// destroyFromState destroys stacks from their state. If together is true, it asks for one
-// confirmation for all of them.
+// destroyFromState destroys stacks using only their state, without the CDK app. If together is
+// true, it asks for one confirmation for all of them.
 func (s *step) destroyFromState(ctx context.Context, stacks engine.RecordSelection, together bool) error {
 	opt := s.destroyOptions(ctx)
 	if together && opt.Consent != nil {

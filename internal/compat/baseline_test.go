@@ -40,8 +40,8 @@ func (r release) behaviors() []behavior {
 	return []behavior{""}
 }
 
-// upgrades maps a behavior version to the next one. State that was written under the first version
-// is also tested under the second.
+// upgrades maps a behavior version to the next one. State that was written under a version is also
+// tested under the next.
 var upgrades = map[behavior]behavior{"2": "3", "3": "4"}
 
 // qualify appends the behavior version to the name of a file or test, as in "failed-v2".

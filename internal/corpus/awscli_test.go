@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// An awsCLI inspects a sandbox independently of the engine, one command at a time.
+// An awsCLI runs AWS CLI commands, one at a time, to inspect a sandbox independently of the engine.
 type awsCLI struct {
 	endpoint string
 	commands *json.Encoder

@@ -164,7 +164,8 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r migrationCounts) {
 		}
 	}
 	if e.Name == "cdk-aws-lambda-logging-config" {
-		// moto never returns a function's LoggingConfig, so a revert cannot clear that difference.
+		// moto never returns a function's LoggingConfig, so a revert cannot clear that drift.
+		// Record a new drift baseline instead.
 		if _, err := newEngine(t, l.s, nil).RefreshObserved(ctx, engine.RefreshOptions{RecordSelection: engine.RecordSelection{All: true}}); err != nil {
 			t.Fatal(err)
 		}

@@ -37,7 +37,7 @@ type preview struct {
 	revision int // version of the first function's code
 }
 
-// previews returns a preview for each of [largestStacks].
+// previews returns each of [largestStacks], to be deployed as a pull request's preview environment.
 func previews(stacks []outside.Stack) (all []preview, err error) {
 	for _, wanted := range largestStacks {
 		i := slices.IndexFunc(stacks, func(s outside.Stack) bool { return s.Name == wanted.stack })
@@ -89,9 +89,9 @@ var previewInputs = map[string][]string{
 
 func commitOf(revision int) string { return fmt.Sprintf("%040d", revision+1) }
 
-// publishTo adds the preview's commits to the fake GitHub server, and a closed pull request whose
-// stack the sweep command will destroy. It returns the environment variables that point a workflow
-// step at that server.
+// publishTo adds the preview environment's commits to the fake GitHub server. It also adds a closed
+// pull request whose stack the sweep command will destroy. It returns the environment variables
+// that point a workflow step at that server.
 func (p preview) publishTo(hub *githubtest.Server) []string {
 	hub.Token("ghs_measure", githubtest.Actions, true)
 	hub.Push("feature", commitOf(0), "")

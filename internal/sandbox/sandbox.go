@@ -200,8 +200,8 @@ func Start(ctx context.Context, o Options) (*Sandbox, error) {
 	return s, nil
 }
 
-// Close stops the sandbox and waits for its processes and goroutines. Calls that a fault is
-// blocking lose their connection. It is idempotent.
+// Close stops the sandbox and waits for its processes and goroutines. Requests that an injected
+// [Fault] is blocking lose their connection. Close is idempotent.
 func (s *Sandbox) Close() error {
 	var err error
 	s.closeOnce.Do(func() {

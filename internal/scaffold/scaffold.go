@@ -95,7 +95,8 @@ func create(root *os.Root, name, text string) error {
 	}
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Close()); err != nil {
-		// Remove the partial file, because init never overwrites a file and a rerun would keep it.
+		// Remove the partial file, because the init command never overwrites a file and a rerun
+		// would keep it.
 		return errors.Join(err, root.Remove(name))
 	}
 	return nil

@@ -16,9 +16,10 @@ const (
 	unreadableLimit = 5 * time.Minute
 )
 
-// An Error reports that a rollback trigger went off, or could no longer be read.
+// An Error reports that a rollback trigger (a CloudWatch alarm) went off, or could no longer be
+// read.
 type Error struct {
-	Alarm  string // "" if the triggers could not be read
+	Alarm  string // the alarm's name; "" if the alarms could not be read
 	Reason string
 }
 
@@ -37,16 +38,18 @@ func (e *Error) Remedy() string {
 	return "find the cause of the alarm, then deploy a fix"
 }
 
-// A Watch follows the triggers during the deploy of one stack. It is not safe for concurrent use.
+// A Watch monitors the rollback triggers (CloudWatch alarms) during the deploy of one stack. It is
+// not safe for concurrent use.
 type Watch struct {
 	monitor   *Monitor
 	liveSince time.Time
 	lastRead  time.Time
 }
 
-// Watch starts to follow the triggers for a stack. If this run only resumes an earlier run's
-// deploy, liveSince is when that deploy began; otherwise it is zero. An alarm that went off after
-// liveSince triggers a rollback, even though it was already in ALARM when this run started.
+// Watch starts to monitor the rollback triggers (CloudWatch alarms) for a stack. If this run only
+// resumes an earlier run's deploy, liveSince is when that deploy began; otherwise it is zero. An
+// alarm that went off after liveSince triggers a rollback, even though it was already in ALARM when
+// this run started.
 func (m *Monitor) Watch(report *run.Reporter, liveSince time.Time) *Watch {
 	for _, r := range m.ignoredAlarms(liveSince) {
 		report.Warn("rollback trigger %s is already in ALARM; it rolls this deploy back only if it recovers and goes off again", r.name)
@@ -54,7 +57,8 @@ func (m *Monitor) Watch(report *run.Reporter, liveSince time.Time) *Watch {
 	return &Watch{monitor: m, liveSince: liveSince, lastRead: time.Now()}
 }
 
-// During polls until the context ends. It returns an *Error or nil.
+// During polls the alarms until ctx ends, and then returns nil. It returns an *Error if an alarm
+// goes off or the alarms can no longer be read.
 func (w *Watch) During(ctx context.Context) error {
 	for provider.Sleep(ctx, nil, pollInterval) == nil {
 		if _, err := w.poll(ctx); err != nil {

@@ -140,8 +140,8 @@ func redirectedNested(r *asset.Redirection, below map[string]*assembly.Nested, t
 	return next, nil
 }
 
-// RedirectedManifest returns m with the destinations that a deploy would use, or m
-// itself if they cannot be determined.
+// RedirectedManifest returns the asset manifest m with the bucket and repository that a deploy
+// would publish to, or m itself if they cannot be determined.
 func RedirectedManifest(ctx context.Context, env *run.Env, m *assembly.AssetManifest, stack asset.Environment) *assembly.AssetManifest {
 	r := asset.Redirect(m, stack)
 	if r == nil || env.Config.CDKStorage {

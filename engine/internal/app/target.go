@@ -51,7 +51,7 @@ type Target struct {
 	deletions   move.Deletions // the mapping file's "delete" list; set only on a top-level stack
 	source      func(path string) assembly.Source
 	redirection *asset.Redirection
-	storage     *storage // nil if assets go to the app's destinations
+	storage     *storage // nil if assets go where the app's manifest says
 }
 
 // NewTarget returns the target for a stack of an assembly.
@@ -63,7 +63,8 @@ func NewTarget(s *assembly.Stack, defaultRegion string, parameters map[string]st
 	}
 }
 
-// Child returns the target for a stack nested in t. If n is nil, it has no template.
+// Child returns the target for a stack nested in t. If n is nil, the returned target has no
+// template.
 func (t *Target) Child(logicalID string, n *assembly.Nested, parameters map[string]string, hidden []string) *Target {
 	n = cmp.Or(n, &assembly.Nested{})
 	return &Target{
@@ -90,7 +91,8 @@ func (t *Target) InApp() *assembly.Nested {
 	return cmp.Or(t.Parent.InApp(), &assembly.Nested{}).Nested[t.ParentLogicalID]
 }
 
-// ProviderStack describes the stack to providers.
+// ProviderStack returns the stack's name, ID and environment in the form that resource providers
+// take.
 func (t *Target) ProviderStack(account, stackID string) provider.Stack {
 	return provider.Stack{Name: t.Name, ID: stackID, Region: t.Region, AccountID: account, Partition: partition.Of(t.Region)}
 }

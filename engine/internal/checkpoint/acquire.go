@@ -16,7 +16,8 @@ type Reading struct {
 	// Runs is the index of the stack's run histories. It is nil if it could not be read, in which
 	// case it is read again when this run's history is written.
 	Runs *state.RunIndex
-	// Status is zero for a nested stack that is processed as part of its parent.
+	// Status says which repository deploys the stack, and whether its state file is missing. It is
+	// zero for a nested stack that is processed as part of its parent.
 	Status run.StackStatus
 	// Early means that the read began while another run still held the lock. That run may have
 	// changed the state since.
@@ -121,7 +122,7 @@ func (s *Stack) PurgeLockVersions(ctx context.Context) {
 // Release waits for all writes and releases the lock, if it was taken.
 func (s *Stack) Release() {
 	if fault := routine.Try(func() error { s.background.Wait(); return nil }); fault != nil {
-		// The panic from the background work is raised only after the lock is released.
+		// A background goroutine panicked. Defer the panic, so that the lock is released first.
 		defer panic(fault)
 	}
 	defer s.history.Wait()

@@ -74,8 +74,8 @@ type Handover struct {
 	file   *state.HandoverFile // nil until Open
 }
 
-// Join declares that this run performs the migration, so that Acquire accepts a stack whose
-// migration is unfinished.
+// Join declares that this run performs the stack's migration from or to CloudFormation, so that
+// Acquire accepts a stack whose migration is unfinished.
 func (h *Handover) Join() { h.exempt = true }
 
 // Check returns a *HandoverError if the stack is being migrated by another run.
@@ -88,13 +88,13 @@ func (h *Handover) Check(ctx context.Context, present state.Presence) error {
 	return RefuseHandover(ctx, h.objects)
 }
 
-// Open reads the migration's progress.
+// Open reads the progress of the stack's migration from or to CloudFormation.
 func (h *Handover) Open(ctx context.Context) (err error) {
 	h.file, err = h.objects.OpenHandover(ctx)
 	return err
 }
 
-// Current returns the progress as last read or written, or nil.
+// Current returns the migration's progress as last read or written, or nil.
 func (h *Handover) Current() *state.Handover {
 	if h.file == nil {
 		return nil
@@ -102,7 +102,7 @@ func (h *Handover) Current() *state.Handover {
 	return h.file.Current()
 }
 
-// Confirm returns an error if another run has changed the progress since Open.
+// Confirm returns an error if another run has changed the migration's stored progress since Open.
 func (h *Handover) Confirm(ctx context.Context) error {
 	if h.file == nil {
 		return nil
@@ -110,7 +110,8 @@ func (h *Handover) Confirm(ctx context.Context) error {
 	return h.file.Confirm(ctx)
 }
 
-// Write records the next step, provided that the lock is still held.
+// Write saves the migration's next step in the state bucket, provided that the stack's lock is
+// still held.
 func (h *Handover) Write(ctx context.Context, next state.Handover) error {
 	if err := h.lock.Assure(ctx); err != nil {
 		return fmt.Errorf("%w: %w", run.ErrLockLost, err)
@@ -119,7 +120,7 @@ func (h *Handover) Write(ctx context.Context, next state.Handover) error {
 	return h.file.Write(ctx, next)
 }
 
-// End removes the progress of a finished migration.
+// End deletes the stored progress of a finished migration from the state bucket.
 func (h *Handover) End() error {
 	ctx, cancel := h.cleanup()
 	defer cancel()

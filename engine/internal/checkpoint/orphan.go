@@ -24,7 +24,8 @@ func (s *Stack) Orphan(etag state.ETag, force bool) error {
 			return err
 		}
 		defer s.Release()
-		if err := place.Confirm(ctx, etag); err != nil { // a deploy may also have finished and changed the state since
+		// A deploy that has already finished may have changed the state since it was read.
+		if err := place.Confirm(ctx, etag); err != nil {
 			return err
 		}
 	} else if _, _, err := place.ForceUnlock(ctx); err != nil {

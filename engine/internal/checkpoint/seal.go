@@ -75,9 +75,9 @@ func (p *Pending) prepareSeal() (s pendingChanges, needed bool) {
 	obsolete := slices.ContainsFunc(p.stored().Operations, func(op state.OpenOperation) bool {
 		return op.ChangeType == state.OpUpdate && v.Concluded(op.LogicalID) == state.OpDelete
 	})
-	// Old versions of the pending file are not purged if it held only successful updates. The state
-	// file's versions have the same values anyway, and a purge would add two round trips to the
-	// most common deploy.
+	// Noncurrent S3 versions of pending.json are not purged if it held only successful updates. The
+	// state file's versions have the same values anyway, and a purge would add two round trips to
+	// the most common deploy.
 	if file := p.file.Load(); file != nil {
 		file.KeepVersions(!p.stack.Presence().Pending && !p.dirty && len(v.Failed()) == 0 &&
 			!slices.ContainsFunc(p.writtenAhead, func(op *Operation) bool { return op.entry.ChangeType != state.OpUpdate }))
@@ -88,8 +88,8 @@ func (p *Pending) prepareSeal() (s pendingChanges, needed bool) {
 func (s pendingChanges) removeEnded(doc *state.Pending) {
 	ended := map[operationKey]bool{}
 	for _, f := range s.Finished {
-		// Until a new physical ID is in the saved state, the pending operation is the only way to
-		// find the resource.
+		// Keep the pending operation of a finished create until the new physical ID is in the saved
+		// state, because until then it is the only way to find the resource.
 		key := operationKey{f.LogicalID, f.ChangeType}
 		ended[key] = s.unsaved[key].changeType != state.OpCreate
 	}
@@ -111,9 +111,9 @@ func (s pendingChanges) addUnfinished(doc *state.Pending) {
 		op.SealedAt = time.Now().UnixMilli()
 		doc.Enter(op)
 		if op.Sent != nil {
-			// Sent is set if this entry also has the values that an earlier, partly applied update
-			// may have left in AWS. The loop below must not overwrite the entry, because it has the
-			// token for querying the outcome.
+			// op.Sent is set if op already includes the values that an earlier, partly applied
+			// update may have left in AWS. The loop below must not overwrite op with that earlier
+			// update, because op has the token for querying its outcome.
 			covered[op.LogicalID] = true
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // statuses holds, by logical ID, the last status that each resource's provider reported while
-// waiting.
+// waiting for AWS to finish an operation.
 type statuses struct {
 	mu   sync.Mutex
 	last map[string]string

@@ -98,8 +98,8 @@ func (l *Loop) decideDeposed(in inventory.Instance) inventory.Verdict {
 func (l *Loop) retainDeposed(ctx context.Context, in inventory.Instance) {
 	retain := step.Retain{LogicalID: in.LogicalID, Row: in.Row}
 	if current := l.inv.Row(in.LogicalID); current != nil && !plan.Keeps(current.UpdateReplacePolicy) && plan.HoldsData(in.Row.ResourceType) {
-		// No policy in the template explains the retention. This happens, for example, to a
-		// replacement whose original was restored.
+		// Tell the user why the resource is retained, because no policy in the template explains
+		// it. This happens, for example, to a replacement whose original was restored.
 		retain.Reason = "because it may hold data"
 	}
 	l.repairer.Apply(ctx, retain)

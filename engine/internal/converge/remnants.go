@@ -39,8 +39,8 @@ type Remnants struct {
 	attempts *remnantAttempts
 
 	// undeleted holds, by logical ID, the properties of custom resources whose Delete request
-	// failed, so that their handlers are kept for a retry. It does not change during a batch of
-	// removals.
+	// failed, so that their handler functions are kept for a retry. It does not change during a
+	// batch of removals.
 	undeleted map[string]*value.Object
 }
 
@@ -94,8 +94,8 @@ func (r *Remnants) LeftBy(op *state.Operation) bool {
 		return false
 	}
 	if row := r.stack.Inventory.Row(op.LogicalID); restype.IsCustom(op.ResourceType) && row != nil && row.ResourceType == op.ResourceType {
-		// A later Create has succeeded, and the Delete request for the failed Create was sent
-		// before it.
+		// A later Create of this custom resource has succeeded. Its handler was already sent the
+		// Delete request for the failed Create, before that later Create.
 		return false
 	}
 	return !r.stack.Inventory.InUse(op.LogicalID, RemnantRow(op))
@@ -139,8 +139,8 @@ func (r *Remnants) deleteCustom(ctx context.Context) {
 // deleteOnce deletes the resource that a failed create left, and reports whether the operation can
 // leave the journal. A run tries each resource once, however many journal segments list it.
 func (r *Remnants) deleteOnce(ctx context.Context, segment *state.Segment, op *state.Operation) bool {
-	// A custom resource's handler may choose what to delete by the properties instead of the
-	// physical ID, so the key includes both.
+	// A custom resource's handler may identify the resource to delete by its properties instead of
+	// its physical ID, so the key includes both.
 	key := staterow.Ref{Stack: r.stack.Target.Name, LogicalID: op.LogicalID, PhysicalID: op.PhysicalID + value.JSON(op.Properties)}
 	r.attempts.mu.Lock()
 	resolved, tried := r.attempts.resolved[key]

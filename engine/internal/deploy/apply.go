@@ -86,8 +86,8 @@ func (d *deployer) withAssets(ctx context.Context, work func(context.Context) er
 	return d.assets.During(publishing, published, func() error { return work(ctx) })
 }
 
-// commit resolves the outputs and saves the final state. changed reports whether there
-// was work on resources.
+// commit resolves the outputs and saves the final state. changed means that the deploy had resource
+// operations to perform or finish.
 func (d *deployer) commit(ctx context.Context, changed bool) error {
 	s, cp := d.stack, d.stack.checkpoint
 	old := cp.Inventory.Header()
@@ -105,8 +105,8 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 
 	var err error
 	if dirty {
-		// Wait for the drift baselines that are being read, but only if no other stack is waiting
-		// for this one.
+		// Wait for the background reads that record resources' properties for drift detection, but
+		// only if no other stack is waiting for this one.
 		if d.parent == nil && !s.session.selected.HasDependents(s.target) {
 			d.baselines.Drain()
 		}
@@ -152,7 +152,8 @@ func (d *deployer) updateDependencies(saving bool) bool {
 		}
 		saving = saving || lacks(row.Dependencies, current)
 		updates = append(updates, inventory.Amended{LogicalID: c.LogicalID, Edit: func(r *state.Resource) { r.Dependencies = current }})
-		// Record the edit as an update, so that it is reverted if the parent stack rolls back.
+		// Record the changed dependencies as a completed update of the resource, so that it is
+		// reverted if the parent stack rolls back.
 		if d.parent != nil && row.ResourceType != restype.NestedStack && !staterow.HasMasks(row) {
 			updates = append(updates, inventory.Completed{Op: &state.Operation{
 				LogicalID: c.LogicalID, ResourceType: row.ResourceType, ChangeType: state.OpUpdate,
@@ -201,8 +202,8 @@ func (d *deployer) cleanUp(saved bool) {
 	}
 	cp.FinishHistory(nil)
 	wg.Wait()
-	// A cleanup-only job follows a deploy of the same stack, which has already queued the drift
-	// baseline reads.
+	// A cleanup-only job just performs the deletes that a deploy of the same stack postponed. That
+	// deploy has already queued the reads for the drift baselines.
 	if !d.job.cleanupOnly() {
 		d.job.backlog.Add(d.baselines)
 	}

@@ -15,8 +15,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A gate stops other stacks, before the run's first change, when the plan of one stack is refused.
-// It stops all moves and the stacks that they involve or, with StopAllOnRefusal, every stack.
+// A gate stops other stacks, before the run's first change, when the plan of one stack is refused,
+// for example because it would lose data. It stops all resource moves and the stacks that they
+// involve. With StopAllOnRefusal, it stops every stack.
 //
 // That requires the plans of all stacks. A run with moves or approval computes them in advance. In
 // any other run, the first stack that has work to do plans the others, so a run without changes
@@ -37,15 +38,17 @@ func newGate(stacks *app.Stacks, opt DeployOptions) *gate {
 	return &gate{stacks: stacks, opt: opt, planningLock: make(chan struct{}, 1), proposals: map[string]*proposal{}}
 }
 
-// refused reports whether a deploy of the plan is known to fail. Other errors in p.err do not
-// count, because they may go away once the stacks that this stack depends on are deployed.
+// refused reports whether a deploy of the plan is known to fail, because a change was rejected or
+// an export is still in use. Other errors in p.err do not count, because they may go away once the
+// stacks that this stack depends on are deployed.
 func (p *proposal) refused() bool {
 	return run.Is[*ExportInUseError](p.err) || slices.ContainsFunc(p.planned.Tree(), func(p *planner.Plan) bool {
 		return slices.ContainsFunc(p.Plan.AllChanges(), func(c *plan.Change) bool { return c.Refused != "" })
 	})
 }
 
-// failure returns the result of a failed deploy for a stack whose plan was refused in advance.
+// failure returns the result of a failed deploy for a stack whose plan was refused before the
+// deploy began.
 func (p *proposal) failure() *result.Stack {
 	res := p.stack.outcome(cmp.Or(p.planned.FailIfRefused(), p.err))
 	// Nothing was moved or changed. The warnings are dropped because they predict the failure that
@@ -81,8 +84,8 @@ func (g *gate) decide(previews map[string]*proposal) {
 	}
 }
 
-// result returns the result to report for t if the gate has stopped it, or nil if t may be
-// deployed.
+// result returns the result to report for stack t if a refused plan has stopped its deploy, or nil
+// if t may be deployed.
 func (g *gate) result(t *app.Target) *result.Stack {
 	g.mu.Lock()
 	defer g.mu.Unlock()

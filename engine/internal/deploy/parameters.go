@@ -52,7 +52,8 @@ func stageParameters(ctx context.Context, cp *checkpoint.Stack, before checkpoin
 	return &stagedParameters{cp, previous, staged, state.Parameters{Values: values}}, nil
 }
 
-// commit stores the values that are in effect after the deploy. p is nil for a nested stack.
+// commit stores the stack's parameter values that are in effect after the deploy. It does nothing
+// for a nested stack, where p is nil.
 func (p *stagedParameters) commit(outcome error) {
 	if p == nil {
 		return

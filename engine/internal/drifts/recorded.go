@@ -23,7 +23,7 @@ const (
 	ReadTimeout     = time.Minute
 )
 
-// The reasons for not reading a resource.
+// The reasons, as shown to the user, why a resource's properties are not read from AWS.
 const (
 	reasonPending  = "an operation from an earlier run is pending; deploy to reconcile it"
 	reasonDisabled = "a drift baseline is disabled in state: "

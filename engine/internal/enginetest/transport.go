@@ -31,7 +31,8 @@ type Turn struct {
 	Proceed chan bool
 }
 
-// NewTurn reads a request of the named engine.
+// NewTurn reads the body of the HTTP request r and returns a Turn for it. who names the engine that
+// sent r.
 func NewTurn(who string, r *http.Request) (*Turn, error) {
 	t := &Turn{Owner: who}
 	if r.Body != nil {

@@ -24,7 +24,7 @@ type Inventory struct {
 // A resource holds the facts that this run keeps about one logical ID in addition to its state
 // entry.
 type resource struct {
-	instances    map[string]*provenance // by physical ID
+	instances    map[string]*provenance // how this run obtained each resource, by physical ID
 	plaintext    *state.Resource        // the state entry with secrets unmasked; never saved
 	departure    departure              // how the resource is leaving the stack
 	deletedFirst *state.Resource

@@ -29,8 +29,9 @@ func (p *Prover) foreignHost(typ string, properties *value.Object) (s slot, ok b
 	return s, s.host != ""
 }
 
-// checkDuplicate looks for an identical resource that a create would adopt, when the resource that
-// it is attached to is outside the stack.
+// checkDuplicate looks for an existing, identical resource that the create c would adopt. It is for
+// resources that attach to something outside the stack, such as a route in someone else's route
+// table.
 func (p slotCheck) checkDuplicate(ctx context.Context, c *plan.Change, s slot, properties *value.Object) (o Occupancy, err error) {
 	rejects := catalog.Of(c.Type).Identical.Rejected && p.RejectsAdoption()
 	// Some types are snapshots of another resource, as a Lambda version is of its function. Their

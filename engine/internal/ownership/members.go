@@ -59,8 +59,8 @@ func memberID(property string, member any) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// members returns PROPERTY=ID for each element of a change's mutable lists, to be stored in the
-// create-token ledger.
+// members returns PROPERTY=ID for each element of the resource's list properties that can be
+// updated in place, such as Tags. The result is stored in the create-token ledger.
 func (in *Intents) members(c *plan.Change) (marks []string) {
 	fixed := restype.FixedProperties(in.cloud.Router(), c.Type, c.Desired)
 	for property, v := range c.Desired.All() {
@@ -111,7 +111,8 @@ func (d DroppedMembers) Complete(property string) bool {
 }
 
 // ReadHint returns a Policies property that names the inline policies which the app has dropped, or
-// nil. A read of the resource needs it, because inline policies are read only by name.
+// nil. Reading the resource from AWS needs that property, because inline policies are read only by
+// name.
 func (d DroppedMembers) ReadHint() *value.Object {
 	var policies []any
 	for _, id := range d[inlinePolicies] {

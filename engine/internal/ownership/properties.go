@@ -111,8 +111,8 @@ func SentProperties(entry state.Entry) *value.Object {
 	return properties
 }
 
-// unmask returns the properties in sent, with each masked value taken from current instead. A
-// masked property that current lacks is dropped.
+// unmask returns a copy of sent, the stored properties of an earlier create, with each masked value
+// taken from current instead. A masked property that current lacks is dropped.
 func unmask(sent, current *value.Object) *value.Object {
 	out := &value.Object{}
 	for name, v := range sent.All() {
@@ -172,7 +172,8 @@ func (f *Finder) preexisting(ctx context.Context, c *plan.Change) (planned *valu
 		return nil, nil
 	}
 	ids, err := listMatches(ctx, driver, req)
-	// The search is only a precaution, so its failure must not fail the deploy.
+	// The search for existing resources is only a precaution, so its failure must not fail the
+	// deploy.
 	if err != nil {
 		f.stack.Report.Observe(run.Event{Kind: run.Detail, LogicalID: c.LogicalID, Type: c.Type, Text: "look up matching resources: " + err.Error()})
 	}

@@ -22,7 +22,8 @@ import (
 // create-token ledger keeps such a create until its deploy succeeds. Until then the resource is
 // deleted only with proof that the create produced it.
 
-// An UnseenError reports that ownership could not be looked up. A later run may succeed.
+// An UnseenError reports a failure of the lookup that checks whether a resource belongs to the
+// stack. A later run may succeed.
 type UnseenError struct{ Err error }
 
 func (e *UnseenError) Error() string {
@@ -93,7 +94,8 @@ func (p *Prover) Verify(ctx context.Context, logicalID string, row *state.Resour
 		return unseen.Error(), nil
 	}
 	if doubt == "" && err == nil {
-		// If the create-token ledger entry stays, the next run only repeats this check.
+		// Only log a failure. If the entry stays in the create-token ledger, the next run merely
+		// repeats the ownership check.
 		if err := p.Stack.Ledger.Drop(ctx, logicalID); err != nil {
 			p.Stack.Report.Observe(run.Event{Kind: run.Detail, LogicalID: logicalID, Type: row.ResourceType, Text: err.Error()})
 		}

@@ -34,8 +34,8 @@ func (pl *Planner) describeDeferred(ctx context.Context, p *Plan, c *plan.Change
 		return declared(strings.TrimPrefix(child.Stack, dropped.Stack+"~"))
 	})
 	for _, cleanup := range dropped.Cleanup {
-		// The template still declares the resource, so the delete may not happen and is not refused
-		// yet.
+		// The template still declares the resource, so the delete may not happen. Do not reject it
+		// or require approval for it yet.
 		if declared(cleanup.LogicalID) {
 			cleanup.Refused, cleanup.Needs = "", ""
 		}
@@ -48,7 +48,8 @@ func (pl *Planner) describeDeferred(ctx context.Context, p *Plan, c *plan.Change
 	return nil
 }
 
-// digestTemplates adds a template and its nested templates to the digest of a change.
+// digestTemplates adds a template and its nested templates to the values of change c that the
+// plan's digest (its hash) covers.
 func digestTemplates(c *plan.Change, path string, source *assembly.Nested) {
 	c.Note("template "+path, source.Template.Body)
 	for id, nested := range source.Nested {

@@ -67,7 +67,8 @@ func (pl *Planner) BindTemplate(ctx context.Context) (*template.Scope, error) {
 	return ev.bind(ctx)
 }
 
-// ReadState reads the stack's state. A dry run sees it as the run's moves would leave it.
+// ReadState reads the stack's state. In a dry run, it returns the state as it would be after the
+// run's resource moves.
 func (pl *Planner) ReadState(ctx context.Context) (*state.Record, state.ETag, error) {
 	return pl.readState(ctx, pl.stack.Objects)
 }

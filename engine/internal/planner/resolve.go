@@ -63,7 +63,7 @@ func (p *Plan) Resolve(ctx context.Context, c *plan.Change) (template.Resolved, 
 }
 
 // canKeepSecret reports whether a change can leave the secrets in a property as they are in AWS.
-// wanted is the property in its stored form.
+// wanted is the property's new value as state would store it, with secrets masked.
 func (p *Plan) canKeepSecret(ctx context.Context, c *plan.Change, property string, wanted any) bool {
 	row := p.stack.Inventory.Row(c.LogicalID)
 	if row == nil || row.Unready || row.ResourceType != c.Type || p.Decisions[c.LogicalID].Direct {
@@ -106,9 +106,9 @@ func readableMasks(typ *schema.Type, path string, wanted, recorded any) bool {
 // redacted matches what services return in place of a secret.
 var redacted = regexp.MustCompile(`(?i)^$|\*{3}|redacted|^hidden`)
 
-// restoreMasked fills in the secrets that clear, the value to send, lacks. Wherever stored has a
-// mask, it takes the value from live, which was read from AWS, and registers it in secrets for
-// redaction. ok is false if AWS omitted or redacted any of them.
+// restoreMasked fills in the missing secrets in clear, a property value to send to AWS. Wherever
+// stored, the form for state, has a mask, it takes the value from live, which was read from AWS,
+// and registers it in secrets for redaction. ok is false if AWS omitted or redacted any of them.
 func restoreMasked(clear, stored, live any, secrets *secret.Set) (restored any, ok bool) {
 	if !staterow.Masked(stored) {
 		return clear, true

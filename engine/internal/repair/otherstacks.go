@@ -25,8 +25,8 @@ func (r *Repairer) ReportOtherStacks(ctx context.Context, logicalID string, host
 		return
 	}
 	own := r.stack.Target
-	// Dependents need checking only if host has a fixed name. If AWS generates its ID, the new ID
-	// causes the dependents to be replaced anyway.
+	// Resources that refer to host need to be checked for deletion only if host has a fixed name.
+	// If AWS generates its ID, the new ID causes the dependents to be replaced anyway.
 	named := plan.PhysicalName(own.Name, logicalID, host.ResourceType, host.Properties).Value != "" || staterow.Mentions(host.Properties, host)
 	stacks, err := r.cloud.AllRecords(ctx)
 	if err != nil {

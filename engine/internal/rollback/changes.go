@@ -74,9 +74,10 @@ func undoOrder(completed []*state.Operation) (order []*state.Operation) {
 	return order
 }
 
-// keepsReplacement reports whether the rollback can keep a replacement whose original was deleted
-// first, because recreating the original would produce an identical resource. The result depends on
-// the resources restored so far, so it must be called in the order of undoOrder.
+// keepsReplacement reports whether the rollback can keep the new resource of a replacement that
+// deleted the original first. It can if recreating the original would produce an identical
+// resource. The result depends on the resources restored so far, so it must be called in the order
+// of undoOrder.
 func (g *goal) keepsReplacement(op *state.Operation, row *state.Resource) bool {
 	if !op.OldDeletedFirst || op.Previous == nil || row == nil || row.PhysicalID != op.PhysicalID || !equivalent(row, g.restored.rebase(op).Previous) {
 		return false
@@ -137,8 +138,9 @@ func (g *goal) unblocks(undone *state.Operation, a *attempt) bool {
 		// A nested stack is not retried, because it has already reported its failures.
 		return false
 	case isReplacement(op):
-		// Undoing a replacement is retried in two cases: it never started and its obstacle is now gone,
-		// or AWS rejected it and a dependency's ID has since changed.
+		// Undoing a replacement is retried in two cases. Either the undo never started because
+		// another resource had to be rolled back first, and that has now happened. Or AWS rejected
+		// the undo, and a dependency's ID has since changed.
 		return errors.Is(a.err, errNeeded) && g.stillNeeded(op.LogicalID) == nil ||
 			errors.Is(a.err, errNotRestored) && g.checkDependencies(op.Previous) == nil ||
 			slices.Contains(op.Previous.Dependencies, undone.LogicalID) && g.restored.rebase(op) != op && !provider.Ambiguous(a.err)

@@ -31,8 +31,8 @@ func (s *Stack) undoJournal(ctx context.Context, journal *state.Journal, in scop
 			return nil
 		case g.progress.failed > 0:
 			s.reportNotReached(g.older, in)
-			// err is usually nil, because the failures are already reported and stay in the
-			// journal.
+			// err is usually nil, because the operations that could not be undone are already
+			// reported and stay in the journal.
 			return err
 		case err != nil:
 			return err

@@ -26,7 +26,8 @@ func (g *goal) undoReplacement(ctx context.Context, op *state.Operation, row *st
 			return err
 		}
 	} else if op.ResourceType == restype.RouteTableAssociation && row != nil && row.Properties.String("SubnetId") == op.Previous.Properties.String("SubnetId") {
-		// A subnet has only one association, so creating the replacement removed the original.
+		// A subnet has only one route table association, so creating the replacement removed the
+		// original.
 		exists = false
 	}
 	if exists {
@@ -79,9 +80,9 @@ func (g *goal) restoreDeposed(ctx context.Context, op *state.Operation, row *sta
 	return g.removeReplacement(ctx, op, row)
 }
 
-// discardReplacement deletes a replacement, if that is safe, after the original was recreated or a
-// custom resource's revert returned a new physical ID. That step has already recorded the
-// replacement as awaiting deletion.
+// discardReplacement deletes row, the new resource of a replacement, if that is safe. It runs after
+// a step that recreated the original, or that reverted a custom resource and got a new physical ID.
+// That step has already recorded the replacement as awaiting deletion.
 func (g *goal) discardReplacement(ctx context.Context, op *state.Operation, row *state.Resource, create authorship.Create) error {
 	if g.deposedEarlier(op.LogicalID, row) {
 		return nil
@@ -119,8 +120,8 @@ func (g *goal) mayDeleteReplacement(ctx context.Context, op *state.Operation, or
 	if staterow.IsUpsert(g.router, row) {
 		doubt, err := g.prover.DoubtOf(ctx, id, row, create)
 		if err != nil {
-			// Treat a failed ownership check as unproven ownership. The replacement leaves state,
-			// so no later run can check again.
+			// If the ownership check fails, assume that the replacement may belong to someone else.
+			// It is about to be removed from state, so no later run can check again.
 			doubt = err.Error()
 		}
 		if doubt != "" {
@@ -185,8 +186,8 @@ func (g *goal) removeReplacement(ctx context.Context, op *state.Operation, row *
 }
 
 // revertRestored handles a replaced resource that a later deploy put back in state and updated
-// before it was killed. It reverts that update, which may have pointed the resource at resources
-// that this rollback deletes.
+// before that deploy was killed. revertRestored reverts that update, which may have pointed the
+// resource at resources that this rollback deletes.
 func (g *goal) revertRestored(ctx context.Context, op *state.Operation, current *state.Resource) error {
 	if g.sameRun() || !current.Is(op.Previous) {
 		return nil

@@ -88,9 +88,9 @@ func (s trafficShift) description(version string) string {
 	return fmt.Sprintf("cdkd-action: shift %s:%s to version %s", s.function, s.alias, version)
 }
 
-// awaitTurn waits until the deployment group is idle. If this tool already has a deployment to the
-// target version in progress, awaitTurn returns its ID to be resumed, except in a rollback. It
-// stops this tool's other deployments of the alias, but only waits for anyone else's.
+// awaitTurn waits until the CodeDeploy deployment group is idle. If this tool already has a
+// deployment to the target version in progress, awaitTurn returns its ID to be resumed, except in a
+// rollback. It stops this tool's other deployments of the alias, but only waits for anyone else's.
 func (s trafficShift) awaitTurn(ctx context.Context) (resumed string, err error) {
 	stopped := ""
 	err = wait(ctx, s.request, "CodeDeploy deployment group "+s.group, "ready", nil, func() (string, string, error) {

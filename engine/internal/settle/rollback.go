@@ -20,7 +20,7 @@ import (
 // SetAsideForRollback handles a deploy's creates whose results are not in state, if the rollback
 // may change the resource under the same logical ID. It moves each create to a separate key in the
 // create-token ledger. If the entry stayed under the logical ID, the resource that the rollback
-// restores would be mistaken for its result.
+// restores would be mistaken for the result of that create.
 func (u *Unconfirmed) SetAsideForRollback(ctx context.Context, journal *state.Journal) error {
 	if ledgerKnownEmpty(u.stack.Presence()) {
 		return nil
@@ -42,7 +42,8 @@ func displacedByRollback(journal *state.Journal, key string, entry state.Entry) 
 	for _, segment := range journal.Segments {
 		for _, op := range segment.Operations {
 			// Rolling back a create removes the create-token ledger entry under its logical ID. If
-			// that entry is for a later create, it must be moved first, or it would be lost.
+			// that entry is for a later create, it must be moved to another key first, or it would
+			// be lost.
 			if op.LogicalID == key && (op.ChangeType != state.OpCreate || entry.Replaces(op.PhysicalID) || entry.FirstSentAt > segment.Timestamp) {
 				return true
 			}
@@ -125,7 +126,8 @@ func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry
 			continue
 		}
 		rows[key], actual[key] = v.Row, v.Row
-		if !v.Exact { // the template may have changed since the create, so read the properties from AWS
+		// The template may have changed since the create, so read the properties from AWS.
+		if !v.Exact {
 			if properties, err := u.prover.Cloud.Read(ctx, key, v.Row); err == nil {
 				actual[key] = staterow.New(v.Row.ResourceType, v.Row.PhysicalID, properties)
 			}
@@ -189,8 +191,8 @@ func (u *Unconfirmed) ClaimForRollback(ctx context.Context) {
 			row.DeletionPolicy, row.UpdateReplacePolicy = desired.Policies(key)
 		case v.Row(key) == nil && c == nil:
 			logicalIDs[key] = key
-		// The resource is a replacement and the old resource still has the logical ID, so record it
-		// under a derived key.
+		// The resource that was found is a replacement, and state still has the old resource under
+		// the logical ID. Record the new one under a key derived from that ID.
 		case u.stack.Ledger.SetAside(ctx, key) == nil:
 			logicalIDs[key] = state.Aside(key, entries[key])
 		}

@@ -28,8 +28,8 @@ var knownFailures = []struct {
 	}},
 }
 
-// maxToleratedPer10000 is the number of seeds in 10,000 that may end in a violation without failing
-// the test, provided that [violation.tolerable] accepts it.
+// maxToleratedPer10000 is how many of 10,000 random simulations may violate an invariant without
+// failing the test. Each such violation must be [violation.tolerable].
 const maxToleratedPer10000 = 3
 
 // harmful reports whether a violation touches another owner's resource, or loses a resource or data.

@@ -22,12 +22,12 @@ type team struct {
 	version int
 	tree    commit
 	commits []commit // the working tree of each deploy so far
-	force   []string // force-stateful-recreation of the current command
-	// advised lists the sources of the moves that were added to the mapping file because the engine
-	// suggested them.
+	force   []string // the current command's force-stateful-recreation input
+	// advised lists the old locations, as Stack.LogicalID, of the resource moves that were added to
+	// the mapping file because the engine suggested them.
 	advised  []string
 	contents map[*resource]*contents
-	serving  map[string]served // the resource that holds each store's data, by store ID
+	serving  map[string]served // the stream or queue that holds each data store's data, by store ID
 }
 
 func (h history) play(w *world) {
@@ -61,7 +61,8 @@ func (h history) play(w *world) {
 			clear(m.serving)
 			m.writeItems(w.runWithMoves(a.step, nil))
 		default:
-			// If the store is added again later, it is not expected to have the old data.
+			// If a removed data store is added to the app again later, it is not expected to have
+			// its old data.
 			if m.tree.edit(a); a.command == "remove" {
 				delete(m.serving, a.arguments[0])
 			}
@@ -88,7 +89,7 @@ func (m *team) deploy(a action) *process {
 	}
 	if resources, _ := m.tree.templates(""); len(resources[otherStackName]) == 0 && m.bucket.get(stackName, stateFile).Resources == nil {
 		// None of the app's stacks has state, so the engine sees a new app and cannot know about
-		// the earlier data.
+		// the data that earlier deploys' streams and queues held.
 		clear(m.serving)
 	}
 	m.forgetUnreferenced()
@@ -221,7 +222,8 @@ func (m *team) importStore(stack, logicalID, physicalID string, force bool) bool
 	})
 }
 
-// editState runs a command that adds stores to state or removes them, and reports whether it succeeded.
+// editState runs a command that adds data stores (streams or queues) to state or removes them, and
+// reports whether it succeeded.
 func (m *team) editState(command string, edit func(context.Context, *engine.Engine) error) bool {
 	var err error
 	p := m.execute(step{command: command}, func(ctx context.Context, e *engine.Engine) *result.Run {

@@ -216,8 +216,9 @@ func (s Create) stabilizingRow(x *Executor, created provider.Created, deferred [
 	return row
 }
 
-// finish records the end of a create. A resource that exists despite a failure is
-// journaled as created, so that a rollback deletes it. earlier means that another run may have created it.
+// finish records the end of a create. A resource that exists despite a failure is recorded as
+// created in the rollback journal, so that a rollback deletes it. earlier means that another run
+// may have created it.
 func (s Create) finish(ctx context.Context, x *Executor, created provider.Created, earlier bool, err error) Outcome {
 	c, old := s.Change, s.Replaces
 	op := s.journalEntry(state.OpCreate, created.PhysicalID, nil)
@@ -272,8 +273,8 @@ func (s Create) journalFailure(x *Executor, op *state.Operation, err error) {
 	if id := staterow.FailedCreateID(op.LogicalID, err); op.ResourceType != restype.NestedStack && id != "" {
 		op.PhysicalID, op.IDFromError = id, true
 	}
-	// The DeletionPolicy is journaled in every case except a resource left behind by a failed Cloud
-	// Control create.
+	// The DeletionPolicy is saved in the rollback journal in every case except a resource left
+	// behind by a failed Cloud Control create.
 	if restype.IsCustom(op.ResourceType) || op.PhysicalID == "" {
 		op.DeletionPolicy = s.DeletionPolicy
 	}

@@ -51,8 +51,9 @@ func (d *deletionDetector) Update(ctx context.Context, req *provider.Request) (p
 	return updated, retry.Terminal(&GoneError{Stack: req.Stack.Name, LogicalID: req.LogicalID, Type: req.Type, PhysicalID: req.PhysicalID, Err: err})
 }
 
-// detectingDeletion wraps the update's provider in a [deletionDetector]. A resource that this run
-// created is exempt, because it may not be visible yet.
+// detectingDeletion wraps the update's provider in a [deletionDetector], so that updating a deleted
+// resource fails at once. A resource that this run created is exempt, because it may not be visible
+// yet.
 func (s Update) detectingDeletion(x *Executor, call permit) provider.Decision {
 	decision, before := s.Decision, x.stack.AsRead().Row(s.Change.LogicalID)
 	if decision.Direct || before == nil || before.PhysicalID != s.Row.PhysicalID {

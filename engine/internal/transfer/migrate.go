@@ -46,7 +46,7 @@ type migration struct {
 	// the deployed template, so that asset locations do not appear as changes.
 	declared *app.Target
 	cfn      *cloudformation.Client
-	begun    *state.Handover // the progress of an earlier run, if any
+	begun    *state.Handover // how far an earlier run got with this migration, or nil
 	// upstream holds the outputs of the stacks that migrate before this one. The dry run needs
 	// them, because those stacks have no saved state yet.
 	upstream []*plan.Plan
@@ -195,7 +195,8 @@ func migrateAll(ctx context.Context, all []*migration) error {
 }
 
 // record computes the stack's state again and saves it. Unlike in the dry run, the attributes of
-// custom resources can now be read from the added stack outputs.
+// custom resources can now be read from the outputs that the migration added to the CloudFormation
+// stack.
 func (m *migration) record(ctx context.Context) error {
 	m.upstream, m.out.Resources, m.out.Nested, m.out.Dropped = nil, nil, nil, nil
 	if err := m.planDeployed(ctx, m.importer); err != nil {

@@ -141,7 +141,7 @@ func deliveryStream() provider.Resource {
 			Properties: []string{"DeliveryStreamEncryptionConfigurationInput"}, Input: startDeliveryEncryption,
 			Put: func(ctx context.Context, r *provider.Request) error {
 				if r.Previous == nil {
-					return nil // CreateDeliveryStream has already enabled encryption
+					return nil // this is a create, so CreateDeliveryStream has already enabled encryption
 				}
 				if _, err := provider.Invoke(ctx, r, firehoseClient, (*firehose.Client).StartDeliveryStreamEncryption, startDeliveryEncryption); err != nil && !hasDeclaredKey(ctx, r) {
 					return err
@@ -176,9 +176,9 @@ func deliveryStream() provider.Resource {
 		},
 		// An update requires the current version ID and the ID of the single destination.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			// If the destination type changed, drop the old destination from Previous. If it
-			// stayed, its settings would count as removed, and the request would include their
-			// defaults.
+			// If the destination type changed, drop the old destination from Previous. If it were
+			// left in Previous, its settings would count as removed, and the request would include
+			// their defaults.
 			kept := *r
 			kept.Previous = provider.Without(r.Previous, difference(r.Previous.Keys(), r.Properties.Keys()))
 			in, err := updateDeliveryInput.Input(&kept)

@@ -42,7 +42,8 @@ func provisionedConcurrency() provider.Satellite {
 	}
 }
 
-// concurrencyReady waits for provisioned concurrency, which fails if the code cannot initialize.
+// concurrencyReady waits until Lambda has allocated the provisioned concurrency. Allocation fails
+// if the function's code cannot initialize.
 var concurrencyReady = &provider.Waiter{
 	From: provider.WaitDefault, What: "provisioned concurrency to be READY", Timeout: 25 * time.Minute,
 	OK: []string{"READY"}, Failed: []string{"FAILED"},

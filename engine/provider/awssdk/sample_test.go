@@ -40,7 +40,8 @@ type fixedValue struct {
 // exactly returns a sample value that must appear verbatim in a request.
 func exactly(text string) fixedValue { return fixedValue{is: text, mark: text} }
 
-// marked returns a sample value that counts as sent if a request contains mark.
+// marked returns a property value for a test. The test considers the value sent if a request
+// contains the text mark.
 func marked(is any, mark string) fixedValue { return fixedValue{is: is, mark: mark} }
 
 // either returns a sample value that counts as sent if the requests change when the first argument
@@ -136,7 +137,8 @@ func (s *sampler) value(path string, shape *schema.Property, above []*schema.Pro
 		text := fmt.Sprint(10000 + s.n)
 		s.out = append(s.out, leaf{path: path, mark: text})
 		return json.Number(text)
-	// Only a boolean in a list or map gets here, because member handles boolean properties.
+	// Only a boolean in a list or map gets here, because [sampler.member] handles boolean
+	// properties.
 	case shape.Type == "boolean":
 		return true
 	}

@@ -33,7 +33,8 @@ type document struct {
 	parameters []types.Parameter
 }
 
-// render returns the document for a request. stack is nil before the create.
+// render returns the CloudFormation template and parameters that deploy r's resource. stack is the
+// resource's CloudFormation stack, or nil if that has not been created yet.
 func (p *Provider) render(r *provider.Request, stack *types.Stack) document {
 	doc := document{template: value.NewObject("Description", fmt.Sprintf("%s of stack %s, managed by cdkd-action", r.LogicalID, r.Stack.Name))}
 	if r.Type == remote.Application {

@@ -54,7 +54,7 @@ func Limit(typeName string, op types.Operation) time.Duration {
 // Slow reports whether a type is known to take longer than others.
 func Slow(typeName string) bool { return catalog.Of(typeName).Timeouts != catalog.Timeouts{} }
 
-// resumeLimit returns how long a request that an earlier run sent may take.
+// resumeLimit returns the timeout for a Cloud Control operation that an earlier run started.
 func (p *Provider) resumeLimit(typeName string, op types.Operation) time.Duration {
 	if p.Timeout == nil {
 		return Limit(typeName, op)

@@ -116,7 +116,7 @@ func (e *FunctionError) Error() string {
 // A TimeoutError reports that a handler did not respond in time.
 type TimeoutError struct {
 	LogicalID, Type, Request string
-	After                    time.Duration // 0 if an earlier run set the deadline
+	After                    time.Duration // the timeout; 0 if an earlier run set the deadline
 	Unusable                 string        // why the uploaded response is invalid, if there is one
 	Log, LogGroup            string
 }
@@ -132,8 +132,9 @@ func (e *TimeoutError) Error() string {
 	return withLogGroup(s, e.LogGroup)
 }
 
-// An OpenError reports that the wait for a response was abandoned. The response object still
-// exists. Err is provider.ErrDraining, the context's error, or a read error.
+// An OpenError reports that the wait for a custom resource handler's response was abandoned. The S3
+// object that receives the response still exists. Err is provider.ErrDraining, the context's error,
+// or a read error.
 type OpenError struct {
 	Sent
 	LogicalID, Type, Request string

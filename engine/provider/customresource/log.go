@@ -17,8 +17,8 @@ var platformLine = regexp.MustCompile(`^(START|END|REPORT|INIT_START|INIT_REPORT
 func (i *invocation) tail() string {
 	lines := strings.Split(maskSignature(i.log), "\n")
 	if len(i.log) >= logResultBytes {
-		// The log is truncated, so its first line may start in the middle of a secret, which
-		// masking cannot recognize.
+		// Drop the first line of a truncated log. It may start in the middle of a secret, and
+		// masking cannot recognize a partial secret.
 		lines = lines[1:]
 	}
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool {

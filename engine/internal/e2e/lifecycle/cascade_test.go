@@ -419,7 +419,8 @@ func TestRecreatingADatabaseReportsLossOfItsTableInANestedStack(t *testing.T) {
 	}
 }
 
-// Names are scoped to their parent, so groups of the same name in two pools do not collide.
+// A Cognito group's name must be unique only within its user pool, so groups of the same name in
+// two pools do not collide.
 func TestSameGroupNameInAnotherUserPoolIsNoConflict(t *testing.T) {
 	t.Parallel()
 	const pools = `"A": {"Type": "AWS::Cognito::UserPool"}, "B": {"Type": "AWS::Cognito::UserPool"},

@@ -348,7 +348,8 @@ func TestRollbackKeepsPolicyOnTopicOfAnotherOwner(t *testing.T) {
 	}
 }
 
-// The resource stays in state and in the journal until a rollback can verify its owner.
+// If the check of who owns a new resource is denied, the resource stays in state and in the
+// rollback journal until a later rollback can verify that it belongs to the stack.
 func TestRollbackKeepsResourceIfOwnerCheckIsDenied(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]sandbox.Fault{

@@ -72,9 +72,9 @@ func TestResourcesWithEqualPhysicalIDsAreManagedSeparately(t *testing.T) {
 			// deploy fail, so that it rolls back.
 			for _, step := range [][2]string{{"12", "12"}, {"34", "12"}, {"123", "12"}, {"22", "12"}, {"34", "34"}, {"3", "3"}} {
 				if step[0] == "22" && stack != "Records" {
-					// Step "22" changes one resource's identifying value to that of the other. It
-					// applies only to DNS records, because only they are updated in place, which
-					// could overwrite the other record.
+					// Step "22" gives both resources the same identifying value, such as a
+					// SetIdentifier. It applies only to DNS records, because only they are updated
+					// in place, which could overwrite the other record.
 					continue
 				}
 				var resources, ids []string

@@ -78,7 +78,7 @@ var stages = []stage{
 		"no-change: queue two", "no-change: queue two", "success: queue two", "success: queue two", "success: queue two"}},
 }
 
-// A stageRun runs the stacks of one stage.
+// A stageRun holds the stacks that test one [stage], a point at which a deploy is cancelled.
 type stageRun struct {
 	*enginetest.Stack
 	stage
@@ -113,7 +113,8 @@ func (m *stageRun) deployAll(r *enginetest.Process) map[string]*result.Stack {
 	return stacks
 }
 
-// cancelAll deploys all stacks and cancels once each has reached the stage.
+// cancelAll deploys all stacks, and cancels the run once each stack has made the AWS call in
+// m.cancelAfter.
 func (m *stageRun) cancelAll() {
 	m.T.Helper()
 	if m.unanswered != "" {
@@ -135,7 +136,7 @@ func (m *stageRun) cancelAll() {
 	}
 }
 
-// answerAtOnce makes the handler respond synchronously.
+// answerAtOnce makes the custom resource handler respond synchronously.
 func (m *stageRun) answerAtOnce() {
 	m.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
 		m.Mu.Lock()
@@ -195,7 +196,8 @@ func (m *stageRun) delete(stack string, row *state.Resource) {
 	}
 }
 
-// make creates the stage's resource in AWS as the cdkd CLI would, and returns its state entry.
+// make creates the resource that m.now declares in AWS as the cdkd CLI would, and returns its state
+// entry.
 func (m *stageRun) make(stack string) *state.Resource {
 	m.T.Helper()
 	o := enginetest.ParseObject(m.T, strings.ReplaceAll("{"+m.now+"}", "STACK", stack)).Object("X")

@@ -30,17 +30,17 @@ type schedule struct {
 	mu      sync.Mutex
 	waiting []*enginetest.Turn
 	arrived chan struct{} // signals that a request was added to waiting
-	granted int           // turns so far
+	granted int           // how many times a waiting request has been allowed to proceed
 	moment  int           // the turn after which doThen runs
 	doThen  func()
-	broken  map[string]bool // SDK invocation IDs of the calls that cutOff has failed
+	broken  map[string]bool // SDK invocation IDs of the calls that failed in a simulated outage; see cutOff
 }
 
 func newSchedule(aws *sandbox.Sandbox, seed uint64) *schedule {
 	return &schedule{aws: aws, random: rand.New(rand.NewPCG(seed, 0)), arrived: make(chan struct{}, 1), broken: map[string]bool{}}
 }
 
-// A connection is one engine's transport.
+// A connection is the HTTP transport that passes one engine's requests through the schedule.
 type connection struct {
 	*schedule
 	who string
@@ -96,7 +96,8 @@ func (s *schedule) wait(t *enginetest.Turn) error {
 	}
 }
 
-// at arranges for the function do to be called after the given number of turns.
+// at arranges for the function do to be called once the schedule has taken the given number of
+// steps.
 func (s *schedule) at(moment int, do func()) { s.moment, s.doThen = moment, do }
 
 // run lets waiting requests proceed, one at a time, until done is closed.
@@ -144,7 +145,8 @@ func (s *schedule) grant() bool {
 	t := s.waiting[i]
 	s.waiting = slices.Delete(s.waiting, i, i+1)
 	s.granted++
-	t.Proceed <- true // send last, because the engine may then read s.granted
+	// Wake the request last, because its goroutine may then read s.granted.
+	t.Proceed <- true
 	return true
 }
 

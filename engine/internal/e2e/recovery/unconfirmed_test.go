@@ -137,8 +137,8 @@ func TestRetainedQueueOfFailedDeployIsKeptWithoutWarnings(t *testing.T) {
 		app  string
 		want result.Outcome
 	}{
-		{queue + "," + fmt.Sprintf(other, "a") + fails, result.Failed}, // creates the queue
-		{fmt.Sprintf(other, "a"), result.Success},                      // retains it
+		{queue + "," + fmt.Sprintf(other, "a") + fails, result.Failed}, // creates the queue, then fails
+		{fmt.Sprintf(other, "a"), result.Success},                      // removes the queue from the app, which retains it
 		{fmt.Sprintf(other, "b"), result.Success},
 	} {
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": step.app})

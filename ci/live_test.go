@@ -44,7 +44,7 @@ func TestPausedTerminalDoesNotBlockProgressTable(t *testing.T) {
 		close(cancelled)
 		o.close()
 		if took := time.Since(start); took != finalFlushTimeout {
-			t.Errorf("the end came after %s, want %s", took, finalFlushTimeout)
+			t.Errorf("closing the output took %s, want %s", took, finalFlushTimeout)
 		}
 		read.Close()
 		<-o.ended

@@ -58,6 +58,6 @@ func TestPlanShowsWhetherRemovedLoadBalancerAttributesAreKeptOrReset(t *testing.
 		t.Errorf("want %s at the end of\n%s", want, got)
 	}
 	if got := render(`[{"Key": {"Ref": "Unknown"}, "Value": "90"}]`); strings.Contains(got, "stays") {
-		t.Errorf("an unknown key may be any of the old ones:\n%s", got)
+		t.Errorf("want no attribute shown as kept, because the unresolved key may match any old key:\n%s", got)
 	}
 }

@@ -45,7 +45,7 @@ func TestCriticalPathIsTracedBackFromTheLastOperation(t *testing.T) {
 }
 
 // Diagrams stay within GitHub's limits for any number of operations.
-func TestDiagramsStayWithinLimits(t *testing.T) {
+func TestDiagramsOfLargeDeploysStayWithinGitHubSizeLimits(t *testing.T) {
 	s := &result.Stack{Name: "Shop", After: map[string][]string{}}
 	for i := range 1000 {
 		id := fmt.Sprint("R", i, strings.Repeat("x", 100))
@@ -56,7 +56,7 @@ func TestDiagramsStayWithinLimits(t *testing.T) {
 	got := diagrams(&result.Run{Stacks: []*result.Stack{s}})
 	for _, block := range strings.Split(got, "```mermaid")[1:] {
 		if len(block) > 50_000 {
-			t.Errorf("a picture of %d characters; want at most 50000", len(block))
+			t.Errorf("got a diagram of %d characters; want at most 50000", len(block))
 		}
 	}
 	if bars := strings.Count(got, "create R"); bars < maxBars || bars > 2*maxBars || !strings.Contains(got, "shorter operations not shown") {
@@ -67,7 +67,7 @@ func TestDiagramsStayWithinLimits(t *testing.T) {
 	}
 }
 
-func TestNoDiagramWithoutOperations(t *testing.T) {
+func TestReportHasNoDiagramIfNoResourceOperationRan(t *testing.T) {
 	for _, run := range []*result.Run{diffRun(), unchangedRun("deploy"), lockedRun()} {
 		if got := diagrams(run); got != "" {
 			t.Errorf("got %s; want no diagram", got)

@@ -78,7 +78,7 @@ func TestCorpusTemplatesEvaluateBeforeResourcesExist(t *testing.T) {
 					if slices.Contains(s.Template.Macros(), macros[a.Name]) {
 						continue
 					}
-					t.Errorf("stack %s: macros %q are not on the list", s, s.Template.Macros())
+					t.Errorf("stack %s uses macros %q, which the macros table does not list", s, s.Template.Macros())
 				}
 				region := s.Region
 				if region == "" {
@@ -89,7 +89,7 @@ func TestCorpusTemplatesEvaluateBeforeResourcesExist(t *testing.T) {
 				previewNested(t, s.String(), s.Nested, env)
 			}
 			if _, listed := macros[a.Name]; listed && !expanded {
-				t.Error("is on the list of those with macros, and has none")
+				t.Error("the app is listed in macros but uses no macro")
 			}
 		})
 	}

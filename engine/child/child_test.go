@@ -100,11 +100,11 @@ func TestRunUsesGivenDirectoryEnvironmentAndStreams(t *testing.T) {
 	out.Reset()
 	c.Stdin, c.Stdout = strings.NewReader("secret"), &out
 	if err := c.Run(t.Context()); err != nil || out.String() != "secret\n" && out.String() != "secret\n\n" {
-		t.Errorf("got %q, %v, want what it reads, and nothing of our environment", out.String(), err)
+		t.Errorf("got %q, %v; want the child's stdin echoed and no inherited $HOME", out.String(), err)
 	}
 }
 
-func TestRunReportsFailures(t *testing.T) {
+func TestRunErrorGivesExitStatusOrNamesTheMissingProgramOrDirectory(t *testing.T) {
 	var exit *child.ExitError
 	c := sh("echo first >&2; echo why >&2; exit 3")
 	if err := c.Run(t.Context()); !errors.As(err, &exit) || exit.Code != 3 || exit.Tail != "first\nwhy" {
@@ -157,7 +157,7 @@ func TestLargeOutputUsesBoundedMemory(t *testing.T) {
 			err := c.Run(t.Context())
 			runtime.ReadMemStats(&after)
 			if made := after.TotalAlloc - before.TotalAlloc; made > 4<<20 {
-				t.Errorf("got %d bytes were allocated; want at most 4 MiB", made)
+				t.Errorf("allocated %d bytes; want at most 4 MiB", made)
 			}
 			if n.bytes < size {
 				t.Errorf("%d bytes came through, want all %d", n.bytes, size)
@@ -188,7 +188,7 @@ func TestCancelInterruptsTheProgram(t *testing.T) {
 		t.Errorf("got %v; want the context's cause", err)
 	}
 	if !strings.Contains(out.String(), "cleaned up") {
-		t.Errorf("it could not clean up: %q", out.String())
+		t.Errorf("the program did not clean up after the interrupt: %q", out.String())
 	}
 	if err := c.Run(ctx); !errors.Is(err, why) {
 		t.Errorf("with a context that ended: %v; want the context's cause", err)

@@ -6,7 +6,7 @@ import (
 )
 
 // Each attribute is read with one call. A missing tag is not an error.
-func TestValueOfReadsEC2Attributes(t *testing.T) {
+func TestFnValueOfReadsAttributesOfVPCsSubnetsAndSecurityGroups(t *testing.T) {
 	const tags = `<tagSet><item><key>Department</key><value>IT</value></item></tagSet>`
 	answer := func(action, set, item string) string {
 		return "<" + action + "Response><" + set + ">" + item + "</" + set + "></" + action + "Response>"

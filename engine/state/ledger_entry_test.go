@@ -91,7 +91,7 @@ func TestDifferentFormsOfAPhysicalIDNameTheSameResource(t *testing.T) {
 	}
 }
 
-func TestCreateIsDoneOnceItsResourceIsInState(t *testing.T) {
+func TestLedgerEntryCountsAsFinishedOnceItsResourceIsInState(t *testing.T) {
 	row := func(typ, id string) *Resource { return &Resource{ResourceType: typ, PhysicalID: id} }
 	const key = "AWS::KMS::Key"
 	replaced := Intent{LogicalID: "K", Type: key, Replaces: "old"}.base()
@@ -159,15 +159,15 @@ func TestIdempotencyTokenShowsWhetherACreateHadAnOwnershipTag(t *testing.T) {
 	l = k.OpenLedger(t.Context(), true, nil)
 	again, err := l.Intend(t.Context(), Intent{LogicalID: "K", Type: "AWS::KMS::Key", Keep: true}, Intent{LogicalID: "L", Type: "AWS::KMS::Key"})
 	if err != nil || again[0] != tickets[1] || again[1].OwnerTag != again[1].Token {
-		t.Errorf("%v: %+v, want %+v and one with a tag", err, again, tickets[1])
+		t.Errorf("error %v, tickets %+v; want the earlier ticket %+v and a new ticket with an ownership tag", err, again, tickets[1])
 	}
 	l = k.OpenLedger(t.Context(), true, nil)
 	l.Untag()
 	if kept, err := l.Intend(t.Context(), Intent{LogicalID: "L", Type: "AWS::KMS::Key", Keep: true}); err != nil || kept[0] != again[1] {
-		t.Errorf("%v: %+v, want %+v as it was sent", err, kept, again[1])
+		t.Errorf("error %v, tickets %+v; want the earlier ticket %+v unchanged", err, kept, again[1])
 	}
 	if _, tag := l.Sent("K"); tag != "" {
-		t.Errorf("K gave the tag %s; want none", tag)
+		t.Errorf("K has the ownership tag %s; want none", tag)
 	}
 	if _, err := parseLedger(ledgerKey, []byte(c.body(t, ledgerKey))); err != nil {
 		t.Error(err)
@@ -179,7 +179,7 @@ func TestIdempotencyTokenShowsWhetherACreateHadAnOwnershipTag(t *testing.T) {
 	}
 }
 
-func TestCreateOutcomeIsClassifiedByItsError(t *testing.T) {
+func TestErrorOfAFailedCreateShowsWhetherTheResourceMayExist(t *testing.T) {
 	answered := func(status int, code string) error {
 		return &awshttp.ResponseError{ResponseError: &smithyhttp.ResponseError{
 			Response: &smithyhttp.Response{Response: &http.Response{StatusCode: status}},

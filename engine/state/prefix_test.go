@@ -2,7 +2,7 @@ package state
 
 import "testing"
 
-func TestTrailingSlashIsTrimmedUnlessStateAlreadyUsesIt(t *testing.T) {
+func TestStatePrefixLosesTrailingSlashUnlessExistingKeysIncludeTheSlash(t *testing.T) {
 	for name, tc := range map[string]struct {
 		trim         bool
 		stored, want string

@@ -55,7 +55,7 @@ func TestSavesAreSerializedAndBatched(t *testing.T) {
 	}
 	c.wantRequests(t, "PutObject "+recordKey, "PutObject "+recordKey)
 	if n := c.savedRows(t); n != 6 {
-		t.Errorf("%d rows saved, want 6", n)
+		t.Errorf("%d resources saved, want 6", n)
 	}
 	if o, _ := c.Object(bucket, recordKey); ETag(o.ETag) != s.ETag() || o.ContentType != "application/json" {
 		t.Errorf("etag %s and type %s in the bucket, the saver has %s; want equal ETags and application/json", o.ETag, o.ContentType, s.ETag())
@@ -97,7 +97,7 @@ func TestStateThatWasAlreadySentToS3NeedsNoFurtherSave(t *testing.T) {
 	})
 }
 
-func TestDiscardWaitsOnlyForTheWriteInProgress(t *testing.T) {
+func TestDiscardDropsQueuedSavesAndWaitsForTheWriteInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		release := make(chan struct{})
@@ -115,7 +115,7 @@ func TestDiscardWaitsOnlyForTheWriteInProgress(t *testing.T) {
 		}
 		c.wantRequests(t, "PutObject "+recordKey)
 		if err := k.Delete(t.Context(), s.ETag()); err != nil || c.has(recordKey) {
-			t.Errorf("deleted with %v, record there: %v; want the state deleted", err, c.has(recordKey))
+			t.Errorf("Delete returned %v, state file exists: %v; want the state deleted", err, c.has(recordKey))
 		}
 	})
 }
@@ -173,7 +173,7 @@ func TestSavesFailAfterAnotherProcessChangesTheState(t *testing.T) {
 			as[*ConflictError](t, s.Flush(t.Context()))
 			c.wantRequests(t)
 			if c.has(recordKey) && c.body(t, recordKey) != "theirs" {
-				t.Error("their record was overwritten")
+				t.Error("the other process's state was overwritten")
 			}
 		})
 	}
@@ -201,7 +201,7 @@ func TestSaveSucceedsDespiteALostResponse(t *testing.T) {
 					t.Fatal(err)
 				}
 				if n := c.savedRows(t); n != 2 {
-					t.Errorf("%d rows saved, want 2", n)
+					t.Errorf("%d resources saved, want 2", n)
 				}
 			})
 		})
@@ -227,7 +227,7 @@ func TestSaveRetriesTransientErrors(t *testing.T) {
 					t.Fatal(err)
 				}
 				if n := c.savedRows(t); n != 1 {
-					t.Errorf("%d rows saved, want 1", n)
+					t.Errorf("%d resources saved, want 1", n)
 				}
 			})
 		})
@@ -265,7 +265,7 @@ func TestFailedSaveWarnsAndLaterSavesContinue(t *testing.T) {
 		}
 		s.Save(stateWithResources(2))
 		if err := s.Flush(t.Context()); err == nil || len(n.all()) != 1 {
-			t.Errorf("the same again: %v, warnings %q; want an error and no new warning", err, n.all())
+			t.Errorf("second failed save: %v, warnings %q; want an error and no new warning", err, n.all())
 		}
 		down = false
 		s.Save(stateWithResources(3))
@@ -275,12 +275,12 @@ func TestFailedSaveWarnsAndLaterSavesContinue(t *testing.T) {
 		down = true
 		s.Save(stateWithResources(4))
 		if err := s.Flush(t.Context()); err == nil || len(n.all()) != 2 {
-			t.Errorf("after one that succeeded: %v, warnings %q; want an error and a second warning", err, n.all())
+			t.Errorf("failed save after a successful save: %v, warnings %q; want an error and a second warning", err, n.all())
 		}
 	})
 }
 
-func TestFailedReadAfterALostSaveResponseIsNotAConflict(t *testing.T) {
+func TestSaveSucceedsIfResponseIsLostAndReadingStateBackFailsBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		c.on("PutObject", recordName, 0, 1, loseResponse)
@@ -376,7 +376,7 @@ func TestStateIsSavedAfterTheRunIsCancelled(t *testing.T) {
 	}
 }
 
-func TestFlushEndsWithItsContext(t *testing.T) {
+func TestFlushStopsWaitingWhenItsContextIsCancelled(t *testing.T) {
 	c, k := shop(t)
 	release := make(chan struct{})
 	c.on("PutObject", recordName, 0, 1, beforeRequest(func() { <-release }))
@@ -417,7 +417,7 @@ func TestConcurrentSavesStoreTheLastState(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := c.savedRows(t); got != n {
-		t.Errorf("%d rows saved, want %d", got, n)
+		t.Errorf("%d resources saved, want %d", got, n)
 	}
 	if len(saved) == 0 || saved[len(saved)-1] != s.ETag() {
 		t.Errorf("Saved received %v; want the last to be %s", saved, s.ETag())
@@ -425,7 +425,7 @@ func TestConcurrentSavesStoreTheLastState(t *testing.T) {
 }
 
 // Nearly simultaneous saves share a write, and Flush skips the batching delay.
-func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
+func TestNearlySimultaneousStateSavesAreBatchedIntoOneS3Write(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{Gather: 10 * time.Millisecond})
@@ -435,7 +435,7 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 		time.Sleep(time.Second)
 		c.wantRequests(t, "PutObject "+recordKey)
 		if n := c.savedRows(t); n != 2 {
-			t.Errorf("%d rows saved by themselves, want 2", n)
+			t.Errorf("%d resources saved without Flush, want 2", n)
 		}
 
 		start := time.Now()
@@ -445,7 +445,7 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 			t.Errorf("waited for %s: %v; want no batching delay", time.Since(start), err)
 		}
 		if n := c.savedRows(t); n != 3 {
-			t.Errorf("%d rows saved when they were waited for, want 3", n)
+			t.Errorf("%d resources saved after Flush, want 3", n)
 		}
 
 		s.Save(stateWithResources(4))
@@ -457,14 +457,14 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 		synctest.Wait()
 		s.End()
 		if n := c.savedRows(t); n != 3 {
-			t.Errorf("%d rows saved of what was dropped, want 3", n)
+			t.Errorf("%d resources in state after Discard and End, want 3", n)
 		}
 	})
 }
 
 // A write that directly follows another waits for a save that Expect announced, for at most
 // SaverOptions.Patience.
-func TestWriteIsDelayedBrieflyToIncludeAnAnnouncedSave(t *testing.T) {
+func TestStateWriteWaitsBrieflyForAChangeThatIsAboutToBeSaved(t *testing.T) {
 	for name, tt := range map[string]struct {
 		comes time.Duration // the delay from the first write to the announced save
 		rows  int           // the number of resources in the second write
@@ -487,7 +487,7 @@ func TestWriteIsDelayedBrieflyToIncludeAnAnnouncedSave(t *testing.T) {
 				came()
 				synctest.Wait()
 				if n := c.savedRows(t); n != tt.rows {
-					t.Errorf("%d rows are saved, want %d", n, tt.rows)
+					t.Errorf("%d resources saved, want %d", n, tt.rows)
 				}
 				if err := s.Flush(t.Context()); err != nil {
 					t.Error(err)

@@ -189,7 +189,7 @@ func TestContextSourcesAreMergedByPrecedence(t *testing.T) {
 	}
 }
 
-func TestLookupsRepeatUntilNothingIsMissing(t *testing.T) {
+func TestSynthesisRepeatsUntilNoContextLookupIsMissing(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	script, err := filepath.Abs("testdata/app.js")
 	if err != nil {
@@ -350,7 +350,7 @@ func TestMissingAppDirectoryIsNotCreated(t *testing.T) {
 	}
 }
 
-func TestAppOutputIsLimited(t *testing.T) {
+func TestAppOutputIsTruncatedAfter16MiB(t *testing.T) {
 	r := newRun(t, `yes 'a line of output' | head -c 33554432; echo why >&2; exit 1`)
 	_, err := synth.Synthesize(t.Context(), r.Options)
 	var failed *synth.AppError
@@ -358,7 +358,7 @@ func TestAppOutputIsLimited(t *testing.T) {
 		t.Errorf("got %v; want an AppError with the last stderr line", err)
 	}
 	if size := r.out.Len(); size < 16<<20 || size > 17<<20 || !strings.HasSuffix(r.out.String(), "more than 16 MiB; the rest is not shown\n") {
-		t.Errorf("got %d bytes came through; want about 16 MiB and a truncation note", size)
+		t.Errorf("got %d bytes of output; want about 16 MiB and a truncation note", size)
 	}
 }
 
@@ -416,7 +416,7 @@ func TestNoTokenOfTheWorkflowReachesTheApp(t *testing.T) {
 	}
 }
 
-func TestLookupWithTheWrongAccountIsNotSaved(t *testing.T) {
+func TestContextLookupIsNotSavedWithoutCredentialsForItsAccount(t *testing.T) {
 	ask := strings.Replace(missing("db"), `"props":{`, `"props":{"account":"2",`, 1)
 	for _, others := range [][]string{nil, {"2"}} {
 		r := newRun(t, `case $CDK_CONTEXT_JSON in *answered*) true`+finished+`;; *) `+ask+`;; esac`)

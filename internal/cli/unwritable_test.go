@@ -18,7 +18,7 @@ func TestDeploySucceedsWithUnwritableRunnerFiles(t *testing.T) {
 	p.wantNoLock()
 	for _, name := range []string{"GITHUB_OUTPUT", "GITHUB_STATE"} {
 		if n := strings.Count(p.out.String(), "errors writing to "+name); n != 1 {
-			t.Errorf("%d warnings of %s, want one:\n%s", n, name, p.out.String())
+			t.Errorf("%d warnings about %s, want one:\n%s", n, name, p.out.String())
 		}
 	}
 	if n := strings.Count(p.out.String(), "::warning"); n != 3 {

@@ -93,10 +93,10 @@ func TestImportByTagRecordsSamePhysicalIDsAsDeploy(t *testing.T) {
 	}
 	opt.Resources = map[string]string{"Queue": aws.URL + queue}
 	if i, err := e.Import(t.Context(), opt); err != nil || i.Count(engine.ImportDone) != len(want) {
-		t.Errorf("with one of them named: %v: %+v; want every resource imported", err, i)
+		t.Errorf("with one queue given by ID: %v: %+v; want every resource imported", err, i)
 	}
 	if strings.HasSuffix(*out.QueueUrl, ids()["Queue"]) {
-		t.Error("the other one was recorded")
+		t.Error("state has the queue that was not requested")
 	}
 
 	opt.Tagged.With["app"] = "else"

@@ -28,7 +28,7 @@ func TestPolicyUpdateFindsPrincipalsToDetachFrom(t *testing.T) {
 	}
 }
 
-func TestOnlyIdentifierAndEndpointCountAsDatabaseReferences(t *testing.T) {
+func TestDatabaseReferencesAreDetectedOnlyByIdentifierOrEndpoint(t *testing.T) {
 	row := staterow.New("AWS::RDS::DBInstance", "orders", value.NewObject("KmsKeyId", "key-1"))
 	row.Attributes = value.NewObject("Endpoint", value.NewObject("Address", "orders.c1.example.com", "Port", "5432"),
 		"AvailabilityZone", "us-east-1a", "Status", "available", "KmsKeyId", "key-1", "EngineVersion", "16.3")

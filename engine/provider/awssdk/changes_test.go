@@ -122,7 +122,7 @@ func TestDatabaseChangesApplyImmediately(t *testing.T) {
 
 // In each case, a request must contain a value that AWS does not infer. For example, DynamoDB keeps
 // an index's removed throughput limit unless the update sends -1.
-func TestValuesThatAWSWouldKeepOrOmitAreSentExplicitly(t *testing.T) {
+func TestRequestsIncludeValuesThatAWSDoesNotInfer(t *testing.T) {
 	rec := startRecorder(t)
 	const index = `{"BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [{"IndexName": "by"%s}]}`
 	const distribution = `{"DistributionConfig": {"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}], "CustomErrorResponses": [{"ErrorCode": 404}],
@@ -193,7 +193,7 @@ func TestDependentBucketConfigurationsAreUpdatedInOrder(t *testing.T) {
 	}
 }
 
-func TestNestedFilterPolicyIsRemovedBeforeScope(t *testing.T) {
+func TestSubscriptionUpdateRemovesFilterPolicyBeforeFilterPolicyScope(t *testing.T) {
 	rec := startRecorder(t)
 	r := &provider.Request{Session: rec.session(), Stack: stack, Type: "AWS::SNS::Subscription", PhysicalID: "made",
 		Previous: object(t, `{"FilterPolicyScope": "MessageBody", "FilterPolicy": {"a": {"b": [1]}}}`), Properties: object(t, `{}`)}

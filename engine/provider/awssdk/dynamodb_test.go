@@ -105,11 +105,11 @@ func TestTableIsFoundByOwnershipTag(t *testing.T) {
 		t.Fatal(err)
 	}
 	if id, err := d.Find(t.Context(), r); id != "Shop-Found" || err != nil {
-		t.Errorf("found %q, %v, want what the create made", id, err)
+		t.Errorf("found %q, %v; want the created table", id, err)
 	}
 	r.OwnerTag = "another create's"
 	if id, err := d.Find(t.Context(), r); id != "" || err != nil {
-		t.Errorf("found %q, %v, though another create made it", id, err)
+		t.Errorf("found %q, %v; want no match for a table with another create's ownership tag", id, err)
 	}
 }
 

@@ -103,7 +103,7 @@ func TestProtectedLoadBalancerCanBeFoundByNameAndDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h, err := d.Lookup(t.Context(), r); err != nil || h == nil || h.PhysicalID != made.PhysicalID || h.Created.IsZero() {
-		t.Errorf("holder is %+v, %v, want %s with its time", h, err, made.PhysicalID)
+		t.Errorf("Lookup = %+v, %v; want %s with its creation time", h, err, made.PhysicalID)
 	}
 	again, err := d.Resume(t.Context(), r, provider.Created{PhysicalID: made.PhysicalID})
 	if err != nil {
@@ -111,7 +111,7 @@ func TestProtectedLoadBalancerCanBeFoundByNameAndDeleted(t *testing.T) {
 	}
 	for _, name := range []string{"DNSName", "CanonicalHostedZoneID", "LoadBalancerFullName"} {
 		if got, want := again.Attributes.String(name), made.Attributes.String(name); got == "" || got != want {
-			t.Errorf("%s is %q when resumed, %q when made", name, got, want)
+			t.Errorf("%s is %q after the resumed create, but %q after the original create", name, got, want)
 		}
 	}
 	r.PhysicalID = made.PhysicalID

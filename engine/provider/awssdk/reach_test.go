@@ -364,7 +364,7 @@ func TestActionTableMatchesCode(t *testing.T) {
 	}
 	for _, r := range Resources() {
 		if _, ok := all[r.Type]; !ok {
-			t.Errorf("the description of %s was not found", r.Type)
+			t.Errorf("the provider.Resource definition of %s was not found", r.Type)
 		}
 	}
 	if !t.Failed() {

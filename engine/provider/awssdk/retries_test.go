@@ -13,7 +13,7 @@ const (
 	activeTable = `{"Table": {"TableStatus": "ACTIVE"}, "TableDescription": {"TableName": "res"}}`
 )
 
-func TestBucketWritesAreSerialized(t *testing.T) {
+func TestCallsThatConfigureOneBucketDoNotOverlap(t *testing.T) {
 	script := responses{"PutBucketVersioning": failing(2, "OperationAborted: A conflicting conditional operation is currently in progress", "")}
 	withFakeAWS(t, script, func(f *fakeAWS) {
 		err := f.apply("AWS::S3::Bucket", "", "", `{"VersioningConfiguration": {"Status": "Enabled"}, "Tags": [{"Key": "a", "Value": "1"}],
@@ -75,7 +75,7 @@ func TestWritesToTheSameParentResourceAreSerialized(t *testing.T) {
 	}
 }
 
-func TestOnlyTheRejectedCallIsRetried(t *testing.T) {
+func TestRejectedAPICallIsRetriedWithoutRepeatingEarlierCalls(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"log group": {typ: "Logs::LogGroup", new: `{"RetentionInDays": 7}`,
 			responses: responses{"CreateLogGroup": failing(4, "OperationAbortedException", "")},
@@ -126,7 +126,7 @@ func TestDeleteOfBusyResourceIsRetried(t *testing.T) {
 	})
 }
 
-func TestNewUserIsAddedToGroupOnceVisible(t *testing.T) {
+func TestAddUserToGroupIsRetriedUntilIAMFindsTheNewUser(t *testing.T) {
 	withFakeAWS(t, responses{"AddUserToGroup": failing(1, "NoSuchEntity: The user with name u cannot be found.", "")}, func(f *fakeAWS) {
 		if err := f.apply("AWS::IAM::UserToGroupAddition", "", "", `{"GroupName": "g", "Users": ["u"]}`); err != nil || len(f.sent) != 2 {
 			f.t.Errorf("got calls %v and error %v, want two attempts", f.operations(), err)

@@ -27,7 +27,7 @@ func TestResourceIsCreatedUpdatedReadAndDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if made.PhysicalID != "shop-thing" || told != "shop-thing" {
-			t.Errorf("id: want shop-thing by name default, got %q, told %q", made.PhysicalID, told)
+			t.Errorf("physical ID: returned %q, reported to the callback %q; want the generated name shop-thing", made.PhysicalID, told)
 		}
 		state := object(t, w.bodies("CreateResource")[0].String("DesiredState"))
 		if want := object(t, `{"ImageScanningConfiguration":{"ScanOnPush":true},"RepositoryName":"shop-thing"}`); !value.Equal(want, state) {
@@ -53,7 +53,7 @@ func TestResourceIsCreatedUpdatedReadAndDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if live.String("ImageTagMutability") != "IMMUTABLE" || value.JSON(live.Value("ImageScanningConfiguration")) != `{"ScanOnPush":false}` {
-			t.Errorf("the update did not arrive: %s", value.JSON(live))
+			t.Errorf("the update was not applied: %s", value.JSON(live))
 		}
 
 		r.Token = ""
@@ -75,7 +75,7 @@ func TestResourceIsCreatedUpdatedReadAndDeleted(t *testing.T) {
 	})
 }
 
-func TestCreateSetsHiddenOwnershipTagUnlessTaggingIsDenied(t *testing.T) {
+func TestCreateAddsOwnershipTagIfAllowedAndReadOmitsTheTag(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 0)
 		p := New(Options{})
@@ -99,12 +99,12 @@ func TestCreateSetsHiddenOwnershipTagUnlessTaggingIsDenied(t *testing.T) {
 		var denial error
 		r.Untagged = func(denied error) { denial = denied }
 		if _, err := p.Create(t.Context(), r); err != nil || denial == nil || !strings.Contains(denial.Error(), "ecr:TagResource") {
-			t.Errorf("tagging denied: want a create without the tag, got %v, and it was said that %v", err, denial)
+			t.Errorf("tagging denied: got error %v and reported denial %v; want success and a denial of ecr:TagResource", err, denial)
 		}
 	})
 }
 
-func TestHandlerAccessDeniedErrorNamesTheDenyingService(t *testing.T) {
+func TestCloudControlErrorNamesTheServiceThatDeniedAccess(t *testing.T) {
 	for _, c := range []struct{ message, hint string }{
 		{"denied (Service: Ecr, Status Code: 403, Request ID: 1)", "denied access by Ecr"},
 		{"denied (Service: CloudControl, Status Code: 403, Request ID: 1)", ""},

@@ -77,13 +77,13 @@ func TestUpdateLeavesDriftInUnchangedPropertiesAlone(t *testing.T) {
 				got += b.String("PatchDocument")
 			}
 			if got != patch {
-				t.Errorf("to %s: the patch is %q, want %q", want, got, patch)
+				t.Errorf("update to %s: the patch is %q, want %q", want, got, patch)
 			}
 		})
 	}
 }
 
-func TestUpdateReadsLiveModelAfterPatchMismatch(t *testing.T) {
+func TestPatchThatFailsBecauseOfDriftIsRecomputedFromLiveProperties(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 0)
 		id, err := w.Put(region, workgroup, map[string]any{"Name": "w", "Description": "a"})
@@ -140,7 +140,7 @@ func TestUpdateReportsChangesThatCannotBeMadeInPlace(t *testing.T) {
 	}
 }
 
-func TestUpdateRemovesAnEmptyListAddedByTheService(t *testing.T) {
+func TestUpdateIsRetriedWithoutAnEmptyListThatFailsModelValidation(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w, p := newWorld(t, 0), New(Options{})
 		if _, err := p.Create(t.Context(), w.request(t, workgroup, `{"Name":"w","Description":"one","Tags":[]}`, "")); err != nil {
@@ -159,7 +159,7 @@ func TestUpdateRemovesAnEmptyListAddedByTheService(t *testing.T) {
 	})
 }
 
-func TestRepeatedUpdateLeavesDriftAlone(t *testing.T) {
+func TestUpdateAfterAnInterruptedUpdateDoesNotRevertUnrelatedDrift(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 0)
 		id, err := w.Put(region, workgroup, map[string]any{"Name": "w", "Description": "a", "State": "DISABLED"})

@@ -120,7 +120,7 @@ func (w *world) put(e *value.Object, after time.Duration, text string) {
 		r.Header.Set("Content-Type", "")
 		answer, err := w.Do(r)
 		if err != nil || answer.StatusCode != 200 {
-			w.t.Errorf("the handler could not put its answer: %v, %v", answer, err)
+			w.t.Errorf("the handler could not upload its response: %v, %v", answer, err)
 		}
 	}
 	if after == 0 {

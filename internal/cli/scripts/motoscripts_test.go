@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// TestMotoScripts runs the scripts whose calls the default emulator lacks, such as PublishVersion.
-func TestMotoScripts(t *testing.T) {
+// TestCLIScriptsPassAgainstMotoEmulator runs the scripts whose calls the default emulator lacks, such as PublishVersion.
+func TestCLIScriptsPassAgainstMotoEmulator(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	testscript.Run(t, testscript.Params{Dir: "testdata/moto", Cmds: scriptCommands, Setup: func(env *testscript.Env) error { return setUpOn(t, env, sandbox.Moto) }})
 }

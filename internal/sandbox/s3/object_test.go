@@ -195,7 +195,7 @@ func TestObjectBodiesRoundTripWithChecksums(t *testing.T) {
 			}
 			body, err := io.ReadAll(out.Body)
 			if err != nil || !bytes.Equal(body, big) {
-				t.Errorf("got %d bytes came back, %v; want the uploaded body", len(body), err)
+				t.Errorf("got %d bytes, %v; want the uploaded body", len(body), err)
 			}
 			if *out.ContentType != "application/json" || *out.ContentEncoding != "gzip" || out.Metadata["who"] != "me" {
 				t.Errorf("headers: %s, %s, %v; want those that were put", *out.ContentType, *out.ContentEncoding, out.Metadata)

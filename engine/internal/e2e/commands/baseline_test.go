@@ -70,7 +70,7 @@ func TestDriftIsDetectedAndRevertedAgainstBaseline(t *testing.T) {
 	record := enginetest.Must(s3.NewFromConfig(aws.Config()).GetObject(ctx, &s3.GetObjectInput{Bucket: new(enginetest.Bucket), Key: new("cdkd/A/us-east-1/state.json")})).Body
 	defer record.Close()
 	if body := string(enginetest.Must(io.ReadAll(record))); strings.Contains(body, "hunter2") || strings.Contains(body, "policy/all") {
-		t.Errorf("the copy of a NoEcho value is recorded, or another stack's policy:\n%s", body)
+		t.Errorf("state contains a NoEcho value or another stack's policy:\n%s", body)
 	}
 	set("plain", "{{resolve:secretsmanager:anothers}}", "accepted")
 	look(result.DriftAccept, result.Partial)

@@ -71,7 +71,7 @@ func TestExportCannotChangeWhileItsFirstConsumerDeploys(t *testing.T) {
 			}
 			cloud.RemoveFault(held)
 			if o, ok := cloud.S3.Object(enginetest.Bucket, consumerKey); ok {
-				t.Errorf("the consumer left state: %s", o.Body)
+				t.Errorf("the importing stack left a state file behind: %s", o.Body)
 			}
 		})
 	}
@@ -100,7 +100,7 @@ func TestExportCannotChangeWhileItsFirstConsumerDeploys(t *testing.T) {
 			t.Errorf("got %+v; want a failure without a rollback", st)
 		}
 		if _, ok := cloud.S3.Object(enginetest.Bucket, consumerKey); ok {
-			t.Error("the consumer left state")
+			t.Error("the importing stack left a state file behind")
 		}
 	})
 }

@@ -56,7 +56,7 @@ func TestSameStackNameInTwoRegionsHasSeparateStateAndLocks(t *testing.T) {
 		})
 	}
 	if near, far := locks("us-east-1"), locks("eu-west-1"); near < 0 || far < near {
-		t.Errorf("the stack that the other depends on was locked by request %d, the other by %d", near, far)
+		t.Errorf("the dependency was locked by request %d and its dependent by request %d; want the dependency first", near, far)
 	}
 	run, err = e.Deploy(t.Context(), opt)
 	if diff := cmp.Diff([]string{"Shop eu-west-1 no-change", "Shop us-east-1 no-change"}, outcomes(run)); err != nil || diff != "" {

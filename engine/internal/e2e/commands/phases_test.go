@@ -59,7 +59,7 @@ func TestDeletesFollowCreatesAndUpdates(t *testing.T) {
 	}
 }
 
-func TestFirstDeploySavesEachResourceImmediately(t *testing.T) {
+func TestFirstDeploySavesStateAsSoonAsEachResourceIsCreated(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -103,7 +103,7 @@ func TestOperationFailsAtResourceTimeout(t *testing.T) {
 
 // Stacks that depend on the failed stack, directly or indirectly, do not start. Unrelated stacks
 // continue, and the result lists every stack.
-func TestFailedStackBlocksOnlyDependents(t *testing.T) {
+func TestFailedStackBlocksOnlyTheStacksThatDependOnIt(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -219,7 +219,7 @@ func TestDependentIsNotUpdatedIfItsResolvedPropertiesAreEqual(t *testing.T) {
 
 // A nested stack whose conditions depend on an unknown value cannot be planned. The plan says so,
 // and the deploy still applies it.
-func TestNestedStackWithUnknownConditionDeploys(t *testing.T) {
+func TestNestedStackIsDeployedEvenIfItsConditionIsUnknownAtPlanTime(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -243,7 +243,7 @@ func TestNestedStackWithUnknownConditionDeploys(t *testing.T) {
 		t.Fatalf("got %v %+v; want success", err, run.Stacks[0])
 	}
 	if r := enginetest.RecordOf(t, cloud, "cdkd/Shop~Inner/us-east-1/"); r.Row("P") == nil {
-		t.Error("the resource was not made")
+		t.Error("the nested stack's resource is not in state")
 	}
 	run, err = e.Deploy(t.Context(), opt)
 	if c := run.Stacks[0].Plan.Change("Inner"); err != nil || c.Untold || c.Action != plan.NoChange {
@@ -253,7 +253,7 @@ func TestNestedStackWithUnknownConditionDeploys(t *testing.T) {
 
 // Deletes and rollbacks use the same retry schedules as creates and updates. Unsuccessful retries
 // produce a warning.
-func TestDeletesAndRollbacksAreRetried(t *testing.T) {
+func TestDeletesAndRollbacksAreRetriedAfterTemporaryErrors(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
@@ -303,7 +303,7 @@ func TestDeletesAndRollbacksAreRetried(t *testing.T) {
 }
 
 // A diff compares the template with state only, so a rotated secret is not a change.
-func TestDiffReadsNoResources(t *testing.T) {
+func TestDiffComparesWithStateWithoutReadingLiveResources(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -369,7 +369,7 @@ func TestDeployNeverDisablesDeletionProtection(t *testing.T) {
 	}
 }
 
-func TestDependentStartsAfterRetriesFinish(t *testing.T) {
+func TestResourceIsCreatedOnlyAfterItsDependencySucceedsOnRetry(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

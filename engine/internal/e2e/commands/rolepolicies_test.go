@@ -95,7 +95,7 @@ func TestDocumentedPoliciesAllowEveryCommandOfGeneratedWorkflows(t *testing.T) {
 	s.wantAllowed(enginetest.Must(deployer().Rollback(ctx, engine.RollbackOptions{Stack: "Slow", ResourceTimeout: time.Minute})).Stacks[0])
 }
 
-func TestDeployPolicyOfEveryTypeAllowsTagsOnCreate(t *testing.T) {
+func TestGeneratedDeployPolicyAllowsTaggingForTypesTaggedOnCreate(t *testing.T) {
 	t.Parallel()
 	reference := enginetest.Must(authorize.ReadReference(outside.Recordings(t)))
 	s := enginetest.StartStackOn(t, sandbox.Options{IAM: reference}, "{}")

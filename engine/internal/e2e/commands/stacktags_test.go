@@ -16,7 +16,7 @@ import (
 
 // Behavior version 1 does not apply stack tags. It warns unless the app already tagged every
 // taggable resource.
-func TestUnappliedStackTagsWarn(t *testing.T) {
+func TestStackTagsThatAreNotAppliedToResourcesCauseAWarning(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	const (

@@ -19,7 +19,7 @@ import (
 // resource, an import would give it two owners, so the error names the CloudFormation stack
 // instead. If that stack has the same name as the stack being deployed, the first deploy fails
 // before any create.
-func TestNameConflictIdentifiesCloudFormationOwner(t *testing.T) {
+func TestNameConflictErrorNamesTheCloudFormationStackThatHasTheResource(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	tier.Require(t, tier.Integration)

@@ -87,7 +87,7 @@ func (f *fakeECS) wantFailure(ending, running string) {
 
 const breakerTripped = "circuit breaker: tasks failed to start. Stopped tasks: Essential container in task exited (app: exit code 3)"
 
-func TestCircuitBreakerFailsTheDeploy(t *testing.T) {
+func TestDeployFailsWhenECSCircuitBreakerTrips(t *testing.T) {
 	f := startECS(t)
 	f.Edit("web:1", "web:2")
 	f.wantFailure(breakerTripped, "")

@@ -39,7 +39,7 @@ func TestSuggestedImportCommandIncludesForceForAReplacement(t *testing.T) {
 	remedy := failed()
 	for _, want := range []string{"import Shop --resource Role=two --force\n", "resource: Role=two, force: true, yes: true", "one, currently in state, will remain in AWS"} {
 		if !strings.Contains(remedy, want) {
-			t.Errorf("of a replacement: %s\nwant %q", remedy, want)
+			t.Errorf("remedy for a replacement: %s\nwant %q", remedy, want)
 		}
 	}
 }

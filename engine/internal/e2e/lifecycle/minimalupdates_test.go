@@ -35,7 +35,7 @@ func TestUnchangedSecretReferenceIsNotResent(t *testing.T) {
 		s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), options)).Stacks[0], result.Success)
 		sent := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Fault != watch })
 		if len(sent) != c.resent || strings.Count(s.Output.String(), "resending ") != c.resent {
-			t.Errorf("%+v: sent in %v\n%s", c, sent, &s.Output)
+			t.Errorf("%+v: unexpected number of resends or notices; the secret was sent in requests %v\n%s", c, sent, &s.Output)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 // A replaced resource still awaits deletion when someone else deletes it and creates their own
 // under the same name. A deploy or destroy must not delete the new owner's resource, and a rollback
 // must not switch the stack back to it.
-func TestReplacedResourceIsNotDeletedIfAnotherOwnerRecreatedIt(t *testing.T) {
+func TestReplacedResourceIsNotDeletedIfSomeoneElseRecreatedIt(t *testing.T) {
 	t.Parallel()
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
 	for name, tt := range enginetest.ReusedNames {
@@ -65,7 +65,7 @@ func TestReplacedResourceIsNotDeletedIfAnotherOwnerRecreatedIt(t *testing.T) {
 // the same name. If the creation time shows that it is a different resource, the next destroy skips
 // it. If the only evidence is a missing ownership tag, the user must say who owns it with the state
 // orphan command.
-func TestResourceRecreatedByAnotherOwnerAfterKilledDestroyIsKept(t *testing.T) {
+func TestResourceRecreatedBySomeoneElseAfterKilledDestroyIsKept(t *testing.T) {
 	t.Parallel()
 	for name, tt := range enginetest.ReusedNames {
 		for whose, forget := range map[string]engine.OrphanOptions{"theirs": {Resources: []string{"R"}}, "ours": {Pending: []string{"R"}}} {
@@ -98,7 +98,7 @@ func TestResourceRecreatedByAnotherOwnerAfterKilledDestroyIsKept(t *testing.T) {
 	}
 }
 
-func TestBucketRecreatedByAnotherOwnerKeepsItsPolicy(t *testing.T) {
+func TestBucketRecreatedBySomeoneElseKeepsItsPolicy(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"destroy", "replace"} {
 		t.Run(command, func(t *testing.T) {
@@ -140,7 +140,7 @@ func TestBucketRecreatedByAnotherOwnerKeepsItsPolicy(t *testing.T) {
 	}
 }
 
-func TestRepeatedRollbackKeepsResourceWhoseOwnerIsUnknown(t *testing.T) {
+func TestRerunOfKilledRollbackKeepsResourceThatSomeoneElseMayHaveRecreated(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control"]
 	s := enginetest.StartStack(t, `{"Resources": {"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {"Type": `+strings.Replace(tt.Declared, "TAGS", "[]", 1)+`}}}`)
@@ -157,7 +157,7 @@ func TestRepeatedRollbackKeepsResourceWhoseOwnerIsUnknown(t *testing.T) {
 	}
 }
 
-func TestResourceIsNotDeletedWhileItsOwnerCannotBeVerified(t *testing.T) {
+func TestResourceIsNotDeletedUntilVerifiedToBelongToTheStack(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control"]
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
@@ -191,7 +191,7 @@ func TestResourceIsNotDeletedWhileItsOwnerCannotBeVerified(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsTableThatAnotherOwnerRecreated(t *testing.T) {
+func TestRollbackKeepsTableThatSomeoneElseRecreated(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["table"]
 	s := enginetest.StartReusedName(t, tt.Declared)
@@ -225,13 +225,13 @@ func TestDeletingTableLeftByAKilledDeployNeedsApproval(t *testing.T) {
 	}
 	s.Want(s.Process().DeployWith(opt), result.Success)
 	if s.WantOnce("DeleteTable"); shown.Stacks[0].Plan.Change("T") == nil {
-		t.Error("its delete was not shown")
+		t.Error("the plan shown for approval lacks the table's delete")
 	}
 }
 
 // One deploy replaces a topic and fails. A second deploy replaces it again and is killed during the
 // create. Rolling back the first deploy must not lose track of the second deploy's topic.
-func TestRollbackDoesNotLeakTopicOfALaterKilledReplacement(t *testing.T) {
+func TestRollbackKeepsTrackOfTopicThatALaterKilledDeployCreated(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReusedName(t, enginetest.ReusedNames["topic"].Declared)
 	s.Edit(`"old"`, `"second"`)

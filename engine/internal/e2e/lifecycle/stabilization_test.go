@@ -19,7 +19,7 @@ import (
 
 // A run is cancelled while a Firehose stream is being created, and the stream later enters
 // CREATING_FAILED. The next deploy deletes and recreates it, unless its DeletionPolicy is Retain.
-func TestCreateThatFailsAfterCancelIsRecreated(t *testing.T) {
+func TestNextDeployRecreatesResourceThatFailedAfterDeployWasCancelled(t *testing.T) {
 	t.Parallel()
 	for policy, again := range map[string]bool{"": true, "Retain": false} {
 		t.Run("policy "+policy, func(t *testing.T) {
@@ -132,7 +132,7 @@ func TestUpdateWaitsForBusyDatabase(t *testing.T) {
 	}
 }
 
-func TestNextRunWaitsForEarlierDatabaseChange(t *testing.T) {
+func TestNextRunWaitsForDatabaseChangeThatACancelledDeployStarted(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		state, call string

@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestKilledCreateIsNoLongerTrackedOnceItsParentResourceIsGone(t *testing.T) {
+func TestUnfinishedListenerCreateIsForgottenOnceItsLoadBalancerIsGone(t *testing.T) {
 	t.Parallel()
 	const app = `"Web": {"Type": "AWS::ElasticLoadBalancingV2::LoadBalancer", "DeletionPolicy": %q, "Properties": {"Subnets": [{"Ref": "Subnet"}]}},
 		"Listener": {"Type": "AWS::ElasticLoadBalancingV2::Listener", "Properties": {"LoadBalancerArn": {"Ref": "Web"}, "Protocol": "HTTP", "Port": 80, "DefaultActions": %s}},

@@ -16,7 +16,7 @@ import (
 
 // The response to the create of a replacement subnet is lost. The same run finds the subnet by its
 // ownership tag or, if DescribeTags is denied, the next run does. No duplicate is created.
-func TestReplacementWithLostResponseIsFoundByTag(t *testing.T) {
+func TestReplacementIsFoundByTagIfItsCreateResponseIsLost(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

@@ -84,7 +84,7 @@ func TestResourceOfKilledDeployIsNotLeakedWhenItsLogicalIDIsReused(t *testing.T)
 			}
 			for _, url := range list.QueueUrls {
 				if strings.HasSuffix(url, "/Shop-X") && tt.now != generated {
-					t.Error("the queue is left")
+					t.Error("the killed run's queue was not deleted")
 				}
 			}
 			ledger, _ := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"create-tokens.json")

@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestSettingsThatDifferFromAppAreReported(t *testing.T) {
+func TestRunReportsSettingsThatItLeavesDifferentFromTheTemplate(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	_, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
@@ -49,7 +49,7 @@ func TestSettingsThatDifferFromAppAreReported(t *testing.T) {
 	}
 }
 
-func TestCreateIsNotResentWhileLookupFails(t *testing.T) {
+func TestCreateWithUnknownOutcomeIsNotResentIfSearchForItsResourceFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key"}}}`)
 	s.AddFault(sandbox.Fault{Action: "CreateKey", After: true, Status: 500, Code: "KMSInternalException", Count: 1})
@@ -58,7 +58,7 @@ func TestCreateIsNotResentWhileLookupFails(t *testing.T) {
 	s.WantOnce("CreateKey")
 }
 
-func TestHandlerResponseVersionsArePurged(t *testing.T) {
+func TestOldS3VersionsOfCustomResourceResponsesAreDeleted(t *testing.T) {
 	t.Parallel()
 	s, _ := enginetest.StartPartialUpdate(t)
 	c := s3.NewFromConfig(s.Config())
@@ -71,7 +71,7 @@ func TestHandlerResponseVersionsArePurged(t *testing.T) {
 	}
 }
 
-func TestOrphanRemovesNothingAfterConcurrentDeploy(t *testing.T) {
+func TestStateOrphanFailsIfADeployRunsDuringItsConfirmationPrompt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
 	_, err := s.Process().Engine.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Consent: func([]engine.Orphaned) bool {

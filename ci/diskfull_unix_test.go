@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// A full disk must not leave a partial entry, which makes the runner fail the step.
+// A full disk must not leave a partial entry in the GITHUB_OUTPUT file, because the runner would
+// then fail the step.
 func TestFullDiskLeavesNoPartialEntry(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "output")
 	s := New([]string{"GITHUB_OUTPUT=" + path}, io.Discard, io.Discard)

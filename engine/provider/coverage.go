@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// covers reports whether the binding sends a top-level property, and lists the dotted paths within
-// the property that have no field in the SDK input.
+// covers reports whether m maps a top-level template property to the SDK input struct, and lists
+// the dotted paths within the property that have no field in that struct.
 func (m *mapping) covers(property string, shape *schema.Property) (takes bool, missing []string) {
 	if !m.takesTop(property) || m.skip[property] {
 		return false, nil
@@ -31,8 +31,9 @@ func (m *mapping) covers(property string, shape *schema.Property) (takes bool, m
 // missing lists the schema paths at and below path that have no field in the SDK type.
 func (m *mapping) missing(t reflect.Type, path string, shape *schema.Property, above []*schema.Property) []string {
 	if _, ok := m.custom[path]; ok || m.done[path] || m.asJSON[path] || shape == nil || slices.Contains(above, shape) {
-		// Nothing is missing here if an option handles the whole value, or if the value has no
-		// schema. A recursive schema is checked only at its outermost occurrence.
+		// Nothing is missing here if a [Bind] option, such as Custom or JSON, handles the whole
+		// value, or if the value has no schema. A recursive schema is checked only at its outermost
+		// occurrence.
 		return nil
 	}
 	above = append(slices.Clip(above), shape)
@@ -91,7 +92,8 @@ type Coverage struct {
 	Unhandled []string // properties and dotted paths, sorted
 }
 
-// Coverage compares the Resource with the type's schema. It makes no AWS calls.
+// Coverage reports which properties in the type's CloudFormation schema r handles. It makes no AWS
+// calls.
 func (r Resource) Coverage(t *schema.Type) Coverage {
 	var c Coverage
 	var readOnly []string
@@ -103,8 +105,9 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 			continue
 		}
 		if slices.Contains(t.Recent, name) && name != r.Tags.Property && !slices.Contains(r.Handled, name) {
-			// AWS added this property after the provider was written. Even if the create input has
-			// a field for it, the provider may be unable to update it.
+			// AWS added this property after the provider was written. It counts as unhandled even
+			// if the SDK's create input has a field for it, because the provider may be unable to
+			// update it.
 			c.Unhandled = append(c.Unhandled, name)
 			continue
 		}
@@ -174,7 +177,8 @@ func (r Resource) missing(property string, shape *schema.Property) (paths []stri
 		case !takes:
 		case !ok:
 			paths, ok = missing, true
-		// Several bindings send this property. Keep only the paths that all of them lack.
+		// Several API calls send this property. A nested path is unhandled only if none of them has
+		// a field for it.
 		default:
 			paths = slices.DeleteFunc(paths, func(p string) bool { return !slices.Contains(missing, p) })
 		}
@@ -182,7 +186,7 @@ func (r Resource) missing(property string, shape *schema.Property) (paths []stri
 	return paths, ok
 }
 
-// inputsOf returns the bindings that may send a property.
+// inputsOf returns the mappings to SDK requests (see [Binding]) that may include a property.
 func (r Resource) inputsOf(property string) []Input {
 	inputs := slices.Concat(r.Inputs, r.Updates)
 	for _, s := range r.Satellites {

@@ -26,8 +26,8 @@ var (
 // A SettlingError reports that a resource was created but the wait for it to stabilize was
 // abandoned.
 type SettlingError struct {
-	// Unput lists the properties that have not been set, because their API calls need a stable
-	// resource.
+	// Unput lists the properties that have not been set, because they need separate API calls that
+	// work only after the resource has stabilized.
 	Unput []string
 	Err   error // ErrDraining or the context's error
 }

@@ -19,15 +19,16 @@ type Resource struct {
 	// Name is the property that names the resource, "" when AWS names it.
 	Name string
 
-	// Inputs are the bindings that Create uses to build its SDK requests. They also declare which
-	// properties the type handles. A resource is routed to Cloud Control if it uses a property that
-	// no part of this definition handles.
+	// Inputs map template properties to the SDK requests that Create sends (see [Binding]). They
+	// also declare which properties the type handles. A resource is routed to Cloud Control if it
+	// uses a property that no part of this definition handles.
 	Inputs []Input
-	// Updates are the bindings that Update uses to build its SDK requests. The driver rejects a
+	// Updates map template properties to the SDK requests that Update sends. The driver rejects a
 	// change to a property that is not in Updates, Satellites, Tags or Handled. If Updates is nil,
 	// the driver skips that check.
 	Updates []Input
-	// Handled lists the properties, or dotted paths, that Create and Update send without an Input.
+	// Handled lists the properties, or dotted paths, that Create and Update send with their own
+	// code instead of through Inputs or Updates.
 	Handled []string
 
 	// Recast converts the properties to another type's structure, so that both types can share
@@ -72,8 +73,8 @@ type Resource struct {
 	Known func(r *Request) *value.Object
 	// Attributes reads, after a create or update, the attributes that Known cannot compute.
 	Attributes func(ctx context.Context, r *Request) (*value.Object, error)
-	// AttributesEarly lets Attributes run as soon as the create call returns, concurrently with
-	// later calls.
+	// AttributesEarly lets Attributes run as soon as the create call returns, concurrently with the
+	// calls that configure the new resource.
 	AttributesEarly bool
 
 	// Wait polls until a create or update is complete, and DeleteWait until a delete is.
@@ -168,7 +169,8 @@ type Resource struct {
 
 // A Recast restructures properties before they are compared or passed to the Resource's functions.
 type Recast struct {
-	To func(props *value.Object) *value.Object // must not change its argument
+	// To returns the restructured properties. It must not change its argument.
+	To func(props *value.Object) *value.Object
 	// Lost lists the paths that To drops. A resource that uses one is routed to Cloud Control.
 	Lost []string
 	// Beyond returns the properties that are set to a value that the SDK provider cannot handle, so
@@ -192,8 +194,9 @@ type Candidate struct {
 	Token      string    // client token of its create; "" if the service does not report it
 	// Generated means that the provider derived the resource's name from the stack name.
 	Generated bool
-	// Unlike means that the resource is in the requested parent, but its properties differ from the
-	// request. An earlier version of the app may have created it.
+	// Unlike means that the resource has the parent resource that the create request names, but its
+	// properties differ from those in the request. An earlier version of the app may have created
+	// it.
 	Unlike bool
 	// Secret means that PhysicalID is all or part of a credential, such as an access key ID.
 	Secret bool
@@ -206,10 +209,11 @@ type Candidate struct {
 // after the create and on every change.
 type Satellite struct {
 	Properties []string
-	// Input is the binding that Put uses. If it is nil, Put is assumed to handle the properties in
-	// full.
+	// Input maps the properties to the SDK request that Put sends. If it is nil, Put is assumed to
+	// handle the properties in full.
 	Input Input
-	// Put writes the properties' value. On an update r.Previous is set.
+	// Put makes the API call that sets the properties. During an update, r.Previous has their old
+	// values.
 	Put func(ctx context.Context, r *Request) error
 	// Reset runs instead of Put when all the properties have been removed. If it is nil, Put runs
 	// with the properties absent.
@@ -227,7 +231,7 @@ type Satellite struct {
 // Tags defines how a type is tagged.
 type Tags struct {
 	Property string // "" if the type does not support tags
-	// AtCreate means that the create call accepts the tags through an Input.
+	// AtCreate means that the tags are sent in the create call itself, through Resource.Inputs.
 	AtCreate bool
 	// Add and Remove change individual tags. Alternatively, Set replaces all tags; nil removes
 	// them.

@@ -8,7 +8,8 @@ import (
 	"unicode"
 )
 
-// takesTop reports whether the Only option, if any, includes a top-level property.
+// takesTop reports whether m may map a top-level property. It is false if the [Only] option
+// restricts m to other properties.
 func (m *mapping) takesTop(property string) bool {
 	return m.only == nil || m.only[property]
 }

@@ -29,7 +29,7 @@ type Holder struct {
 // A Proof is a kind of evidence that an existing resource belongs to the stack.
 type Proof string
 
-// The kinds of proof. Those that need no request are checked first.
+// The kinds of proof that a stack owns a resource. Those that need no S3 request are checked first.
 const (
 	ProvedByRecord   Proof = "record"
 	ProvedByOrphan   Proof = "rollback orphan"
@@ -53,8 +53,8 @@ type Verdict struct {
 	Unread []error
 }
 
-// Evidence decides whether existing resources belong to the stack. It reads each object once, when
-// first needed.
+// Evidence decides whether existing resources belong to the stack. It reads each of the stack's
+// files in the state bucket once, when first needed.
 type Evidence struct {
 	stack  *Stack
 	record *Record
@@ -69,8 +69,9 @@ type Evidence struct {
 	made []Holder
 }
 
-// Evidence returns the stack's evidence of ownership. The caller holds the lock. r is the state as
-// it was read, and must not be modified afterwards.
+// Evidence returns an [Evidence], which decides whether the stack owns existing resources. The
+// caller holds the stack's lock. r is the state as it was read, and must not be modified
+// afterwards.
 func (k *Stack) Evidence(r *Record, l *Ledger) *Evidence {
 	return &Evidence{stack: k, record: r, ledger: l}
 }
@@ -117,16 +118,18 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 		return r, err
 	})
 	switch {
-	// retained.json may exist, but could not be read. Do not fall back to old state versions and
-	// run events, because they count as evidence only for a stack without that file.
+	// The list of retained resources (retained.json) may exist, but could not be read. Do not fall
+	// back to old state versions and run events, because they count as evidence only for a stack
+	// without that file.
 	case unread(err):
 		return v
 	case retained != nil && retained.contains(h):
 		return Verdict{Proof: ProvedByRetained}
 	case h.Declared && (retained == nil || !slices.ContainsFunc(retained.Resources, h.hasIDOf)):
 		// Older releases did not list a resource in retained.json if the template set its name, so
-		// search the run events for it. Old state versions are no proof for such a resource,
-		// because they also list resources that the stack adopted and later gave up.
+		// search the run events for it. Old versions of the state file do not prove that the stack
+		// owns such a resource, because they also list resources that the stack adopted and later
+		// gave up.
 		kept, err := e.events.get(ctx, func() ([]Kept, error) { return e.stack.keptByEvents(ctx) })
 		if unread(err); (&Retained{Resources: kept}).contains(h) {
 			return Verdict{Proof: ProvedByHistory}

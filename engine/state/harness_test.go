@@ -39,8 +39,9 @@ const (
 type cloud struct {
 	*s3.Server
 
-	mu     sync.Mutex
-	log    []string // "PutObject cdkd/Shop/eu-west-1/lock.json"
+	mu sync.Mutex
+	// log has one entry per request, such as "PutObject cdkd/Shop/eu-west-1/lock.json".
+	log    []string
 	owners []string // the expected bucket owner of each request
 	faults []*fault
 }

@@ -174,7 +174,9 @@ func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	top, _, _ := strings.Cut(k.Name, "~")
 	runs, err := k.store.Stack(top, k.Region).RunIndex(ctx)
 	if is[*AccessError](err) || err == nil && runs.index == nil {
-		return j, nil // without the index of runs, later deploys cannot be detected
+		// Return the whole journal, because only the stack's index of past runs could show that a
+		// later deploy succeeded.
+		return j, nil
 	} else if err != nil {
 		return nil, err
 	}
@@ -194,10 +196,11 @@ func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 }
 
 // deployAfter returns the run ID of the last successful deploy if that deploy came after the run
-// that wrote g, or "".
+// that wrote g to the rollback journal, or "".
 //
-// The order of the index is not enough, because a run that lost its lock is added late or never.
-// g.Timestamp is reliable, because the run took it before it last verified that it held the lock.
+// The order of the runs in the index is not enough, because a run that lost its lock is added late
+// or never. deployAfter therefore also compares times. g.Timestamp is reliable, because the run
+// verified that it still held the lock after taking that timestamp.
 func (index *runIndex) deployAfter(g *Segment) string {
 	i := slices.IndexFunc(index.Runs, func(r RunSummary) bool { return r.Command == "deploy" && r.Result == Succeeded })
 	if i < 0 {
@@ -257,8 +260,9 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	if !g.hasChanges() {
 		return nil
 	}
-	// A cancelled run writes the journal twice in quick succession and is short of time, so the
-	// second write reuses the journal and lock check of the first.
+	// A cancelled run writes the journal twice in quick succession and is short of time. The second
+	// write therefore starts from the journal that the first one saved, and does not verify the
+	// lock again.
 	if a := l.stack.appended.Swap(nil); a != nil && a.lock == l && g.Reason == Interrupted && time.Since(a.lockCheckedAt) <= maxLockCheckAge {
 		a.journal.Put(g)
 		return l.stack.WriteJournal(ctx, a.journal)

@@ -16,8 +16,10 @@ const (
 	LockInterval = 2 * time.Minute // the time between renewals
 
 	lockRetries = 3 // the number of retries after the first attempt
-	lockExtras  = 3 // extra attempts for locks that vanish before they are read
-	lockPause   = 2 * time.Second
+	// lockExtras is the number of additional attempts allowed when another run's lock blocks an
+	// attempt but is gone before it can be read.
+	lockExtras = 3
+	lockPause  = 2 * time.Second
 
 	// Intervals for polling and reporting during LockOptions.Wait.
 	lockLongPause = 5 * time.Second
@@ -32,8 +34,8 @@ type LockRecord struct {
 	Acquired, Expires time.Time
 }
 
-// Withdrawing is the lock operation of a deploy that removes or changes exports; see
-// [Lock.Announce].
+// Withdrawing is the operation name that a deploy stores in its lock when it removes or changes
+// exports; see [Lock.Announce].
 const Withdrawing = "deploy, which takes exports away or changes them"
 
 // Withdraws reports whether the holder may be removing or changing the stack's exports.
@@ -117,12 +119,13 @@ type Lock struct {
 	etag   ETag
 	gone   bool // the lock was lost and must not be deleted
 
-	sent []LockRecord // renewals that got no response, and that S3 may have stored
+	// sent holds the lock renewals that got no response. S3 may have stored any of them.
+	sent []LockRecord
 }
 
-// Follows reports whether another run held the lock while this run was acquiring it. If so, objects
-// that were read during that time may be stale. The argument is the result of a [Stack.Presence]
-// call made during that time.
+// Follows reports whether another run held the lock while this run was acquiring it. If so, any of
+// the stack's files that were read from S3 during that time may be stale. The argument is the
+// result of a [Stack.Presence] call made during that time.
 func (l *Lock) Follows(listing Presence) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -130,8 +130,9 @@ func TestMigrateFailsOnALockAConflictOrABucketOfAnotherAccount(t *testing.T) {
 	})
 }
 
-// A deploy or destroy in the new bucket after the copy does not block finishing the migration, and
-// is not undone by it. Newer data in the old bucket is never discarded.
+// The migration runs twice, and state changes in between. A deploy or destroy in the new bucket
+// does not block the second run, and is not undone by it. Newer data in the old bucket is never
+// discarded.
 func TestRepeatedMigrationNeverDiscardsNewerStateInEitherBucket(t *testing.T) {
 	const shop, journal = "cdkd/Shop/eu-west-1/", "cdkd/Shop/eu-west-1/rollback-journal.json"
 	for name, tt := range map[string]struct {

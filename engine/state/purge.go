@@ -96,7 +96,8 @@ func (s *Store) Purge(ctx context.Context, key string) {
 	s.warnIfNotPurged(key, s.purge(ctx, key))
 }
 
-// purgeFolder is Purge for objects in a folder.
+// purgeFolder is like [Store.Purge], but deletes the noncurrent versions of every object under
+// folder whose key matches wanted.
 func (s *Store) purgeFolder(ctx context.Context, folder string, wanted func(key string) bool) {
 	s.warnIfNotPurged(folder, s.purgeAll(ctx, folder, wanted))
 }
@@ -108,8 +109,8 @@ func (s *Store) warnIfNotPurged(key string, err error) {
 	}
 }
 
-// PurgeLock deletes the lock's noncurrent versions. Only the holder may call it, and a failure is
-// harmless.
+// PurgeLock deletes the lock file's noncurrent S3 versions. Only the run that holds the lock may
+// call it, and a failure is harmless.
 func (k *Stack) PurgeLock(ctx context.Context) error { return k.store.purge(ctx, k.key(lockName)) }
 
 // objectsWithProperties are the objects that hold the properties of resources.

@@ -29,7 +29,7 @@ func (l *Lock) Lost() <-chan struct{} { return l.lost }
 
 // Assure returns nil if the lock has not expired, or has expired and can be renewed. Otherwise it
 // gives up the lock and returns ErrLost. Call it before a change, so that a process that was
-// suspended or disconnected learns that another may hold the lock.
+// suspended or disconnected learns that another process may hold the lock.
 func (l *Lock) Assure(ctx context.Context) error {
 	for renewing := true; ; {
 		select {
@@ -86,7 +86,8 @@ func (l *Lock) renew(ctx context.Context) {
 	go func() {
 		defer close(l.stopped)
 		if l.etag == Absent {
-			return // renewal needs an ETag
+			// S3 returned no ETag, so the lock cannot be renewed with a conditional write.
+			return
 		}
 		tick := time.NewTicker(renewalInterval(LockTTL))
 		defer tick.Stop()
@@ -101,13 +102,16 @@ func (l *Lock) renew(ctx context.Context) {
 				operation, answer = a.operation, a.answer
 			case <-l.renewNow:
 				if onDemand = true; !l.Record().Expired(time.Now()) {
-					continue // another call to Assure has just had the lock renewed
+					// The lock is no longer expired, because it was just renewed for another call
+					// to Assure.
+					continue
 				}
 			}
 			err := routine.Try(func() error {
 				err := l.renewOnce(ctx, operation)
 				if err == nil && l.Record().Operation != operation {
-					// The write conflicted with an earlier renewal whose response was lost.
+					// The new operation name was not stored, because the write conflicted with an
+					// earlier renewal whose response was lost. Write the lock again.
 					return l.renewOnce(ctx, operation)
 				}
 				return err
@@ -132,7 +136,8 @@ func (l *Lock) renew(ctx context.Context) {
 	}()
 }
 
-// announceResult converts the result of a renewal to the result of Announce.
+// announceResult returns the error that [Lock.Announce] should report, given the error from
+// rewriting the lock file.
 func (l *Lock) announceResult(err error) error {
 	if !errors.Is(err, errStopRenewing) {
 		return err
@@ -189,7 +194,8 @@ func (l *Lock) renewOnce(ctx context.Context, operation string) error {
 	defer l.mu.Unlock()
 	l.record, l.sent = next, nil
 	if etag == Absent {
-		return errStopRenewing // renewal needs an ETag
+		// S3 returned no ETag, so the lock cannot be renewed again with a conditional write.
+		return errStopRenewing
 	}
 	l.etag = etag
 	return nil
@@ -279,8 +285,8 @@ func (l *Lock) remove(ctx context.Context) error {
 	err := k.store.removeIf(ctx, key, l.etag)
 	if isConflict(err) && len(l.sent) > 0 {
 		if found, etag, readErr := k.peek(ctx); readErr == nil && found != nil && slices.ContainsFunc(l.sent, found.same) {
-			// The ETag was stale because one of this run's renewals succeeded although its response
-			// was lost.
+			// The lock is still this run's, so retry the delete with the current ETag. The old ETag
+			// was stale because a renewal succeeded although its response was lost.
 			err = k.store.removeIf(ctx, key, etag)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Stack gives access to one stack's objects in one region. A nested stack has its own objects,
-// under the name parent~logicalId.
+// A Stack gives access to the S3 objects, such as the state file and the lock, of one stack in one
+// region. A nested stack has its own objects, under the name parent~logicalId.
 type Stack struct {
 	store  *Store
 	prefix string
@@ -69,7 +69,7 @@ func (k *Stack) legacyKey(name string) string {
 // RecordKey returns the state file's key, for messages.
 func (k *Stack) RecordKey() string { return k.key(recordName) }
 
-// A Presence says which of a stack's objects exist.
+// A Presence says which of a stack's files exist in the state bucket.
 type Presence struct {
 	// Listed is false if listing the bucket is denied. All objects are then reported as present,
 	// and only reading them shows whether they are.

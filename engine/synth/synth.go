@@ -158,7 +158,8 @@ type synthesis struct {
 	file    contextFile
 	found   *value.Object // everything that was looked up
 	saved   []string
-	unsaved bool // a failed save was already reported
+	// unsaved is true once the user has been warned that cdk.context.json could not be written.
+	unsaved bool
 }
 
 func prepare(ctx context.Context, opt Options) (*synthesis, error) {

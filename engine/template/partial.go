@@ -45,7 +45,8 @@ func (s *Scope) Partial(ctx context.Context, v any, pending func(call any) bool)
 
 var subPart = regexp.MustCompile(`\$\{([^!}][^}]*)\}|\$\{!|\$|[^$]+`)
 
-// subParts splits the text of an Fn::Sub without variables into literals and references.
+// subParts splits the text of an Fn::Sub that has no variable map into literal strings and Ref or
+// Fn::GetAtt calls.
 func subParts(text string) (parts []any) {
 	for _, m := range subPart.FindAllStringSubmatch(text, -1) {
 		switch id, attribute, isAttribute := strings.Cut(strings.TrimSpace(m[1]), "."); {

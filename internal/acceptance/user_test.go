@@ -62,8 +62,8 @@ func (u *user) deploy(assembly string) (output string, exitCode int) {
 	return u.run(assembly, append([]string{"deploy", "--yes"}, u.env.app.DeployFlags...)...)
 }
 
-// execute runs a command on the dev copy of the app, then checks that the other copies are
-// unchanged.
+// execute runs a command on the app's "dev" deployment, then checks that the app's other
+// deployments are unchanged.
 func (u *user) execute(assembly string, args []string) (output string, exitCode int) {
 	earlier := len(u.env.Log())
 	output, exitCode = u.start(dev, assembly, args)

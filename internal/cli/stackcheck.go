@@ -68,8 +68,8 @@ func (s *step) certainlyForeign(status engine.StackStatus) bool {
 // version 3 or later. The gc command and drift detection only warn. The owner's version counts so
 // that a run cannot bypass the check by choosing a lower version.
 func (s *step) checkOwner(status engine.StackStatus) (refuse bool, _ error) {
-	// Warn that the deployment record is unreadable. The deploy command is excluded because it
-	// reports this itself.
+	// Warn that the stack's owner is unknown because its record of past deploys is unreadable. The
+	// deploy command is excluded because it reports that error itself.
 	if status.Unread != nil && s.hasCommit() && !s.runs(ci.Deploy) {
 		return false, &engine.InputError{What: fmt.Sprintf("the owner of stack %s was not checked: %v", status.Stack, status.Unread), Next: engine.Remedy(status.Unread)}
 	}

@@ -24,7 +24,8 @@ func (b *policyBuilder) addPrechecks(r *template.Resource, provisionedBy string)
 		actions = append(actions, "cloudformation:DescribeStackResources")
 	}
 	b.optional.Allow("", readActions(actions), permission.Anything)
-	// A deploy policy allows Cloud Control reads anyway, so only a plan policy needs them added.
+	// The IAM policy for deploys already allows Cloud Control reads, so only the IAM policy for
+	// plans needs them added.
 	return cloudControl && b.opt.For == permission.Plan
 }
 

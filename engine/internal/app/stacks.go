@@ -23,7 +23,8 @@ type Stacks struct {
 	targets       []*Target
 	prerequisites graph.Edges // the stacks that each stack depends on, by Target.Key
 	accounts      []*AccountStacks
-	references    []assembly.Reference // between all stacks of the assembly, selected or not
+	// references holds the references between all stacks of the assembly, selected or not.
+	references []assembly.Reference
 }
 
 // AccountStacks are the selected stacks of one account. Each account has its own credentials and

@@ -69,8 +69,9 @@ func (s *Stack) Resume(ctx context.Context) error {
 	var wg routine.Group
 	var confirmErr, popErr error
 	wg.Go(func() { confirmErr = s.Objects.Confirm(reads, etag) })
-	// Remove this run from the rollback journal during the deletes; Conclude writes it back. If it
-	// stayed there and the run were killed, a rollback could try to restore deleted resources.
+	// Remove this run's changes from the rollback journal during the deletes; Conclude writes them
+	// back. If they stayed there and the run were killed, a rollback could try to restore deleted
+	// resources.
 	wg.Go(func() { popErr = s.Journal.Pop(reads) })
 	wg.Wait()
 	if err := cmp.Or(confirmErr, popErr); err != nil {

@@ -32,7 +32,8 @@ func (p currentPolicy) Decide(ctx context.Context, in inventory.Instance) (Decis
 		return Decision{}, errStopped
 	}
 	if l.inv.Disputed(id, row) != nil {
-		// The resource may now belong to someone else, which has already been reported.
+		// Do not delete the resource, because someone else may have recreated it since an earlier
+		// run sent a delete. This has already been reported.
 		return Decision{}, nil
 	}
 	if err := l.repairer.RestoreOtherStacks(ctx, id, row); err != nil {

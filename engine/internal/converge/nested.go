@@ -16,8 +16,8 @@ import (
 // stack's state or pending file, so that a rollback or a later deploy can still find them.
 type deferredCleanup struct {
 	cleanup *cleanup
-	// instance is the nested stack's state entry in its parent from before the deploy. Its
-	// dependencies determine when the cleanup runs.
+	// instance is the parent stack's state entry for the nested stack, as it was before the deploy.
+	// That entry's dependencies determine when the nested stack's deletes run.
 	instance inventory.Instance
 	recorded bool // the parent has a pending operation for this cleanup
 	complete bool
@@ -53,8 +53,8 @@ func (g *Template) Dependencies(logicalID string) []string {
 	return declared
 }
 
-// RecordDeferred adds a pending operation for each nested stack whose cleanup left work
-// for the next run.
+// RecordDeferred adds a pending operation for each nested stack that still has resources to delete,
+// so that the next run finishes those deletes.
 func (g *Template) RecordDeferred() { g.cleanup.recordDeferred() }
 
 func (c *cleanup) recordDeferred() {

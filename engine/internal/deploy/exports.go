@@ -204,7 +204,9 @@ func (g exportGuard) checkResolved(ctx context.Context) error {
 		}
 		v, name, exported, err := g.plan.Output(ctx, o.Name)
 		if err != nil && !run.Is[*template.ExportError](err) {
-			return nil // an unresolved output keeps its stored value
+			// An output that cannot be resolved is not a conflict, because it keeps its value in
+			// state.
+			return nil
 		}
 		if !exported || !slices.Contains(exports, name) {
 			continue

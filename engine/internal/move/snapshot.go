@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// A Snapshot is an Edit together with the ETags of the state files that it was computed from.
+// A Snapshot is an [Edit], a set of resource moves and their state writes, together with the ETags
+// of the state files from which the Edit was computed.
 type Snapshot struct {
 	*Edit
 	App   App
@@ -64,8 +65,9 @@ func Load(ctx context.Context, store *state.Store, app App, extra []string) (*Sn
 	return s, nil
 }
 
-// Completes reports whether s has the same result as a snapshot that was loaded earlier.
-// Another run may have applied some or all of its moves since.
+// Completes reports whether applying s has the same result as applying earlier, a snapshot that was
+// loaded before it. s may have fewer moves, because another run may have applied some or all of
+// them in the meantime.
 func (s *Snapshot) Completes(earlier *Snapshot) bool {
 	locks := earlier.Locks()
 	return !slices.ContainsFunc(s.Locks(), func(name string) bool { return !slices.Contains(locks, name) }) &&
@@ -161,8 +163,8 @@ func (s *Snapshot) checkUnconfirmed(ctx context.Context) error {
 	return nil
 }
 
-// unfinished returns the logical IDs in a stack's rollback journal, pending operations
-// and create-token ledger.
+// unfinished returns the logical IDs of the resources on which earlier runs left unfinished work,
+// according to the stack's rollback journal, pending operations and create-token ledger.
 func unfinished(ctx context.Context, stack *state.Stack, record *state.Record) (ids []string, _ error) {
 	ledger := stack.OpenLedger(ctx, true, record)
 	defer ledger.End(ctx)

@@ -36,7 +36,9 @@ type Intents struct {
 // type.
 type intentGroup struct {
 	intents []state.Intent
-	fast    bool // the group's name lookups take at most one round trip
+	// fast is true if checking whether the new resources' names are in use takes at most one round
+	// trip to AWS.
+	fast    bool
 	written chan struct{}
 	err     error
 }
@@ -162,12 +164,14 @@ func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
 	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
 	i.Repeated = in.finder.repeatsEarlierCreate(ctx, c)
 	if i.Name != "" {
-		// Keep an earlier run's create-token ledger entry if its create has taken the name or still
-		// may. The entry may be the only proof that the stack owns that resource.
+		// If an earlier run's create has taken the resource's name, or still may, keep that
+		// create's entry in the create-token ledger. The entry may be the only proof that the stack
+		// owns the resource.
 		i.Keep = !in.names.isFree(c.LogicalID) || i.Repeated
 	} else {
-		// Keep an earlier run's create-token ledger entry, because its token is needed to find any
-		// resource that its create produced.
+		// The resource has no name to look up. Keep the create-token ledger entry of an earlier
+		// run's create, because the token in that entry is needed to find any resource that the
+		// create produced.
 		i.Keep = in.stack.Inventory.EarlierCreate(c.LogicalID).Type() == c.Type
 	}
 	if row := in.stack.Inventory.Row(c.LogicalID); row != nil && i.Replaces == "" && staterow.IsUpsert(in.cloud.Router(), row) {
@@ -197,7 +201,8 @@ func (in *Intents) Settings(c *plan.Change) *value.Object {
 		case !c.Desired.Has(name):
 		case fixed.Has(name):
 			// Record only that the immutable property was set, so that a later run notices if the
-			// app drops it. That run detects a changed value by reading the resource.
+			// app drops it. The value is not needed, because that run detects a changed value by
+			// reading the resource from AWS.
 			settings.Set(name+FixedMark, true)
 		case isList:
 			settings.Set(name+ListMark, v)
@@ -230,8 +235,8 @@ func (in *Intents) Admit(ctx context.Context, c *plan.Change, req *provider.Requ
 		}
 		return err
 	}
-	// The create has no create-token ledger entry yet, because it was not planned or its name was
-	// still in use at the first lookup.
+	// Add the create to the create-token ledger if it has no entry yet. That happens if the create
+	// was not planned, or if the resource's name was still in use when it was first looked up.
 	if ledger := in.stack.Ledger; !ledger.Admit(req) {
 		if err := ledger.Intend(ctx, in.intent(ctx, c)); err != nil {
 			return err
@@ -336,8 +341,9 @@ func (in *Intents) RecordProperties(ctx context.Context, c *plan.Change, req *pr
 		return
 	}
 	vacant := false
-	// A matching resource existed at planning time, so later searches ignore its ID. Check whether
-	// it is gone, because the new resource may then get the same ID.
+	// A resource that resembles the new one already existed at planning time, so a later search for
+	// this create's result would ignore that resource's ID. Check whether the older resource is
+	// gone by now, because the new resource may then get the same ID.
 	if entry.HasOlder() && driver.Resource().Find != nil {
 		id, err := driver.Find(ctx, req)
 		vacant = id == "" && err == nil

@@ -11,7 +11,8 @@ import (
 func TestCreatesThatAreReadyTogetherSaveTheirTokensInOneWrite(t *testing.T) {
 	const ms = time.Millisecond
 	for name, tt := range map[string]struct {
-		fast, slow []time.Duration // when each type is ready
+		// fast and slow hold the times at which the name lookups of each resource type finish.
+		fast, slow []time.Duration
 		want       int
 		at         time.Duration
 	}{

@@ -60,8 +60,8 @@ func (p *Prover) Successor(ctx context.Context, req *provider.Request, row *stat
 	}
 	sameness := authorship.Since(lastSeen, row.OwnerTag, held)
 	if sameness == authorship.Unsure && req.Declared && staterow.IsUpsert(p.Cloud.Router(), row) && held.Tags[provider.OwnerTagKey] != "" {
-		// A different ownership tag does not imply another owner here. The stack's create may have
-		// adopted a retained resource, which keeps its older tag.
+		// An ownership tag that differs from the one in state does not imply another owner here.
+		// The stack's create may have adopted a retained resource, which keeps its older tag.
 		sameness = authorship.Same
 	}
 	return held, sameness, nil
@@ -84,9 +84,9 @@ func (p *Prover) SinceDelete(ctx context.Context, logicalID string, row *state.R
 }
 
 // BeginDeposedDelete prepares to delete a replaced resource that an earlier run left for deletion.
-// If a different resource now has its ID, the stack stops tracking it and gone is true. Otherwise
-// the delete is first recorded in pending.json, because the earlier run's rollback journal still
-// says that the resource can be restored.
+// If a different resource now has the same physical ID, the stack stops tracking the replaced
+// resource and gone is true. Otherwise the delete is first recorded in pending.json, because the
+// earlier run's rollback journal still says that the resource can be restored.
 func (p *Prover) BeginDeposedDelete(ctx context.Context, logicalID string, row *state.Resource, since time.Time) (gone bool, err error) {
 	if restype.IsCustom(row.ResourceType) {
 		// Nothing needs recording here, because every request to a custom resource's handler is

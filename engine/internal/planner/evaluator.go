@@ -84,8 +84,9 @@ func (ev *Evaluator) bind(ctx context.Context, options ...template.Option) (*tem
 // or masked is an error. No evaluation may be in progress.
 func (ev *Evaluator) BeginApply() { ev.applying = true }
 
-// A maskPolicy says how one evaluation treats secrets that state stores only as masks. It is passed
-// in the context because template.Scope forwards nothing else to its World.
+// A maskPolicy says how the evaluation of a template expression treats a secret for which state has
+// only a mask ("***"). It is passed in the context.Context because template.Scope forwards nothing
+// else to the [Evaluator].
 type maskPolicy int
 
 const (
@@ -93,8 +94,8 @@ const (
 	masksRejected maskPolicy = iota
 	// masksAllowed accepts a mask, because the result is only stored in state.
 	masksAllowed
-	// masksOnly is for comparing with state. It accepts a mask, and treats a secret that this run
-	// produced as unknown.
+	// masksOnly is for evaluating a value in order to compare it with state. It accepts a mask in
+	// place of a secret, and treats a secret that this run produced as unknown.
 	masksOnly
 )
 
@@ -118,7 +119,8 @@ func AttributeRow(environment template.Environment, row *state.Resource) attribu
 	}
 }
 
-// AttributeRow is [AttributeRow] in the stack's environment.
+// AttributeRow calls the function [AttributeRow] with the stack's environment, such as its account
+// and region.
 func (ev *Evaluator) AttributeRow(row *state.Resource) attribute.Row {
 	return AttributeRow(ev.cloud.Environment(), row)
 }
@@ -152,9 +154,9 @@ func (ev *Evaluator) Ref(ctx context.Context, logicalID string) (any, error) {
 	return ev.storedValue(ctx, logicalID, row, "the Ref", func(r attribute.Row) (any, bool) { return r.Ref(), true })
 }
 
-// UnreadRef returns the name of the attribute that Ref needs and state lacks, or "". Only Cloud
-// Control resources can lack it, because an SDK provider stores the attribute or uses it as the
-// physical ID.
+// UnreadRef applies to types whose Ref is built from an attribute. It returns that attribute's name
+// if state lacks it, or "". Only Cloud Control resources can lack it, because an SDK provider
+// stores the attribute or uses it as the physical ID.
 func (ev *Evaluator) UnreadRef(row *state.Resource) string {
 	if row.ProvisionedBy != state.ByCloudControl {
 		return ""

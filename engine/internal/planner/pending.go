@@ -108,8 +108,8 @@ func (p *Plan) MarkPending(pending *state.Pending) {
 	}
 }
 
-// notePending sets c.Pending to text. If the old text ended with the resultMayBeDeleted warning,
-// that ending is kept.
+// notePending sets c.Pending, the plan's note about an earlier run's unfinished operation, to text.
+// If the old note ended with the [resultMayBeDeleted] warning, that ending is kept.
 func notePending(c *plan.Change, text string) {
 	if strings.HasSuffix(c.Pending, resultMayBeDeleted) {
 		text += resultMayBeDeleted

@@ -26,11 +26,13 @@ func (ev *Evaluator) Origin(ctx context.Context, logicalID, attribute string) (a
 	return ev.origin(ctx, ev.target.Name+"~"+logicalID, ev.target.Nested[logicalID], ev.stack.Inventory.Row(logicalID), attribute)
 }
 
-// origin is [Evaluator.Origin] for the resource in a state entry. If that resource is a nested
-// stack, stack is its name and nested is its template.
+// origin returns non-secret values that change whenever a secret attribute of row's resource does
+// (see [Evaluator.Origin]). If that resource is a nested stack, stack is its name and nested is its
+// template.
 func (ev *Evaluator) origin(ctx context.Context, stack string, nested *assembly.Nested, row *state.Resource, attribute string) (any, error) {
 	switch {
-	// The properties count too, because a custom resource may return a new secret on every update.
+	// Include the properties as well as the physical ID, because a custom resource may return a new
+	// secret on every update.
 	case restype.IsCustom(row.ResourceType):
 		return []any{row.PhysicalID, row.Properties}, nil
 	case nested == nil:
@@ -65,8 +67,8 @@ func (ev *Evaluator) origin(ctx context.Context, stack string, nested *assembly.
 			complete = complete && parameter.String("Type") == "String" && !staterow.Masked(passed.Value(id))
 		}
 	}
-	// Some inputs of the output are not tracked, so equal results here would not prove that the
-	// secret is unchanged.
+	// The nested stack's output also depends on values that are not in inputs, such as a NoEcho
+	// parameter. Unchanged inputs would therefore not prove that the secret is unchanged.
 	if !complete && masksOf(ctx) == masksOnly {
 		return nil, template.ErrUnknown
 	}
@@ -74,8 +76,8 @@ func (ev *Evaluator) origin(ctx context.Context, stack string, nested *assembly.
 }
 
 // mentionedValues returns a resource's physical ID and those of its attributes and properties that
-// expression mentions. Each secret is replaced by the non-secret values that track it (see
-// [Evaluator.Origin]).
+// expression mentions. Each secret is replaced by non-secret values that change whenever the secret
+// does (see [Evaluator.Origin]).
 func (ev *Evaluator) mentionedValues(ctx context.Context, stack string, nested *assembly.Nested, row *state.Resource, expression string) (all []any, err error) {
 	all = []any{row.PhysicalID}
 	values := staterow.Merge(row.Attributes, row.Properties)

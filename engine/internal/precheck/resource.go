@@ -67,7 +67,7 @@ func (r *resource) created() bool {
 
 func (r *resource) deletedFirst() bool { return r.plan.DeleteFirst[r.LogicalID] }
 
-// follows reports whether r is deployed after a matching resource.
+// follows reports whether r is deployed after any resource for which matches returns true.
 func (r *resource) follows(matches func(*resource) bool) bool {
 	seen := map[*resource]bool{}
 	var visit func(*resource) bool

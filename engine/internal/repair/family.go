@@ -17,9 +17,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A family is a top-level stack and its nested stacks. One of them may attach a resource, such as a
-// policy, to a host in another, such as a role. Deleting the role removes the policy, but the
-// policy's stack is not locked at that time, so its state cannot record the loss.
+// A family is a top-level stack and its nested stacks. One stack may attach a resource, such as a
+// policy, to a resource of another stack (the host), such as a role. Deleting the role removes the
+// policy, but the policy's stack is not locked at that time, so its state cannot record the loss.
 //
 // Instead, a mark of the form "TYPE NAME" that identifies the host is saved before the delete. It
 // goes in the top-level stack's state, in the Off field of a nested stack's entry. The attachments
@@ -60,8 +60,8 @@ func editMarks(logicalID string, added, dropped []string) inventory.Transition {
 // resources that another of those stacks had attached.
 func (r *Repairer) FamilyDamaged() bool { return familyMarks(r.prover) != nil }
 
-// marksOn returns the marks ("TYPE NAME") of the possibly deleted resources that row is attached
-// to. row may be nil.
+// marksOn returns the resources that row is attached to and that may have been deleted, such as a
+// policy's roles. Each is in the form "TYPE NAME", as markFamily recorded it. row may be nil.
 func (r *Repairer) marksOn(row *state.Resource) []string {
 	if row == nil || restype.OwnerProperties(r.router, row.ResourceType) == nil {
 		return nil
@@ -69,12 +69,12 @@ func (r *Repairer) marksOn(row *state.Resource) []string {
 	return slices.DeleteFunc(familyMarks(r.prover), func(mark string) bool { return !staterow.IsAttached(r.router, row, markedHost(mark)) })
 }
 
-// markFamily records in the top-level stack's state that host is about to be deleted, if another
-// stack under the same top-level stack has attached resources to it. Call done after the delete; it
-// removes the record again if the delete detached nothing.
+// markFamily records in the top-level stack's state that host, such as a role, is about to be
+// deleted, if another stack under the same top-level stack has attached resources to it. Call done
+// after the delete; it removes the record again if the delete detached nothing.
 func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done func(detached bool), err error) {
 	top, own, rows := r.stack.Top(), r.stack.Target.Name, r.prover.NestedRows()
-	// A destroy (Emptying) needs no record, because it leaves nothing to reattach.
+	// A destroy (Emptying) need not record the delete, because it leaves no resources to reattach.
 	if len(rows) == 0 || !r.prover.CanHost(host) || top.Inventory.Emptying() || top.Succeeded() || !top.State.IsOpen() {
 		return func(bool) {}, nil
 	}
@@ -150,8 +150,8 @@ func (f family) host(mark string) (row *state.Resource, stack string, owned bool
 			switch {
 			case row.ResourceType != marked.ResourceType || !staterow.IsNameOf(marked.PhysicalID, row):
 			case s.Live == nil:
-				// This run has not processed that stack, so any pending operations there leave the
-				// ownership in doubt.
+				// This run has not processed the resource's stack. If that stack has pending
+				// operations, it is uncertain whether it still owns the resource.
 				return row, s.Name, !slices.Contains(f.pending, s.Name)
 			default:
 				return row, s.Name, s.Live.Stack.Inventory.Disputed(id, row) == nil
@@ -161,8 +161,9 @@ func (f family) host(mark string) (row *state.Resource, stack string, owned bool
 	return nil, "", false
 }
 
-// lostFamilyHosts returns the names of an attachment's targets that were deleted or may now belong
-// to someone else. It considers only the targets that markFamily recorded.
+// lostFamilyHosts returns the names of the resources that row is attached to, such as a policy's
+// roles, that were deleted or may now belong to someone else. It considers only the resources that
+// markFamily recorded before a delete.
 func (r *Repairer) lostFamilyHosts(ctx context.Context, row *state.Resource) (names []string, err error) {
 	marks := r.marksOn(row)
 	if len(marks) == 0 {
@@ -182,8 +183,9 @@ func (r *Repairer) lostFamilyHosts(ctx context.Context, row *state.Resource) (na
 func (r *Repairer) hostsToReattach(f family, stack, logicalID string, row *state.Resource) map[string]*state.Resource {
 	hosts := map[string]*state.Resource{}
 	for _, mark := range r.marksOn(row) {
-		// Skip a target that an unfinished delete has damaged (Stripped). Either it is still being
-		// deleted, or its own stack has already reported that the repair failed.
+		// Do not reattach to a resource, such as a role, whose unfinished delete may have removed
+		// its attachments (Stripped). Either it is still being deleted, or its own stack has
+		// already reported that restoring them failed.
 		if host, in, owned := f.host(mark); owned && in != stack && !host.Stripped && !r.reattached.Has(attachmentTarget{stack, logicalID, mark}) {
 			hosts[mark] = host
 		}
@@ -295,9 +297,10 @@ func (r *Repairer) withLocked(ctx context.Context, relative ownership.Relative, 
 	return stack.State.Flush()
 }
 
-// ClearFamilyMarks removes the records of deleted attachment targets (see markFamily) that are no
-// longer needed. It runs after all deletes, because the records also stop a delete from detaching
-// anything from a target that may now belong to someone else.
+// ClearFamilyMarks removes the records that markFamily saved and that are no longer needed. Each
+// names a possibly deleted resource, such as a role, to which other stacks had attached resources.
+// It runs after all deletes, because the records also stop a delete from detaching anything from a
+// resource that may now belong to someone else.
 func (r *Repairer) ClearFamilyMarks(ctx context.Context) {
 	if r.stack.Parent != nil || !r.FamilyDamaged() {
 		return
@@ -317,15 +320,16 @@ func (r *Repairer) ClearFamilyMarks(ctx context.Context) {
 	obsolete := slices.DeleteFunc(familyMarks(r.prover), func(mark string) bool {
 		host, _, owned := f.host(mark)
 		if host == nil {
-			// No stack has the target any more. Keep its mark after a rollback or an incomplete deploy,
-			// because a later deploy may create the target again.
+			// The deleted resource is no longer in any stack's state. Keep the record of its
+			// deletion after a rollback or an incomplete deploy, because a later deploy may create
+			// the resource again.
 			return r.rollingBack() || len(r.report.Snapshot().Unaddressed) > 0
 		}
 		if !owned && r.rollingBack() {
 			r.report.Warn("an earlier run may have removed resources that other stacks attached to %s; the next deploy checks and reapplies them", mark)
 		}
-		// A rollback also keeps the mark if a delete of the target was sent, because that delete
-		// may still take effect.
+		// A rollback also keeps the resource marked as possibly deleted if a delete request was
+		// sent, because that request may still take effect.
 		return !owned || host.Stripped || unrepaired[mark] || r.rollingBack() && host.DeleteSent != 0
 	})
 	for id := range r.prover.NestedRows() {

@@ -39,7 +39,8 @@ func (g *goal) deleteRemnants(ctx context.Context) {
 		case err == nil:
 			g.inv.Apply(inventory.FailureUndone{Op: op})
 		case restype.IsCustom(op.ResourceType):
-			g.progress.keepResourcesUsedBy(op, false) // keep its handler, so that the Delete request can be retried
+			// Keep the custom resource's handler, so that the Delete request can be retried.
+			g.progress.keepResourcesUsedBy(op, false)
 			g.report.Unaddressed(op.LogicalID, op.ResourceType, op.PhysicalID, "could not clean up its failed create: "+err.Error(),
 				"the next deploy retries the cleanup; or manually delete the resources that its handler created")
 		default:
@@ -111,8 +112,9 @@ func (g *goal) undoFailures(ctx context.Context, segment *state.Segment) (remain
 				g.progress.keepResourcesUsedBy(op, false)
 			}
 		case update && (err != nil || g.progress.isPermanent(id)):
-			// The update cannot be fully reverted. For a nested stack only isPermanent shows that,
-			// because its rollback returns no error for resources that can never be restored.
+			// The update cannot be fully reverted, so keep the resources that it uses. isPermanent
+			// is checked as well as err because a nested stack's rollback returns no error for
+			// resources that can never be restored.
 			g.progress.keepResourcesUsedBy(op, true)
 		case err != nil && op.PhysicalID != "":
 			g.progress.markPermanent(id)

@@ -115,8 +115,9 @@ func (g *goal) freeName(ctx context.Context, req *provider.Request, original *st
 }
 
 // findCascaded removes from state the dependents that AWS deleted along with parent's resource,
-// which is about to be recreated. A dependent that has its own journaled operation is recreated
-// when this or a later rollback undoes it. updateReferences recreates the others.
+// which is about to be recreated. If the rollback journal has an operation on a dependent, this or
+// a later rollback recreates the dependent when it undoes that operation. updateReferences
+// recreates the others.
 func (g *goal) findCascaded(ctx context.Context, parent *state.Operation) error {
 	g.repairer.ReportOtherStacks(ctx, parent.LogicalID, parent.Previous)
 	deletedTypes := map[string]string{parent.LogicalID: parent.Previous.ResourceType}

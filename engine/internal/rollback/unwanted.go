@@ -25,10 +25,12 @@ type unwanted struct {
 type kind int
 
 const (
-	created              kind = iota // a resource that the deploy added
-	deposed                          // a replacement whose original is back in state
-	conflicting                      // a replacement that must be deleted before its original is recreated
-	conflictingDependent             // like conflicting, but deleted early because one of its dependencies must be deleted
+	created     kind = iota // a resource that the deploy added
+	deposed                 // a replacement whose original is back in state
+	conflicting             // a replacement that must be deleted before its original is recreated
+	// conflictingDependent is like conflicting, but the replacement is deleted early because a
+	// resource that it depends on must be deleted.
+	conflictingDependent
 )
 
 func (u *unwanted) removal(g *goal) converge.Removal {
@@ -54,8 +56,8 @@ func (g *goal) deletes(logicalID string, row *state.Resource) bool {
 	return g.scope.deleteErr == nil && !g.scope.excludes(logicalID) && !g.owner.retainsCreated(logicalID, row)
 }
 
-// batch returns a [converge.Batch] that removes the given resources and reports any that it did not
-// get to.
+// batch returns a [converge.Batch] that removes the given resources and reports those whose removal
+// was skipped or never started.
 func (g *goal) batch(ctx context.Context, instances map[string]*unwanted) converge.Batch {
 	var removals []converge.Removal
 	seen, toVerify := map[string]bool{}, map[string]*state.Resource{}
@@ -81,7 +83,9 @@ func (g *goal) batch(ctx context.Context, instances map[string]*unwanted) conver
 	return converge.Batch{Removals: removals, Finish: func(results []converge.Result) error {
 		for _, r := range results {
 			switch u := instances[r.Removal.LogicalID]; {
-			case u.kind == conflictingDependent: // a failure is reported later, when the replacement itself is undone
+			// If this replacement was not deleted, that is reported later, when the rollback undoes
+			// the operation that created it.
+			case u.kind == conflictingDependent:
 			case r.Status == graph.NotStarted:
 				g.progress.report(u.op, errStopped)
 			case r.Status == graph.Skipped:

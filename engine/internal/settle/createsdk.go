@@ -33,8 +33,8 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	}
 	res, wanted := driver.Resource(), r.stillWanted(op)
 	switch reason := restype.ResendReason(op.ResourceType); {
-	// No search is needed. If a resource has the name, this deploy's create adopts it if it is the
-	// stack's, and fails if it is not.
+	// No search is needed, because this deploy repeats the create with the same name. If a resource
+	// already has that name, the create adopts the resource if the stack owns it, and fails if not.
 	case a.Named(driver) && wanted:
 		return createResult{text: "its create resumes with the same name", resend: true}, nil
 	case a.Named(driver):
@@ -46,8 +46,8 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	case r.mode == Inspect:
 		return createResult{}, ErrPending
 	}
-	// The stored request has its NoEcho values masked, so no search is possible if it may need one
-	// of those values.
+	// The saved create request has its NoEcho values masked. Searching for the resource is
+	// therefore impossible if the search may need one of those values.
 	if staterow.Masked(req.Name) || res.Candidates != nil && !res.Tags.AtCreate && staterow.Masked(req.Properties) {
 		if wanted {
 			return createResult{text: "it will be looked up with this deploy's parameters before its create is retried", resend: true}, nil
@@ -61,8 +61,8 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	return r.search(ctx, driver, a)
 }
 
-// search polls for a create's resource until it is found, or until enough time has passed to
-// conclude that it does not exist.
+// search polls AWS for the resource that an interrupted create may have produced, until the
+// resource is found or enough time has passed to conclude that it does not exist.
 func (r *resolver) search(ctx context.Context, driver *provider.Driver, a ownership.Attempt) (createResult, error) {
 	op, req := *a.Operation, a.Request
 	for first := true; ; first = false {

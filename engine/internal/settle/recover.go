@@ -48,7 +48,8 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 		reclaim:  func(string, state.Entry) bool { return false },
 		unknown: func(key, typ, problem, remedy string) {
 			switch {
-			// The create is also a pending operation, and is reported as such.
+			// Report nothing here, because the create is also listed among the stack's pending
+			// operations, which are reported separately.
 			case u.stack.Pending.UnansweredCreates()[key]:
 			case restype.IsPart(typ):
 				report.Warn("%s: %s", problem, remedy)
@@ -82,7 +83,8 @@ type recoveryPolicy struct {
 	deposed []inventory.Instance
 
 	// reclaim handles a create that may have overwritten a resource which the stack keeps, such as
-	// a bucket policy. It restores that resource, and returns false if there is none.
+	// a bucket policy. It restores that resource, and returns false if the stack has no such
+	// resource.
 	reclaim func(key string, entry state.Entry) bool
 	// unknown tells the user about a create whose outcome cannot be determined.
 	unknown func(key, typ, problem, remedy string)
@@ -112,8 +114,8 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 		return true
 	}
 	if v.Candidate != "" && likelyDependencies(v.Row, append(instancesOf(policy.toDelete()), policy.deposed...)) != nil {
-		// The match is unproven, but deleting it is safe because its parent resource is being
-		// deleted anyway.
+		// The resource that was found is not proven to belong to the stack, but deleting it is safe
+		// because its parent resource is being deleted anyway.
 		v.Status, err = ownership.Ours, nil
 	}
 	tracked := v.Status == ownership.Ours && u.stack.Inventory.AccountsFor(v.Row)
@@ -140,17 +142,18 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 	case tracked, u.stack.Ledger.UntilVisible(ctx, entry) <= 0:
 		u.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: key, Fate: state.FateOver})
 	default:
-		// There is no need to wait for a create that is also a pending operation. A pending
-		// operation keeps the create-token ledger from being deleted, so a later run can look
-		// again.
+		// If the create is also a pending operation, there is no need to wait for its resource to
+		// appear. A pending operation keeps the create-token ledger from being deleted, so a later
+		// run can look again.
 		return v.Status == ownership.Absent && !restype.IsPart(entry.Type()) && !u.stack.Pending.UnansweredCreates()[key]
 	}
 	return false
 }
 
-// parentGone reports whether the parent of a create's resource no longer exists or is in toDelete,
-// the resources about to be deleted. That must be true of every physical resource under the
-// parent's logical ID. Any result of the create is then deleted along with its parent.
+// parentGone reports whether the parent of the resource that entry was to create no longer exists
+// or is in toDelete, the resources about to be deleted. Anything that the create produced is then
+// deleted along with the parent. If the parent's logical ID has several physical resources, as
+// during a replacement, all of them must be gone or in toDelete.
 func (u *Unconfirmed) parentGone(ctx context.Context, entry state.Entry, toDelete []inventory.Instance, visited ...string) bool {
 	// The chain of parents can form a cycle if logical IDs were reused.
 	if entry.Parent == "" || slices.Contains(visited, entry.Parent) {

@@ -131,8 +131,9 @@ func (w *world) adoptedByName(r *resource) bool {
 }
 
 // checkBucket runs after every write to the state bucket. It rejects duplicate state entries, and
-// collects the resources that the bucket no longer tracks. checkCommand judges those resources
-// later, because only the command's output shows whether they were left behind on purpose.
+// collects the AWS resources that no file in the bucket tracks any more. checkCommand judges those
+// resources later, because only the command's output shows whether they were left behind on
+// purpose.
 func (w *world) checkBucket() {
 	for _, r := range w.cloud.resources {
 		if ids := w.bucket.current(r); len(ids) > 1 && !w.adoptedByName(r) && w.bucket.deletable(r) {

@@ -60,7 +60,8 @@ var notFoundCodes = map[string]string{
 	streamType:    "ResourceNotFoundException",
 }
 
-// with runs an operation on an existing resource.
+// with calls operation on the resource with the given type and ID, or returns the service's
+// not-found error.
 func (c *cloud) with(typ, id string, operation func(*resource) (any, error)) (any, error) {
 	if r := c.visible(typ, id); r != nil {
 		return operation(r)

@@ -32,9 +32,9 @@ func (s Await) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 	if row.Unready {
 		deferred = driver.PutApart(restype.FixedProperties(x.router, row.ResourceType, row.Properties))
 	}
-	// Some immutable properties are set by separate API calls after the wait. Take their values
-	// from the template, because state may mask them. The values are the same, because the plan
-	// would replace the resource if they had changed.
+	// Some immutable properties are set by separate API calls once the resource has stabilized.
+	// Take their values from the template, because state may mask them. The values are the same,
+	// because the plan would replace the resource if they had changed.
 	if deferred != nil {
 		resolved, err := x.cloud.Scope().ResolvedProperties(ctx, id)
 		if err != nil {

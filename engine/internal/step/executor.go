@@ -37,7 +37,8 @@ type Outcome struct {
 	Recorded bool
 	// Unreverted describes the changes that a Revert could not undo.
 	Unreverted []string
-	// Found is the step that completes a Create which failed but produced a resource.
+	// Found is set if a Create failed but its resource turned out to exist. It is the step that
+	// adopts that resource, and the caller must apply it.
 	Found *Adopt
 }
 

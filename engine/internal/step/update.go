@@ -122,8 +122,8 @@ func (s Update) request(x *Executor) *provider.Request {
 
 // send calls the provider's Update. An update that completes an unfinished create also removes the
 // properties that the create requested and the app has since dropped. If AWS rejects the update,
-// send retries without those removals, because the value that made the create fail may be rejected
-// in a removal too.
+// send retries without those removals, because an invalid value that made the create fail may also
+// make the request to remove that value fail.
 func (s Update) send(ctx context.Context, x *Executor, call permit, req *provider.Request) (provider.Updated, error) {
 	p := rollout.Wrap(x.updater(s.detectingDeletion(x, call)), s.Row.UpdatePolicy)
 	updated, refusal := call.update(ctx, p, req)
@@ -171,7 +171,8 @@ func (s Update) finish(ctx context.Context, x *Executor, updated provider.Update
 		x.savePassword(ctx, s.Definition)
 	}
 	x.report.Unawaited(id, typ, now.PhysicalID, updated.Unsettled)
-	// A provider that finds a NoEcho value unchanged writes nothing, which leaves nothing to roll back.
+	// Add the update to the rollback journal unless it changed nothing. That happens if the
+	// provider finds that AWS already has the NoEcho value, and so sends no write.
 	if mayHaveChanged || !staterow.HasMasks(old) || !staterow.SameDeclaration(old, x.inventory.Row(id)) {
 		x.inventory.Apply(inventory.Completed{Op: op})
 	}

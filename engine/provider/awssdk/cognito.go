@@ -303,8 +303,8 @@ func clientName(r *provider.Request) string {
 	return cmp.Or(text(r.Properties, "ClientName"), generated)
 }
 
-// A client is identified by pool|client. Its secret, if it has one, is read on demand and not
-// stored in state.
+// A user pool client is identified by pool|client. Its secret, if it has one, is read on demand and
+// not stored in state.
 func userPoolClient() provider.Resource {
 	read := func(ctx context.Context, r *provider.Request) (*types.UserPoolClientType, error) {
 		pool, id, _ := strings.Cut(r.PhysicalID, "|")
@@ -367,7 +367,7 @@ var (
 	updateDomainInput = provider.Bind[cognito.UpdateUserPoolDomainInput]()
 )
 
-// A domain is identified by pool|domain. Its name is unique within the region.
+// A user pool domain is identified by pool|domain. Its name is unique within the region.
 func userPoolDomain() provider.Resource {
 	describe := func(ctx context.Context, r *provider.Request) (*types.DomainDescriptionType, error) {
 		out, err := cognitoClient(r.Session).DescribeUserPoolDomain(ctx, &cognito.DescribeUserPoolDomainInput{Domain: aws.String(text(r.Properties, "Domain"))})

@@ -22,8 +22,8 @@ import (
 type exchange struct {
 	typ, id, before, after string
 	rollback, unsure       bool
-	// corrected sets [provider.Request.CorrectedRemovals], which resets more of the removed
-	// properties, as CloudFormation does.
+	// corrected sets [provider.Request.CorrectedRemovals]. Certain properties are then reset when
+	// the template drops them, as in CloudFormation, instead of keeping their values.
 	corrected bool
 	wait      provider.WaitMode
 	// responses holds the SDK's output structs as JSON, even for services whose protocol is XML.

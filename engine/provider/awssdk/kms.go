@@ -196,7 +196,7 @@ var (
 	updateKeyAliasInput = provider.Bind[kms.UpdateAliasInput](provider.ID("AliasName"))
 )
 
-// A key's alias is identified by its name.
+// A KMS alias is identified by its alias name.
 func keyAlias() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::KMS::Alias",

@@ -245,7 +245,7 @@ func generateSecret(ctx context.Context, r *provider.Request) (*string, error) {
 
 var putSecretPolicyInput = provider.Bind[secretsmanager.PutResourcePolicyInput]()
 
-// A secret has one policy, which is identified by the secret's ARN.
+// A secret has one resource policy, which is identified by the secret's ARN.
 func secretPolicy() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::SecretsManager::ResourcePolicy",

@@ -206,7 +206,7 @@ func TestNextRunReadsResponseAfterInterruption(t *testing.T) {
 		if w.objects() != 1 || open.Sent != w.sent[0] {
 			w.t.Errorf("want the object kept and the request told as announced: %d objects, %+v, %+v", w.objects(), open.Sent, w.sent)
 		}
-		// The next run picks up the late answer.
+		// The next run reads the response that the handler sends after the interruption.
 		r.Draining = nil
 		made, err := p.Settle(w.t.Context(), r, open.Request, open.Sent)
 		if err != nil || made.PhysicalID != "made-1" {

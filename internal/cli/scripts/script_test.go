@@ -380,7 +380,8 @@ func copyOutput(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Setenv(args[1], entries(ts.ReadFile(ts.Getenv("GITHUB_OUTPUT")))[args[0]])
 }
 
-// A script that needs a tool is in the integration tier, or is skipped without it.
+// A test script that runs an external program, such as docker or git, must either run only with the
+// integration tests or skip itself if the program is missing.
 func TestScriptsDeclareRequiredTools(t *testing.T) {
 	scripts, err := filepath.Glob("testdata/script/*.txt")
 	if err != nil || len(scripts) == 0 {

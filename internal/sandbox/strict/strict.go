@@ -57,8 +57,9 @@ type Layer struct {
 	children map[parent]map[string]bool
 }
 
-// A parent identifies one resource under one conflict or quota rule, such as a bucket whose
-// settings are being written.
+// A parent is the key under which one rule tracks concurrent writes to a resource, or the
+// resource's quota usage. An example of such a resource is a bucket whose settings are being
+// written.
 type parent struct {
 	row          operations
 	region, name string

@@ -59,7 +59,9 @@ func TestRerunDeletesStateFilesThatDestroyOrRollbackFailedToDelete(t *testing.T)
 			})
 		}
 		if command == "rollback" {
-			continue // a rollback cannot run without a journal
+			// Skip the next case, because its stack has no rollback journal and so cannot be rolled
+			// back.
+			continue
 		}
 		t.Run(command+" of a stack that has other objects but no state file", func(t *testing.T) {
 			e, cloud := enginetest.NewEngine(t)

@@ -71,7 +71,7 @@ func TestRunResultIsWrittenAsStepOutputs(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	others := []string{"comment-url", "plan-file", "stacks", "waves", "matrix", "assembly", "drifted"} // SetRun does not write these
+	others := []string{"comment-url", "plan-file", "stacks", "waves", "matrix", "assembly", "drifted"} // outputs that SetRun does not write
 	for _, o := range Outputs() {
 		if _, written := got[o.Name]; !written && !slices.Contains(others, o.Name) {
 			t.Errorf("%s is documented and not written", o.Name)

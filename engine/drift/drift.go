@@ -306,8 +306,8 @@ func (c *comparer) object(shape *schema.Property, at place, want, is *value.Obje
 			continue
 		}
 		if c.observed && at.schema == "" && c.declared.Has(name) {
-			// The observed baseline lacks this declared property. compare checks it against the
-			// template afterwards.
+			// The template declares this property, but the drift baseline that was read from AWS
+			// lacks it. The compare function checks it against the template afterwards.
 			continue
 		}
 		if c.observed || at.schema != "" && whole && !defaultMember(at, is, name) {
@@ -466,8 +466,8 @@ func (c *comparer) tags(at place, want, is []any) {
 		}
 	}
 	if !c.observed && at.named(settings...) {
-		// This list holds settings in the form of tags, such as LoadBalancerAttributes. Its
-		// additional keys are defaults that AWS added.
+		// This list holds settings in the form of tags, such as LoadBalancerAttributes. The keys
+		// that the template does not declare are defaults that AWS added.
 		return
 	}
 	for _, t := range is {

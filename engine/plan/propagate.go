@@ -33,7 +33,8 @@ func (c *computation) propagate() {
 	}
 }
 
-// propagateFrom adds the changes to r that producer's change causes, and reports whether r changed.
+// propagateFrom adds to r the property changes that follow from the change to producer, a resource
+// that r refers to. It reports whether r changed.
 func (r *row) propagateFrom(producer *row) bool {
 	changed := false
 	written := r.want.Written

@@ -32,7 +32,7 @@ func ExampleResource() {
 		Gone:   []string{"AWS.SimpleQueueService.NonExistentQueue"},
 	}
 
-	// Coverage is computed from the definition.
+	// Coverage works out from the definition above which properties the provider handles.
 	typ, _ := schema.Lookup(queue.Type)
 	fmt.Println(queue.Coverage(typ).Handled)
 	// Output: [DelaySeconds QueueName RedrivePolicy Tags]

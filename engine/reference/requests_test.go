@@ -81,8 +81,9 @@ func TestSecretIsReadWithReferencedVersionStageAndRegion(t *testing.T) {
 	}
 }
 
-// A parameter's version is sent with its name. Plain decrypts nothing, and returns nothing for a
-// secret or an unknown type.
+// The version in a reference such as /name:3 is sent as part of the SSM parameter's name. The Plain
+// method, which planning uses, decrypts nothing and returns no value for a SecureString or an
+// unknown parameter type.
 func TestPlanningDoesNotDecryptSSMParameters(t *testing.T) {
 	for kind, plain := range map[string]bool{"String": true, "StringList": true, "SecureString": false, "": false, "Newer": false} {
 		a := &answerer{contentType: "application/x-amz-json-1.1", body: `{"Parameter": {"Type": "` + kind + `", "Value": "text"}}`}

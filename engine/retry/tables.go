@@ -154,7 +154,7 @@ var handlerCodes = map[string]Class{
 	"NetworkFailure":       Transient,
 	"ServiceTimeout":       Transient,
 	// A delete is retried after NotStabilized. For a create or update, package cloudcontrol marks
-	// the error as terminal, unless it may be a replay of an earlier run's failure.
+	// the error as terminal, unless AWS may only be replaying an earlier run's failure.
 	"NotStabilized":        Transient,
 	"ResourceConflict":     Transient,
 	"AlreadyExists":        Collision,

@@ -141,7 +141,7 @@ func (s *Store) warnOnce(kind, text string) {
 // Bucket returns the bucket's name.
 func (s *Store) Bucket() string { return s.bucket }
 
-// Prefix returns the prefix of the stacks' keys.
+// Prefix returns the S3 key prefix under which the stacks' state is stored.
 func (s *Store) Prefix() string { return s.prefix }
 
 // Region returns the bucket's region; see Located.

@@ -148,7 +148,7 @@ func (e *RegionError) Remedy() string {
 // A RequestError is any other failed request on the bucket.
 type RequestError struct {
 	Bucket, Key string
-	Doing       string // read, write, delete, list
+	Doing       string // the failed action: read, write, delete or list
 	Err         error
 }
 

@@ -180,7 +180,8 @@ func TestExportsIndexUpdateReplacesOnlyTheExportsOfOneStack(t *testing.T) {
 	want(map[string][]any{"vpc": {`"v"`, "Net"}})
 }
 
-// A prefetched index is read again only after a conflict, or for a destroyed stack.
+// A prefetched exports index is read again only after a conflicting write, or when a destroyed
+// stack's exports are removed.
 func TestPrefetchedExportsIndexIsReused(t *testing.T) {
 	const theirs = `{"indexVersion":1,"exports":{"net":{"value":1,"producerStack":"Net","producerRegion":"eu-west-1"}}}`
 	for name, tt := range map[string]struct {

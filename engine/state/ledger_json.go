@@ -26,8 +26,8 @@ const (
 	settingsKey = "@settings"
 )
 
-// These words store Entry.Repeated and Entry.OwnStack in the extra "@settings" entry, because the
-// file format allows no new JSON member.
+// These words store Entry.Repeated and Entry.OwnStack in the create-token ledger's extra
+// "@settings" entry, because the file format allows no new JSON member.
 const (
 	repeatedMark = "repeated!=true"
 	ownStackMark = "ownStack!=true"
@@ -42,18 +42,23 @@ type Entry struct {
 	// latest time at which the run can have ended. It is 0 if unknown.
 	FailedAt int64
 	Called   string // the physical name, if Token is an idempotency token; "" if unknown
-	// Retain means that the resource must never be deleted, and Undo that a rollback sent the
-	// create.
+	// Retain means that the created resource must never be deleted. Undo means that the create was
+	// sent by a rollback.
 	Retain, Undo bool
-	Repeated     bool   // an earlier request for the same resource may also take effect
+	Repeated     bool   // an earlier create request for the same resource may also take effect
 	OwnStack     bool   // the create is sent through a CloudFormation stack of its own
 	Properties   string // the properties sent, as JSON; "" if unknown or not needed to find the resource
 	older        string // hashes of the IDs of similar resources that predate the create
-	clears       string // hash of the ID of the old resource that is deleted first
-	planned      string // hashes of Intent.Planned; cleared by Ledger.Sending
-	settings     string // hashes of Intent.Settings
-	members      string // Intent.Members, separated by spaces
-	Parent       string // the logical ID of the resource whose delete also deletes this one
+	// clears is a hash of the old resource's ID, in a replacement that deletes before it creates.
+	clears string
+	// planned holds hashes of [Intent.Planned], the properties that were used to search for similar
+	// existing resources. [Ledger.Sending] clears it.
+	planned  string
+	settings string // hashes of Intent.Settings
+	// members holds [Intent.Members], the elements of the resource's mutable list properties,
+	// separated by spaces.
+	members string
+	Parent  string // the logical ID of the resource whose delete also deletes this one
 
 	read *value.Object
 }
@@ -63,14 +68,14 @@ type ledgerDoc struct {
 	nonce    string
 	sent     map[string]Entry // by logical ID
 	recorded bool             // state has been saved since the ledger was created
-	// abandonedAt is the latest time at which the run that left the entries can have ended, or 0 if
-	// unknown. A resource that was created later does not come from that run.
+	// abandonedAt is the latest possible end time of the run that left entries in the ledger, or 0
+	// if unknown. A resource that was created later does not come from that run.
 	abandonedAt int64
 
 	read *value.Object
 
-	// These fields are not stored in S3. They say whether the object exists, whether to delete it,
-	// and which entries this run added.
+	// These fields are not stored in S3. They say whether create-tokens.json exists, whether to
+	// delete it, and which entries this run added.
 	exists, removed bool
 	addedByThisRun  map[string]bool
 }
@@ -152,15 +157,15 @@ func parseEntry(v any) (Entry, bool) {
 	in := reader{o, "", &problems}
 	e := Entry{Base: in.text("base"), Token: in.text("token"), FirstSentAt: in.time("firstSentAt"), FailedAt: in.time("failedAt"), read: o}
 	if o.Has("failedAt") && e.FailedAt <= 0 {
-		// Without a valid end time, the entry would let the stack adopt a resource that someone
-		// else created later.
+		// Reject the entry. Without a valid failedAt time, it would let the stack adopt a resource
+		// that someone else created after the create had failed.
 		return Entry{}, false
 	}
 	return e, len(problems) == 0 && e.Base != "" && e.Token != "" && e.FirstSentAt > 0
 }
 
-// longestEmptyLedger is the maximum size in bytes of a ledger without entries. Any ledger with an
-// entry is larger.
+// longestEmptyLedger is the maximum size in bytes of a create-token ledger without entries. Any
+// ledger with an entry is larger.
 const longestEmptyLedger = 200
 
 func (d *ledgerDoc) marshal() ([]byte, error) {
@@ -201,10 +206,10 @@ func (e Entry) object() *value.Object {
 	return w.o
 }
 
-// These prefixes store Entry.members and Entry.Parent in the extra "@settings" entry, which is
-// otherwise a list of PROPERTY=HASH words. A new key suffix is not possible, because older releases
-// would read the unknown key as a create. To those releases, the "!" makes each word an immutable
-// property that no resource has.
+// These prefixes store Entry.members and Entry.Parent in the create-token ledger's extra
+// "@settings" entry, which is otherwise a list of PROPERTY=HASH words. The fields cannot have extra
+// entries of their own, because older releases would read the unknown key as a create. To those
+// releases, the "!" makes each word an immutable property that no resource has.
 const (
 	memberPrefix = "member!="
 	parentPrefix = "parent!="

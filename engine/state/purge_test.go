@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// All versions of the state file, journal and pending operations are checked, across pages.
+// The search and the purge cover all noncurrent S3 versions of the state file, rollback journal and
+// pending operations, even if the listing has several pages.
 func TestAllNoncurrentVersionsAreSearchedAndPurged(t *testing.T) {
 	c, k := shop(t)
 	versioned(t, k.store)

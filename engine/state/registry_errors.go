@@ -35,8 +35,8 @@ func (e *RegisteredError) Remedy() string {
 		command = commandLine("cdkd-action", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.Prefix)
 	}
 	if command != "" && e.Prefix == DefaultPrefix {
-		// Name even the default prefix, because the user's configuration may select a different
-		// one.
+		// Put the state prefix in the suggested command even if it is the default, because the
+		// user's configuration may select a different prefix.
 		command += " --state-prefix " + DefaultPrefix
 	}
 	if command != "" {

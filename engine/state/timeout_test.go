@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// hangs withholds the response until end is closed. If taken is set, it applies the request first.
+// hangs returns an S3 request hook that withholds the response until end is closed. If taken is
+// set, the request takes effect first.
 func hangs(end <-chan struct{}, taken bool) func(http.ResponseWriter, *http.Request, http.Handler) {
 	return func(_ http.ResponseWriter, r *http.Request, next http.Handler) {
 		if taken {
@@ -25,7 +26,7 @@ func TestSaveIsRetriedIfTheConnectionHangs(t *testing.T) {
 	const backOff = time.Second // the SDK's maximum delay before its first retry
 	for _, tt := range []struct {
 		name  string
-		drain time.Duration // when the signal arrives, after the start; -1 for never
+		drain time.Duration // time until the run is cancelled; -1 for never
 		taken bool
 		least time.Duration
 	}{

@@ -17,7 +17,8 @@ type evaluation struct {
 
 	// preview is set for a plan: no secrets are fetched, and unknown values stay unevaluated.
 	preview bool
-	// early is set for conditions and loops, which cannot reference resources.
+	// early is set for the template's conditions and Fn::ForEach loops, which cannot reference
+	// resources.
 	early bool
 	// inRule enables the functions that only the template's Rules section may use.
 	inRule bool

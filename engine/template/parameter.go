@@ -27,7 +27,7 @@ type parameter struct {
 // A StoreWorld is a [World] that also knows the versions of SSM parameters, and which of them are
 // about to be written.
 type StoreWorld interface {
-	// Foreseen returns the value that will be written to a parameter before this template is
+	// Foreseen returns the value that will be written to an SSM parameter before this template is
 	// deployed, or ErrUnknown if that is not known yet. written is false if the parameter will not
 	// change.
 	Foreseen(name string) (text string, written bool, err error)
@@ -170,7 +170,7 @@ func (s *Scope) foreseen(name string) (text string, written bool, err error) {
 	return "", false, nil
 }
 
-// Untold reports whether v depends on a parameter that is not known yet.
+// Untold reports whether v depends on a template parameter whose value is not known yet.
 func (s *Scope) Untold(v any) bool {
 	return slices.ContainsFunc(s.Parameters(v), func(name string) bool { return s.parameters[name].unknown })
 }

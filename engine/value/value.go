@@ -159,7 +159,7 @@ func (o *Object) UnmarshalJSON(b []byte) error {
 
 // A SyntaxError gives the position of invalid JSON.
 type SyntaxError struct {
-	Offset int64 // bytes read when the fault was noticed
+	Offset int64 // bytes read when the error was detected
 	Line   int   // from 1
 	Err    error
 }

@@ -9,7 +9,7 @@ import (
 
 // BenchmarkDiffOfRenames reports the processor time of the whole command.
 func BenchmarkDiffOfRenames(b *testing.B) {
-	for _, resources := range []int{240, 500} { // each function accounts for four resources
+	for _, resources := range []int{240, 500} { // each Lambda function accounts for four resources
 		b.Run(fmt.Sprint(resources), func(b *testing.B) {
 			synthesize := func(parent string) string {
 				dir := b.TempDir()

@@ -105,7 +105,7 @@ var crashStories = []crashStory{
 // those of the destroy scenario and would be skipped as already covered.
 const deployedAgain = "destroy, then deploy"
 
-// app returns the app that the scenario must end with.
+// app returns the version of the test app that must be deployed when the scenario ends.
 func (s crashStory) app() string {
 	if s.name == "replacement" {
 		return "renewed"
@@ -138,7 +138,7 @@ func everyCase(log []sandbox.Request) (cases []crashCase) {
 type kinds struct {
 	seen map[sandbox.Fault]bool
 	ways []disturbance
-	turn int // index of the next disturbance
+	turn int // selects the fault in ways that the next case injects
 }
 
 // volatile matches the parts of a name that differ between runs.
@@ -156,8 +156,8 @@ func (k *kinds) cases(log []sandbox.Request) (cases []crashCase) {
 		about, own := strings.CutPrefix(address.ReplaceAllString(r.Resource, ""), stateBucket+"/")
 		switch {
 		case strings.HasSuffix(about, "/handover.json"):
-			// Not every run sends this request. handover.json is read only if the drift baseline is
-			// captured late.
+			// Skip this request, because not every run sends it. handover.json is read only if the
+			// drift baseline is captured late.
 			continue
 		case strings.HasSuffix(about, ".jsonl"):
 			about = ".jsonl"

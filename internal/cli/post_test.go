@@ -29,7 +29,7 @@ type dockerEngine struct {
 	running    atomic.Bool
 	log        string
 	since      string
-	unfinished bool // the log does not end, and neither does the container
+	unfinished bool // the container keeps running and its log never ends
 	code       int
 }
 
@@ -236,7 +236,7 @@ func TestPostStepLimitsBufferForUnterminatedLogLine(t *testing.T) {
 	}
 }
 
-// watched is a buffer that calls found when it contains a text.
+// watched is a buffer that calls found when it contains the text in until.
 type watched struct {
 	bytes.Buffer
 	until string
@@ -251,8 +251,8 @@ func (w *watched) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// The post step applies the add-mask commands that the runner missed, without printing their
-// arguments.
+// When the post step replays the main step's container log, it applies the add-mask commands that
+// the runner missed, without printing their arguments.
 func TestPostStepMasksSecretsInContainerLog(t *testing.T) {
 	var out bytes.Buffer
 	surface := ci.New([]string{"GITHUB_ACTIONS=true"}, &out, io.Discard)

@@ -81,7 +81,8 @@ func TestExampleWorkflowsGrantMinimumPermissions(t *testing.T) {
 				for scope := range granted {
 					needed[scope] = needed[scope] || slices.Contains(neededByOtherActions, scope) || refused(w.run(workflow, u, granted.Lowered(scope)))
 				}
-				// A fork's token is always read-only, so its report goes to the summary.
+				// A pull request from a fork always gets a read-only token, so a denial is expected
+				// and the report goes to the job summary.
 				if output := w.run(workflow, u, granted); refused(output) != u.fork {
 					t.Errorf("got %s on %s, refused %t; want a denial only for a fork:\n%s", u.job, u.event, refused(output), output)
 				}
@@ -150,7 +151,8 @@ func newWorkflowWorld(t *testing.T) *workflowWorld {
 	return w
 }
 
-// review posts the plan comment that a deploy must match.
+// review runs diff on the pull request, which posts the plan comment that a later deploy must
+// match.
 func (w *workflowWorld) review() {
 	w.t.Helper()
 	diff := map[string]string{"command": "diff", "app": "cdk.out", "all": "true", "state-bucket": "my-cdk-state"}
@@ -207,7 +209,7 @@ func (w *workflowWorld) run(workflow *githubtest.Workflow, u use, granted github
 	return ""
 }
 
-// start runs the program as a step with these inputs, and returns its output.
+// start runs the program as a workflow step with the given inputs, and returns its output.
 func (w *workflowWorld) start(with map[string]string, event string, fork bool, granted githubtest.Permissions) string {
 	w.t.Helper()
 	const token = "ghs_of-the-job"

@@ -78,7 +78,8 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// meshEngine returns an engine and diff options for a mesh app.
+// meshEngine returns an engine and diff options for a [mesh] app, which has n resources that refer
+// to each other.
 func meshEngine(b testing.TB, n int, recorded bool) (*engine.Engine, engine.DiffOptions) {
 	b.Helper()
 	m := mesh{resources: n, recorded: recorded}

@@ -138,11 +138,11 @@ type Type struct {
 	// Resend is set if the create is safe to repeat. It explains why repeating it cannot produce a
 	// duplicate.
 	Resend string
-	// Unfindable explains why the resource cannot be identified, for a type whose create is not
-	// safe to repeat either.
+	// Unfindable explains why the resource cannot be identified after the response to its create
+	// was lost. It is for types whose create is not safe to repeat either.
 	Unfindable string
 	// LookupDenialHint tells the user why a lookup by name may be denied even with the right
-	// permissions.
+	// permissions. For example, S3 denies access if another account owns the bucket name.
 	LookupDenialHint string
 
 	// Relationships and side effects.
@@ -189,8 +189,8 @@ type Type struct {
 	// Timeouts are the minimum time limits for Cloud Control operations. The schema's timeout may
 	// extend them.
 	Timeouts Timeouts
-	// LingersWith is text in the error with which AWS rejects a delete that will succeed hours
-	// later.
+	// LingersWith is part of the error message with which AWS rejects a delete that will succeed
+	// hours later, such as "replicated function" for Lambda@Edge.
 	LingersWith string
 	// LookupConcurrency, if set, lowers the limit on concurrent lookups by name.
 	LookupConcurrency int
@@ -357,6 +357,9 @@ type Defect int
 
 // The degrees of Defect.
 const (
-	Inferior Defect = iota + 1 // resources switch if the SDK provider handles all their properties
-	Broken                     // resources always switch to the SDK provider
+	// Inferior switches a resource from Cloud Control to the SDK provider if that provider handles
+	// all of its properties.
+	Inferior Defect = iota + 1
+	// Broken always switches a resource from Cloud Control to the SDK provider.
+	Broken
 )

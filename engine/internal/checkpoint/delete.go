@@ -68,7 +68,9 @@ func (s *Stack) AbandonFirstDeploy() {
 	defer cancel()
 	s.Ledger.Settle(ctx)
 	_ = s.State.Discard()
-	switch saved := s.State.Written() != nil; { // state may exist, because references to other stacks' exports are saved before any resource
+	// A state file may already exist, because references to other stacks' exports are saved before
+	// any resource.
+	switch saved := s.State.Written() != nil; {
 	case saved && s.Vacant(ctx, true):
 		s.site.warnIf(s.Delete(ctx, nil, nil))
 	case !saved && s.Parent == nil:
@@ -80,8 +82,8 @@ func (s *Stack) AbandonFirstDeploy() {
 // back. An empty state file is kept while any operation has an unknown outcome. Deleting it would
 // discard the record of that operation, and the next deploy could create a duplicate resource.
 func (s *Stack) Vacant(ctx context.Context, initial bool) bool {
-	// Deleting state also deletes the journal, which is the only record of a resource that a failed
-	// create left behind.
+	// Deleting state also deletes the rollback journal, which is the only record of a resource that
+	// a failed create left behind.
 	if !initial || !s.empty() || slices.ContainsFunc(s.Inventory.Failed(), staterow.IsPartialCreate) {
 		return false
 	}

@@ -140,7 +140,8 @@ func (c *cleanup) removedBatch(ctx context.Context, tied []inventory.Instance) (
 	}
 	if removals = append(removals, c.withNested(tied)...); len(removals) > 0 {
 		l.remnants.deleteCustom(ctx)
-		// ids omits the replaced resources, because the pending file already lists them.
+		// ids omits the replaced resources, because pending.json already lists them as awaiting
+		// deletion.
 		l.stack.Pending.WriteAheadDeletes(ctx, ids, leaving)
 		c.started = true
 	}

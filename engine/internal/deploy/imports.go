@@ -89,7 +89,8 @@ func (w *importWatch) stop() {
 // confirm returns nil once the new imports are saved and still exported.
 func (w *importWatch) confirm() error {
 	if cp := w.checkpoint; len(w.imports) > 0 && !w.savedIn(cp.State.Written()) {
-		// The save that watchImports started may have failed, and is not retried automatically.
+		// Save the new imports again. The save that watchImports started may have failed, and is
+		// not retried automatically.
 		cp.Commit()
 		if err := cp.State.FlushOrFail(); err != nil {
 			return err
@@ -111,7 +112,8 @@ func (w *importWatch) verify(ctx context.Context) error {
 	for _, i := range w.imports {
 		producer := cp.Run.Store.Stack(i.SourceStack, i.SourceRegion)
 		if producer.Top() == cp.Objects.Top() && i.SourceRegion == cp.Target.Region {
-			// Both stacks belong to the same top-level stack, which this run has locked.
+			// No check is needed, because the importing and exporting stacks belong to the same
+			// top-level stack, which this run has locked.
 			continue
 		}
 		withdrawn := &WithdrawnError{Stack: cp.Target.Name, Region: cp.Target.Region, Producer: i.SourceStack, Export: i.ExportName}
@@ -129,8 +131,8 @@ func (w *importWatch) verify(ctx context.Context) error {
 			return withdrawn
 		}
 		if !value.Equal(record.Outputs.Value(i.ExportName), w.evaluator.ImportedValue(i)) {
-			// The outdated value may have come from a stale exports index. Refresh the index for
-			// the next run.
+			// The value that this stack imported is outdated, and may have come from a stale
+			// exports index. Refresh the index for the next run.
 			if err := checkpoint.IndexExports(ctx, cp.Run.Store, state.Ref{Stack: i.SourceStack, Region: i.SourceRegion}, record); err != nil {
 				cp.Report.Warn("%v", err)
 			}
@@ -144,7 +146,8 @@ func (w *importWatch) verify(ctx context.Context) error {
 // errCrossing means that two runs would wait for each other.
 var errCrossing = errors.New("each stack removes exports that the other may import")
 
-// awaitProducer waits while the producer's lock announces changes to its exports.
+// awaitProducer waits while the lock of the exporting stack, producer, says that a run is changing
+// that stack's exports.
 func (w *importWatch) awaitProducer(ctx context.Context, producer *state.Stack) error {
 	holders := []*state.Stack{producer}
 	if top := producer.Top(); top != producer.Name {

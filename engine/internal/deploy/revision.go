@@ -40,9 +40,9 @@ func CheckStacks(ctx context.Context, env *run.Env, selection app.Selection) err
 }
 
 // checkEarly runs Revision.MayFollow and Config.CheckStack on all stacks, before any macro, asset
-// build or move. Both run again under each stack's lock. The early check is therefore skipped if
-// MayFollow is unset, as it is outside a workflow, unless one stack's refusal has to stop the
-// others.
+// build or move. Both checks run again under each stack's lock. The early check is therefore made
+// only if MayFollow is set, which it never is outside a workflow, or if one stack's refusal has to
+// stop the other stacks.
 func checkEarly(ctx context.Context, env *run.Env, stacks *app.Stacks, opt DeployOptions) error {
 	stopsOthers := env.Config.CheckStack != nil && opt.StopAllOnRefusal && len(stacks.Targets()) > 1
 	if opt.DryRun || opt.Revision.MayFollow == nil && !stopsOthers {
@@ -105,7 +105,8 @@ func (d *deployer) openDeployment(ctx context.Context) (*deployment, error) {
 	return &deployment{s, record, entry}, revision.check(ctx, s.target.Name, record)
 }
 
-// start records the deploy before its first change.
+// start writes this deploy's entry to the stack's deployment record, before the deploy's first
+// change.
 func (d *deployment) start(ctx context.Context, changes bool) error {
 	if d == nil || !changes && d.entry.Commit == "" {
 		// The deploy has no changes and its commit is unknown. It needs no entry, because the stack
@@ -116,7 +117,8 @@ func (d *deployment) start(ctx context.Context, changes bool) error {
 	if !changes {
 		return nil
 	}
-	// Denied access does not stop the deploy. [deployment.finish] writes again and warns of it.
+	// The deploy continues if S3 denies this write. [deployment.finish] tries the write again, and
+	// warns if it is denied.
 	if err := d.write(ctx); !run.Is[*state.AccessError](err) {
 		return err
 	}
@@ -155,7 +157,8 @@ func (d *deployment) write(ctx context.Context) error {
 	return d.stack.checkpoint.WriteDeployments(ctx, record)
 }
 
-// logMoves adds the moves that involve the stack to its history.
+// logMoves records in the stack's history the resources that were moved into, out of or within the
+// stack.
 func (s *stack) logMoves(moves []plan.Move) {
 	var ids []string
 	for _, m := range moves {

@@ -118,8 +118,8 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	case cause == OnLiveRollback && (!in.holdsData() || !plan.RemovalNeedsConsent(typ)):
 		return Disposition(in, OnRollback, consent)
 	case cause == OnLiveRollback:
-		// This resource is a replacement that the rollback is undoing. It cannot stay in the stack,
-		// because the original needs the logical ID back, so it is retained.
+		// This resource is a replacement that the rollback is undoing. The original resource needs
+		// the logical ID back, so the replacement leaves the stack but is retained in AWS.
 		if in.Role == Deposed {
 			v.action, v.Policy = Retain, "Retain"
 		}
@@ -129,8 +129,8 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	case cause == OnEmptyReplacement:
 		return in.decideSwitchToEmptyStore(OnReplace, plan.ConsentToReplace, consent)
 	case cause == OnFailedCreate && (v.Policy != "Retain" || !in.holdsData()):
-		// If the failed resource stayed, it would block the next attempt to create it. No snapshot
-		// can be taken of it.
+		// Delete the failed resource, because it would block the next attempt to create it. No
+		// snapshot can be taken of such a resource.
 		v.action = Delete
 		return v
 	case cause == OnRevert:

@@ -72,8 +72,8 @@ func inUseBy(record *state.Record, candidates []string, logicalID string, row *s
 		slices.ContainsFunc(record.Orphans, func(o state.Orphan) bool { return in.is(o.LogicalID, o.State) })
 }
 
-// InUse reports whether the given resource is in the stack's current state, as a resource or an
-// orphan.
+// InUse reports whether the given resource is in the stack's current state, either as a managed
+// resource or as an orphan, a resource that a rollback kept.
 func (v *Inventory) InUse(logicalID string, row *state.Resource) bool {
 	v.mu.RLock()
 	defer v.mu.RUnlock()

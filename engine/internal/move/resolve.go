@@ -15,7 +15,7 @@ import (
 
 const nestedStackType = "AWS::CloudFormation::Stack"
 
-// An Error explains why an entry cannot be applied.
+// An Error explains why an entry of the mapping file cannot be applied.
 type Error struct {
 	Entry
 	Reason, Next string
@@ -106,8 +106,8 @@ func Resolve(app App, records Records) (*Edit, error) {
 		case entry.From == entry.To:
 			continue // the mapping entries lead back to where the resource already is
 		case app.Types[entry.To] == "" && slices.ContainsFunc([]plan.Location{entry.From, entry.To}, app.Deletions.Contains):
-			// The resource was removed from the app, and put on the delete list, before this
-			// environment applied the move.
+			// The resource was removed from the app, and put on the mapping file's "delete" list,
+			// before this environment applied the move.
 			continue
 		case app.Types[entry.From] == "":
 		case app.Types[entry.To] == "":
@@ -181,7 +181,9 @@ func (e *Edit) addNestedStacks(app App, entry Entry, stack string) error {
 func (e *Edit) checkAbsent(app App, absent []Entry) error {
 	for _, entry := range absent {
 		if e.After.row(entry.To) != nil {
-			continue // another entry of the same chain has moved the resource here
+			// The entry is part of a chain (A to B, B to C), and another entry of that chain has
+			// already moved the resource to this destination.
+			continue
 		}
 		for _, l := range e.After.locations() {
 			if l.Stack == entry.From.Stack && app.Types[l] == "" && !app.Deletions.Contains(l) && e.After.row(l).ResourceType == app.Types[entry.To] {

@@ -19,7 +19,8 @@ var hashed = strings.NewReplacer(
 	"%a", "0123ABCD"+strings.Repeat("a1", 8), "%b", "0123ABCD"+strings.Repeat("b2", 8),
 ).Replace
 
-// In each case, the resource Old is also renamed to New.
+// Every case also renames a second resource from Old to New, so that the resource under test can
+// refer to a renamed resource.
 func TestNewVersionOfAResourceIsNotTreatedAsARename(t *testing.T) {
 	const (
 		version, deployment, instance = "AWS::Lambda::Version", "AWS::ApiGateway::Deployment", "AWS::EC2::Instance"

@@ -102,8 +102,8 @@ func (f *Finder) evaluate(ctx context.Context, r *template.Resource) (known *val
 			}
 		}
 	}
-	// Fall back to the literal strings. Evaluation can fail for lack of parameter values, because a
-	// destroy does not require them.
+	// The template could not be evaluated, so use only the properties that are literal strings.
+	// Evaluation can fail for lack of parameter values, because a destroy does not require them.
 	known = &value.Object{}
 	for name, v := range r.Properties.All() {
 		if text, ok := v.(string); ok {
@@ -168,9 +168,9 @@ func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c reb
 	case res.Lookup != nil && req.Name != "":
 		v, err = f.findByNameAndTag(ctx, driver, req)
 	}
-	// Finding nothing is conclusive only if the search used the right name and parent. If those
-	// came from the template, they may be wrong when the logical ID has since been removed or now
-	// describes a different resource.
+	// Finding nothing is conclusive only if the search used the right name and parent resource. If
+	// these values came from the template, they may be wrong when the logical ID has since been
+	// removed or now describes a different resource.
 	conclusive := c.exact || c.declared && req.LogicalID == c.key || (res.Name == "" || c.entry.Called != "") && len(needed) == 0
 	if v.Status != Ours && !conclusive {
 		v.Status = Unknown
@@ -188,8 +188,8 @@ func (f *Finder) findByNameAndTag(ctx context.Context, driver *provider.Driver, 
 	case held.Tags[provider.OwnerTagKey] == req.OwnerTag:
 		return verdictOf(held.PhysicalID, ByName, nil)
 	case !driver.Resource().Tags.AtCreate && !f.accountsFor(req, held.PhysicalID):
-		// This type is tagged by a second call, and the earlier run may have ended before that
-		// call.
+		// The missing ownership tag proves nothing. This type is tagged by a second call after the
+		// create, and the earlier run may have ended before that call.
 		return Verdict{}, unproven(held.PhysicalID)
 	}
 	return Verdict{Status: Foreign}, nil
@@ -197,8 +197,8 @@ func (f *Finder) findByNameAndTag(ctx context.Context, driver *provider.Driver, 
 
 // findByKey searches by the identifying properties that a create was sent with, such as a route's
 // table and destination. A match counts as the create's result only if the stack owns the parent
-// resource. Under any other parent, the match may be a resource that is now declared in some other
-// way.
+// resource. If the stack does not own the parent, the match may be a resource that is now declared
+// in some other way.
 func (f *Finder) findByKey(ctx context.Context, driver *provider.Driver, c rebuiltCreate) (Verdict, error) {
 	v, err := f.match(ctx, driver, c.req, f.entryWindow(ctx, c.entry))
 	if v.Status != Ours {

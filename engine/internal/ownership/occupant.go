@@ -48,8 +48,8 @@ func (p *Prover) PredictOverwrite(ctx context.Context, c *plan.Change, warn bool
 
 type slotCheck struct {
 	*Prover
-	// planning means that the check runs during planning, when property values may be unresolved
-	// and existing content need not be saved for a rollback.
+	// planning means that the check runs during planning. Property values may then be unresolved,
+	// and the resource that would be overwritten need not be saved for a rollback.
 	planning bool
 	warn     func(format string, args ...any)
 }
@@ -84,11 +84,12 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 			continue
 		}
 		// If the resource is attached to something outside the stack, such as a shared role,
-		// another deployment of this app would write the same generated name and content there.
-		// Neither proves ownership then.
+		// another deployment of this app would write the same generated name and content there. In
+		// that case, neither a matching name nor matching content proves that this stack owns the
+		// resource.
 		shared := facts.Exclusive && p.RejectsAdoption() && !p.stackOrParentHasHost(s)
-		// If own is true, any existing content counts as this stack's. It is then read only so that
-		// a rollback can restore it.
+		// If own is true, any resource that the change would overwrite counts as this stack's. That
+		// resource is then read only in order to let a rollback restore it.
 		own := generated && !shared || resumed
 		if own && p.planning {
 			continue
@@ -103,9 +104,9 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		case run.Cancelled(err), provider.Ambiguous(err) && facts.Exclusive && !p.planning && !own:
 			return o, err
 		case err != nil:
-			// During planning, do not warn if the attachment is on one of the stack's own
-			// resources. The IAM role for plans may be allowed to read only attachments on
-			// resources outside the stack.
+			// During planning, do not warn if the unreadable resource, such as a bucket policy, is
+			// attached to one of the stack's own resources. The IAM role for plans may be allowed
+			// to read only attachments on resources outside the stack.
 			if !own && (!p.planning || !p.hasHost(s)) {
 				p.warn("%s (%s): could not check whether it overwrites an existing resource %s: %v", c.LogicalID, c.Type, s, err)
 			}
@@ -115,8 +116,9 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		adds := slices.ContainsFunc(properties.Keys(), func(name string) bool {
 			return !found.Has(name) && !s.key.Has(name) && !slices.Contains(driver.Resource().PutOn, name)
 		})
-		// Save the existing content for a rollback. That is needed even if the change only adds a
-		// setting, which is not a conflict but must be undone.
+		// Save the properties of the resource that will be overwritten, for a rollback. That is
+		// needed even if the change only adds a setting, which is not a conflict but must be
+		// undone.
 		if differs || adds {
 			row.Observed = p.Cloud.Redact(found)
 		}
@@ -155,11 +157,12 @@ func (p *Prover) tracksSlot(s slot) bool {
 }
 
 // sentEarlier reports whether an earlier run's create, whose result is not in state, may have
-// written to the place s.
+// written to the place s, such as a bucket's policy.
 func (p *Prover) sentEarlier(s slot) bool {
 	for _, entry := range p.Stack.Inventory.EarlierCreates() {
 		// If the create-token ledger has no properties for a create, the create may never have been
-		// sent. It then counts only if s is on one of the stack's own resources.
+		// sent. Such a create counts only if the place s, such as a bucket's policy, belongs to one
+		// of the stack's own resources.
 		if sent := SentProperties(entry); entry.Type() == s.typ && (sent == nil && p.hasHost(s) || sent != nil && s.heldBy(staterow.New(s.typ, "", sent))) {
 			return true
 		}
@@ -203,7 +206,9 @@ func sameContent(driver *provider.Driver, wanted, found *value.Object) bool {
 // returns an error if not. certain is false if the outcome depends on values that a plan does not
 // know.
 func (p slotCheck) checkOverwrite(ctx context.Context, c *plan.Change, s slot, differs, certain bool) error {
-	retained, _ := p.Stack.Objects.RetainedResources(ctx) // if the list is unreadable, no resource counts as retained
+	// The error is ignored: if the list of retained resources is unreadable, no resource counts as
+	// retained.
+	retained, _ := p.Stack.Objects.RetainedResources(ctx)
 	if slices.ContainsFunc(retained, func(k state.Kept) bool { return k.ResourceType == s.typ && k.PhysicalID == s.id() }) {
 		return nil
 	}

@@ -25,8 +25,8 @@ func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.
 	switch {
 	case p.Intents.Resumes(c):
 		return p.findResumed(ctx, c, req, entry)
-	// The create itself adopts an existing resource with its generated name. The resource is
-	// therefore returned only if no update can make it match the template.
+	// If a resource with the generated name exists, the create step adopts it without help.
+	// FindEarlier therefore returns that resource only if no update can make it match the template.
 	case p.Names.Checked(c.LogicalID):
 		if !p.Names.Reclaims(c.LogicalID) || entry.Type() != c.Type || req.OwnerTag == "" {
 			return "", nil
@@ -53,8 +53,9 @@ func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.
 // findResumed searches by ownership tag for the resource that an earlier run's Cloud Control create
 // produced.
 func (p *Prover) findResumed(ctx context.Context, c *plan.Change, req *provider.Request, entry state.Entry) (physicalID string, err error) {
-	// The properties have changed, so Cloud Control would reject the earlier token. Only the tag
-	// can identify the resource, so wait for running creates.
+	// The properties have changed since the earlier create, so Cloud Control would reject its
+	// client token. Only the ownership tag can identify the resource, so also wait for creates that
+	// are still in progress.
 	if entry.SentOtherwise(p.Intents.Settings(c)) {
 		var v Verdict
 		v, err = p.Finder.awaitTagged(ctx, req)
@@ -66,8 +67,8 @@ func (p *Prover) findResumed(ctx context.Context, c *plan.Change, req *provider.
 	case run.Cancelled(err):
 		return "", err
 	case err != nil:
-		// A failed search is harmless, because resending the create with its token also returns the
-		// resource.
+		// A failed search is harmless, because resending the create with its client token also
+		// returns the resource.
 		return "", nil
 	}
 	return physicalID, nil
@@ -82,8 +83,8 @@ func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.R
 	asSent.Properties = unmask(sent, req.Properties)
 	if !value.Equal(f.Identity(driver, sent), f.Identity(driver, resolved.Stored.(*value.Object))) {
 		// The identifying properties have changed, so the earlier create was for a different
-		// resource. The cleanup phase deletes that resource. If it has the unique key that this
-		// create needs, it is adopted instead.
+		// resource. The deploy's cleanup phase deletes that resource, unless it has the unique key
+		// that this create needs. In that case it is adopted.
 		if !driver.Resource().Idempotent {
 			id, err := driver.Find(ctx, req)
 			earlier, _ := driver.Find(ctx, &asSent)
@@ -97,32 +98,33 @@ func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.R
 	return f.BeforeResend(ctx, &asSent, entry)
 }
 
-// resultOf searches once for the resource that a create-token ledger entry's create produced. It
-// returns the physical ID, or "".
+// resultOf searches once for the resource that an earlier create produced. entry is that create's
+// record in the create-token ledger. It returns the physical ID, or "".
 func (f *Finder) resultOf(ctx context.Context, req *provider.Request, entry state.Entry) (string, error) {
 	driver, resendable := f.cloud.Router().Driver(req.Type), restype.ResendReason(req.Type) != ""
 	if resendable && driver.Resource().Candidates == nil {
 		return "", nil
 	}
 	v, err := f.match(ctx, driver, req, f.entryWindow(ctx, entry))
-	// An API Gateway deployment that no stage uses is harmless, so the user is warned about it and
-	// a new one is created.
+	// An API Gateway deployment left by the earlier create is not adopted. A deployment that no
+	// stage uses is harmless, so the user is warned about it and a new one is created.
 	if req.Type == restype.RestDeployment {
 		if v.Status == Ours {
 			f.noteUnmatched(req, v.PhysicalID)
 		}
 		return "", nil
 	}
-	// The earlier run recorded which matching resources already existed, but it searched with
-	// different properties. This match may therefore be older than its create.
+	// Before its create, the earlier run recorded which similar resources already existed, but it
+	// searched with different properties and may have missed this one. The resource may therefore
+	// predate that create.
 	if v.Status == Ours && entry.PlannedOtherwise(req.Properties) {
 		err = unproven(v.PhysicalID)
 	}
 	sentAt := time.UnixMilli(entry.FirstSentAt)
 	doubt, doubted := errors.AsType[*UnprovenError](err)
 	if err != nil && !run.Cancelled(err) && resendable && (!doubted || time.Since(sentAt) < restype.TokenLifetime) {
-		// Resending is safe despite the failed search. If the first create succeeded, AWS returns
-		// its result for the same token or rejects the duplicate name.
+		// Resending the create is safe despite the failed search. If the first create succeeded,
+		// AWS returns its result for the same token or rejects the duplicate name.
 		return "", nil
 	}
 	if !doubted && !errors.Is(err, provider.ErrUntagged) {
@@ -178,15 +180,16 @@ func (p *Prover) FindConflicting(ctx context.Context, c *plan.Change, req *provi
 		}
 		row, tag, sameKey := p.Stack.Inventory.Row(key), "", false
 		if entry := entries[key]; row == nil && entry.Type() == c.Type {
-			// An error is ignored. If there is a conflict, the create itself will report it.
+			// A failed search is ignored. If a conflicting resource exists, the create itself will
+			// report it.
 			v, _ := p.Finder.Find(ctx, Attempt{Key: key, Entry: entry})
 			row, tag = staterow.New(c.Type, v.PhysicalID, v.Row.Properties), entry.OwnerTag(p.Stack.Ledger.Nonce(ctx), key)
 			row.ProvisionedBy = p.desired.provisionedBy(c.LogicalID)
 			sameKey = v.Exact && staterow.SameKey(router, c.Type, req.Properties, v.Row.Properties) != nil
 		} else if router.Driver(c.Type) == nil {
-			// The resource is in state under another key. If it were adopted, removing that entry
-			// would delete it, because Inventory.Heir detects shared resources only for types with
-			// an SDK provider.
+			// The resource is in state under another key. If it were adopted, it would have two
+			// state entries, and removing the old entry would delete it. Inventory.Heir prevents
+			// that only for types with an SDK provider.
 			continue
 		}
 		if row == nil || row.ResourceType != c.Type || row.PhysicalID == "" {

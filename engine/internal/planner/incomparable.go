@@ -16,7 +16,8 @@ import (
 type IncomparableError struct {
 	LogicalID, Type, Property string
 	Parameters                []string // the NoEcho parameters in the property, if known
-	nested                    bool     // in a nested stack, where the user cannot omit a parameter
+	// nested is set if the resource is in a nested stack, where the user cannot omit a parameter.
+	nested bool
 }
 
 func (e *IncomparableError) Error() string {

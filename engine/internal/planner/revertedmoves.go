@@ -18,8 +18,8 @@ import (
 // reverted, because that removes the mapping entry instead of reversing it.
 type RevertedMoveError struct {
 	back plan.Move // the move from the current location to the earlier one
-	// all lists every move needed to undo the earlier moves. The move in the field back is missing
-	// from it if another resource has taken that move's destination.
+	// all lists every move needed to undo the earlier moves. It includes back, unless another
+	// resource now occupies back.To.
 	all []plan.Move
 	// refused is the action that was refused: the removal at the current location, or the create at
 	// the earlier one.
@@ -46,7 +46,8 @@ func (e *RevertedMoveError) Remedy() string {
 		return fmt.Sprintf(`to delete it, add %q to the mapping file's "delete" list; to move it back, remove the resource that is now at %s with state orphan --resource, then add %q: %q to the mapping file`,
 			m.From, m.To, m.From, m.To)
 	}
-	// A longer list of entries is not spelled out, because every refusal would repeat it.
+	// More than three mapping entries are not spelled out, because the error of every refused
+	// change would repeat the list.
 	if len(e.all) > 3 {
 		return fmt.Sprintf("to reverse the move of %d resources, add all the detected entries to the mapping file", len(e.all))
 	}
@@ -79,7 +80,8 @@ func (p *Plan) RequiredMoves() (all []plan.Move) {
 	return all
 }
 
-// A movedChange removes a resource that was moved, or creates one where another was moved away.
+// A movedChange is a planned change that may undo an earlier move: it removes a moved resource from
+// its new location, or creates a resource at the old location.
 type movedChange struct {
 	*plan.Change
 	owner *Plan
@@ -129,8 +131,8 @@ func (pl *Planner) refuseRevertedMoves(ctx context.Context, p *Plan) error {
 			refused = true
 		}
 	}
-	// Refuse the change of every data store. If there is no data store, refuse just one change:
-	// that stops the deploy, and its error explains how to reverse all the moves.
+	// Refuse a change for each moved resource that is a data store. If none is, refuse just one
+	// change: that stops the deploy, and its error explains how to reverse all the moves.
 	changes := slices.Concat(removals, creates)
 	for _, m := range back {
 		if plan.HoldsData(m.Type) {
@@ -152,9 +154,9 @@ func (pl *Planner) refuseRevertedMoves(ctx context.Context, p *Plan) error {
 }
 
 // revertedMoves returns the moves that would take resources back to earlier locations which the app
-// declares again. It reads the state of all the app's stacks. Denied access to a stack is ignored,
-// unless a resource was moved to that stack from a location in creates, and the app no longer
-// declares it there.
+// declares again. It reads the state of all the app's stacks. Denied access to a stack's state is
+// an error only if a resource was moved to that stack from the location of one of the planned
+// creates, and the app no longer declares the resource at its new location.
 func (pl *Planner) revertedMoves(ctx context.Context, p *Plan, creates []movedChange) (back, blocked []plan.Move, _ error) {
 	app, records := p.options.Stacks.MoveApp(p.target.Region), move.Records{}
 	for _, owner := range p.Tree() {

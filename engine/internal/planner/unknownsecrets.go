@@ -30,8 +30,9 @@ func (p *Plan) checkUnknownSecrets(ctx context.Context, dryRun bool) {
 				reason := fmt.Sprintf("%s needs the secret attribute %s.%s, which is not in state", property, ref.LogicalID, ref.Attribute)
 				sent := c.Action == plan.Create || !slices.Contains(r.Unresolved, property) &&
 					slices.ContainsFunc(c.Properties, func(changed plan.PropertyChange) bool { return !propagated(changed) })
-				// The secret may still be produced again: its resource has not finished creating,
-				// or the real deploy may be given a NoEcho parameter that updates that resource.
+				// The secret may still be produced again: the resource that provides it has not
+				// finished creating, or the real deploy may be given a NoEcho parameter that
+				// updates that resource.
 				mayBeIssued := producer.Unready || dryRun && len(omittedSecrets(p.target)) > 0
 				if sent && !mayBeIssued {
 					p.Refuse(c, reason, maskedError("attribute "+ref.Attribute, ref.LogicalID, producer.ResourceType))

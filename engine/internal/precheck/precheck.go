@@ -117,8 +117,9 @@ func (s *pass) predict(ctx context.Context) {
 	s.top.Stack().Report.Edit(func(res *result.Stack) { res.Risks, res.Unchecked = slices.Compact(risks), unchecked })
 }
 
-// warn reports the checks that could not be made, and the taken names that did not cause a refusal.
-// It does nothing when stacks are planned ahead of a deploy, because the deploy repeats the checks.
+// warn reports the checks that could not be made, and the name conflicts for which no change was
+// refused. It does nothing when stacks are planned ahead of a deploy, because the deploy repeats
+// the checks.
 func (s *pass) warn(unchecked []string) {
 	if s.top.Stack().Run.Options.DryRun {
 		return

@@ -27,7 +27,7 @@ type OrphanOptions struct {
 	// Pending, if set, discards only the pending operations of these logical IDs,
 	// or all for AllPending.
 	Pending []string
-	// Force removes another run's lock. It does not apply to Resources.
+	// Force removes another run's lock. It does not apply if Resources is set.
 	Force bool
 	// Consent, if set, must approve the removal.
 	Consent func([]Orphaned) bool

@@ -76,7 +76,9 @@ func (r *Repairer) nextStageOwner(ctx context.Context, row *state.Resource) (*pr
 		return nil, nil
 	}
 	req, _, err := r.storedRequest(ctx, heirID, heir, nil)
-	if errors.Is(err, run.ErrNoEcho) { // the masked settings cannot be restored, but the stage can still be pointed back at its deployment
+	// State masks some of the stage's settings as secrets, so the settings cannot be restored. The
+	// stage can still be pointed back at its deployment.
+	if errors.Is(err, run.ErrNoEcho) {
 		req = r.cloud.Request(heirID, heir.ResourceType)
 		req.Properties, req.Unsure = value.NewObject("DeploymentId", heir.Properties.Value("DeploymentId")), true
 		if r.rollingBack() {
@@ -104,8 +106,9 @@ func (r *Repairer) SlotHolder(typ string, sent *value.Object, leaving map[string
 	return ""
 }
 
-// nameHolder returns the logical ID of the stack's resource that has the physical name requested in
-// entry, or "". entry describes another logical ID's create, whose result was never saved.
+// nameHolder takes the create-token ledger entry of a create whose result was never saved. It
+// returns the logical ID of another of the stack's resources that has the physical name which that
+// create requested, or "".
 func nameHolder(p *ownership.Prover, key string, entry state.Entry) string {
 	for _, c := range p.Desired().Plan.Changes {
 		if c.Type != entry.Type() || c.Gone() || p.Intents.MayCreate(c) || c.LogicalID == state.Subject(key) {
@@ -128,7 +131,9 @@ func (r *Repairer) ReclaimSlot(ctx context.Context, key string, entry state.Entr
 		return false
 	}
 	row := r.inventory.Row(holder)
-	if c := r.planned(holder); sent == nil { // the properties that were sent are unknown, so every mutable one is reapplied
+	// If the properties that the create sent are unknown, reapply every mutable property of the
+	// overwritten resource.
+	if c := r.planned(holder); sent == nil {
 		sent = restype.FixedProperties(r.router, row.ResourceType, row.Properties)
 		if settings := needingReset(entry.Withdrawn(r.prover.Intents.Settings(c)), row.Properties); len(settings) > 0 {
 			warnOfStaleSettings(r.report, c, settings)

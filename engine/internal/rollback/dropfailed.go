@@ -56,9 +56,10 @@ func (s *Stack) dropFailed(ctx context.Context, journal *state.Journal, paths []
 	return nil
 }
 
-// removeFailed removes the failed operations of ids from the newest run in the journal, and returns
-// an error for an ID that has none. A custom resource's failed creates are removed from all runs,
-// because any one of them would prevent the deletion of its handler.
+// removeFailed removes the failed operations of the logical IDs in ids from the newest run in the
+// rollback journal. It returns an error for an ID without a failed operation. A custom resource's
+// failed creates are removed from all runs, because any one of them would prevent the deletion of
+// the resource's handler.
 func (s *Stack) removeFailed(journal *state.Journal, ids []string) error {
 	newest := &state.Segment{}
 	if n := len(journal.Segments); n > 0 {
@@ -82,8 +83,8 @@ func (s *Stack) removeFailed(journal *state.Journal, ids []string) error {
 	for _, in := range slices.Clone(journal.Segments) {
 		n := len(in.Failed)
 		in.Failed = slices.DeleteFunc(in.Failed, func(op *state.Operation) bool { return slices.Contains(ids, op.LogicalID) && droppable(in, op) })
-		// A nested stack keeps the run in its journal even without operations, as proof that the
-		// run created the nested stack.
+		// Remove a run that has no operations left, except from a nested stack's rollback journal.
+		// There, the empty run is the proof that the run created the nested stack.
 		if n > 0 && len(in.Operations)+len(in.Failed) == 0 && s.parent == nil {
 			journal.Remove(in)
 		}

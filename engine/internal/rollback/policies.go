@@ -191,12 +191,12 @@ func (p createdPolicy) Deleted(in inventory.Instance, out step.Outcome) error {
 		p.warnOfSameID(in)
 		return nil
 	case in.Row.ResourceType == restype.NestedStack:
-		// The nested stack has reported its undeleted resources. Return a failure instead of a
-		// SkipError, so that a later rollback tries again.
+		// The nested stack has already reported the resources that it could not delete. Return a
+		// failure instead of a SkipError, so that a later rollback tries again.
 		return out.Failure()
 	case staterow.IsPartialCreate(p.op) && g.inv.Row(in.LogicalID) == nil:
-		// Only the journal lists the resource of a failed create. Return a failure instead of a
-		// SkipError, so that it stays there.
+		// The resource that the failed create left behind is listed only in the rollback journal.
+		// Return a failure instead of a SkipError, so that the journal keeps that entry.
 		return &run.RemedyError{Next: g.owner.loop.Remnants().HandlerRemedy(in.LogicalID), Err: out.Failure()}
 	}
 	return skip("%s", out.Skipped)
@@ -281,8 +281,9 @@ func (p deposedPolicy) Ended(_ inventory.Instance, err error) error {
 	return nil
 }
 
-// leftBehind returns the error for a replacement that the rollback could not delete. It also keeps
-// the replacement's dependencies, until a later deploy or destroy deletes them all.
+// leftBehind returns the error for a replacement that the rollback could not delete. It also makes
+// the rollback keep the resources that the replacement depends on, until a later deploy or destroy
+// deletes them all.
 func (p deposedPolicy) leftBehind(in inventory.Instance, why error, remedy string) error {
 	p.goal.progress.keepResourcesUsedBy(p.op, true, in.Row.Dependencies...)
 	return &run.SkipError{Reason: fmt.Sprintf("its replacement %s was left behind: %v", in.Row.PhysicalID, why), Next: remedy, Restored: true}
@@ -298,8 +299,8 @@ type conflictPolicy struct {
 func (p conflictPolicy) Decide(ctx context.Context, in inventory.Instance) (converge.Decision, error) {
 	g := p.goal
 	if p.kind == conflictingDependent {
-		// Store the pending delete now. goal.writeAhead may have skipped it, because it expected this
-		// replacement to be kept.
+		// Record the delete as pending in the state bucket now. goal.writeAhead may have skipped
+		// this delete, on the assumption that the replacement would be kept.
 		g.stack.Pending.WriteAhead(ctx, checkpoint.DeleteOf(in.LogicalID, in.Row))
 	}
 	if g.owner.holdsLiveData(in.LogicalID, in.Row) {

@@ -26,8 +26,8 @@ type Host interface {
 	MergeIntoParent()
 }
 
-// A Stack rolls back one stack. If several runs are undone, each gets its own goal, and they share
-// the Stack.
+// A Stack rolls back one stack. If several runs are undone, each run is undone by its own [goal]
+// value, and all of those values share the Stack.
 type Stack struct {
 	// EarlierRunsFollow is set if the caller of Automatic goes on to roll back earlier runs. It
 	// suppresses the warning that their changes remain.
@@ -54,8 +54,9 @@ type Stack struct {
 type family struct {
 	orphans []user // created resources that the orphan option keeps; set while planning
 
-	mu     sync.Mutex
-	latest map[string]*progress // the progress of the run that was undone last, by stack name
+	mu sync.Mutex
+	// latest holds, by stack name, the progress of the most recent rollback of a run.
+	latest map[string]*progress
 }
 
 // New returns the rollback of a stack. parent is nil for a top-level stack.

@@ -17,16 +17,16 @@ import (
 type outcome struct {
 	op       state.OpenOperation
 	text     string // for the log
-	warn     bool   // text is a warning
+	warn     bool   // log text as a warning
 	failed   bool   // the deployment history lists the operation as failed
 	noEffect bool
 
 	stage      string               // if set, the operation stays pending at this stage
 	unresolved *run.UnresolvedError // set if the outcome cannot be determined
 
-	// edit returns the changes to state. It is a function so that it sees the changes of the
-	// preceding outcomes. They may add an attachment, such as a policy, that this edit must mark as
-	// detached.
+	// edit returns the changes to state. It is a function so that it can run after the outcomes of
+	// the preceding operations are applied. Those outcomes may add an attachment, such as a policy,
+	// that this edit must mark as detached.
 	edit      func() []inventory.Transition
 	completed *state.Operation    // the entry to add to the rollback journal
 	deposed   *inventory.Instance // a resource that now awaits deletion
@@ -89,7 +89,8 @@ func (o outcome) inventoryChanges() (facts []inventory.Transition) {
 	return facts
 }
 
-// resolution returns the change to the stored pending operations.
+// resolution returns the change that the outcome makes to the list of pending operations in the
+// state bucket.
 func (o outcome) resolution() checkpoint.Resolution {
 	return checkpoint.Resolution{
 		Op: o.op, Unresolved: o.unresolved != nil, Stage: o.stage, Answered: o.text != "",

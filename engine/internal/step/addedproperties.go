@@ -27,7 +27,9 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 	id := s.Change.LogicalID
 	read := iosync.OnceValues(func() (*value.Object, error) { return x.cloud.ReadStorable(ctx, id, s.Row) })
 	var earlier *value.Object
-	if op := x.inventory.InDoubt(id); op != nil && op.Previous != nil { // an unfinished update may have changed AWS, so prefer the values that it saved
+	// An unfinished earlier update may already have changed the resource in AWS. Prefer the
+	// original values that it saved to the values that AWS has now.
+	if op := x.inventory.InDoubt(id); op != nil && op.Previous != nil {
 		earlier = op.Previous.Overwritten
 	}
 	overwritten := value.NewObject()

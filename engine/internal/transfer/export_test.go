@@ -84,7 +84,7 @@ func TestExportChangesNothingIfTemplateUploadFails(t *testing.T) {
 	f.MustExport()
 }
 
-// State stays until CloudFormation has every resource.
+// The stack's state stays in the state bucket until CloudFormation has imported every resource.
 func TestExportResumesAfterAnyFailedCall(t *testing.T) {
 	t.Parallel()
 	for _, action := range []string{"CreateChangeSet", "DescribeChangeSet", "ExecuteChangeSet", "ListStackResources"} {

@@ -93,7 +93,7 @@ func (c components) childTarget(logicalID string, n *assembly.Nested, resolved t
 	return t, nil
 }
 
-// noteLock reports another run's lock during a dry run.
+// noteLock tells the user during a dry run if another run holds the stack's lock.
 func (c components) noteLock(ctx context.Context) {
 	if lock, err := c.stack.Objects.Peek(ctx); err == nil && lock != nil && !lock.Expired(time.Now()) {
 		c.stack.Report.Notice("%v", c.stack.Objects.Held(*lock))

@@ -142,9 +142,9 @@ func certificate() provider.Resource {
 	}
 }
 
-// putValidationRecords creates the DNS validation records in the template's hosted zones. It polls
-// for the records first, because ACM provides them a few seconds after the certificate is
-// requested.
+// putValidationRecords creates the DNS validation records in the template's hosted zones. It first
+// polls ACM for the records' names and values, which become available a few seconds after the
+// certificate is requested.
 func putValidationRecords(ctx context.Context, r *provider.Request) error {
 	zones := map[string]string{}
 	for _, v := range r.Properties.List("DomainValidationOptions") {

@@ -98,8 +98,8 @@ func TestRepeatedCreateFindsDistributionByCallerReference(t *testing.T) {
 	}
 }
 
-// Covers structures that differ between CloudFormation and the API, and defaults that an update
-// must send.
+// The test covers structures that differ between CloudFormation and the CloudFront API, and
+// defaults that an update must send.
 func TestDistributionConfigIsConvertedToAPIFormat(t *testing.T) {
 	in, err := createDistributionInput.Input(&provider.Request{Token: "t", Properties: object(t, `{"DistributionConfig": {
 		"Enabled": true, "IPV6Enabled": true,

@@ -85,8 +85,8 @@ func lambdaVersion() provider.Resource {
 	return provider.Resource{
 		Type:  "AWS::Lambda::Version",
 		PutOn: []string{"FunctionName"},
-		// Recreating a function deletes its versions. This empty list keeps the engine from
-		// restoring the version afterwards, because it would get a different number.
+		// Recreating a function deletes its versions. This list is empty so that the engine does
+		// not restore a version afterwards: the restored version would get a different number.
 		GoesWith: []string{},
 		Inputs:   []provider.Input{publishVersionInput},
 		Satellites: []provider.Satellite{
@@ -228,8 +228,8 @@ func eventInvokeConfig() provider.Resource {
 	}
 	return provider.Resource{
 		Type: "AWS::Lambda::EventInvokeConfig",
-		// In older CloudFormation stacks, this type has a random physical ID, so an import rebuilds
-		// the ID.
+		// In older CloudFormation stacks, this type has a random physical ID, so an import builds
+		// the ID from the function name and qualifier.
 		Adopt:  adoptComposite(composite{"FunctionName", "Qualifier"}.of),
 		PutOn:  []string{"FunctionName"},
 		Inputs: []provider.Input{eventInvokeInput},

@@ -14,7 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// tokenUsed is the error code for an SDK retry of a request that CloudFormation has accepted.
+// tokenUsed is the error code that CloudFormation returns if the SDK retries a request that was
+// already accepted.
 const tokenUsed = "TokenAlreadyExistsException"
 
 // A FailedError reports a stack operation that CloudFormation accepted and could not complete.

@@ -18,8 +18,9 @@ import (
 // Control's list of requests:
 // https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/API_ListResourceRequests.html
 
-// AwaitCreates waits for all in-progress creates of the request's type, from any caller, and
-// reports whether there were any. Without permission to list them, it returns false.
+// AwaitCreates waits for all in-progress Cloud Control creates of the resource type r.Type, from
+// any caller, and reports whether there were any. Without permission to list them, it returns
+// false.
 func (p *Provider) AwaitCreates(ctx context.Context, r *provider.Request) (waited bool, err error) {
 	waited, err = p.awaitRequests(ctx, r, types.OperationCreate, "")
 	return waited, warnIfUnlisted(r, err)
@@ -68,7 +69,8 @@ func (p *Provider) awaitRequests(ctx context.Context, r *provider.Request, op ty
 		if identifier == "" {
 			notice(r, fmt.Sprintf("%s (%s): waiting for a Cloud Control create of this type that may belong to an earlier run", r.LogicalID, r.Type))
 		}
-		// Do not cancel on timeout: the request may belong to another caller.
+		// Do not cancel the Cloud Control request if the wait times out, because it may belong to
+		// another caller.
 		_, err := p.poll(ctx, r, &e, "", p.resumeLimit(r.Type, op), false)
 		if errors.As(err, new(*OpenError)) || errors.As(err, new(*TimeoutError)) {
 			return true, err
@@ -106,7 +108,8 @@ func (p *Provider) FailedSince(ctx context.Context, r *provider.Request, sent ti
 	}
 	all, err := requests(ctx, r, types.OperationCreate)
 	for _, e := range all {
-		// Skip older requests, allowing for the 15 minutes of clock skew that AWS accepts.
+		// Skip requests from before the create was sent, allowing for the 15 minutes of clock skew
+		// that AWS accepts.
 		if e.EventTime != nil && e.EventTime.Before(sent.Add(-15*time.Minute)) {
 			continue
 		}

@@ -16,7 +16,7 @@ func TestCreateSucceedsOrFailsAccordingToHowTheHandlerResponds(t *testing.T) {
 		rule    string
 		props   string
 		states  []string
-		publish []string // errors of the first publishes
+		publish []string // errors that the first sns:Publish calls return
 		reason  string   // the function's StateReason; defaults to "why"
 		handle  func(w *world, e *value.Object) reply
 		id      string

@@ -28,16 +28,16 @@ import (
 
 // Options configures a Provider.
 type Options struct {
-	// Responses stores the handlers' responses.
+	// Responses stores the responses that custom resource handlers upload.
 	Responses Responses
 	// Sending, if set, is called before each request, so that the caller can record it in case the
 	// run is killed. An error prevents the request.
 	Sending func(ctx context.Context, r *provider.Request, requestType string, s Sent) error
-	// KeepResponses keeps response objects after they are read. The caller deletes them with
-	// Discard once it has saved the outcome.
+	// KeepResponses keeps the S3 object with a handler's response after it is read. The caller
+	// deletes the object with Discard once it has saved the outcome.
 	KeepResponses bool
-	// Over, if set, is called when a request that was announced through Sending certainly did not
-	// reach its handler, so that the caller can stop tracking it.
+	// Over, if set, is called when a custom resource request that was passed to Sending certainly
+	// did not reach its handler, so that the caller can stop tracking the request.
 	Over func(s Sent)
 	// AuthzRetries is the number of retries for a handler that was denied access. The default is
 	// none.
@@ -47,11 +47,11 @@ type Options struct {
 	Recycle bool
 }
 
-// A Sent is a request that may have reached its handler.
+// A Sent is a custom resource request that may have reached its handler.
 type Sent struct {
 	RequestID   string // the event's RequestId
-	ResponseKey string // key of the response object
-	// AnswerBy is the deadline for the response.
+	ResponseKey string // S3 key to which the handler uploads its response
+	// AnswerBy is the deadline for the handler's response.
 	AnswerBy time.Time
 }
 
@@ -147,7 +147,8 @@ var authzWaits = []time.Duration{5 * time.Second, 10 * time.Second}
 // and could delete a resource that existed before.
 var logStreamName = regexp.MustCompile(`^\d{4}/\d\d/\d\d/.*\[.+\]`)
 
-// sendEvent sends an event and returns the response, retrying if the handler was denied access.
+// sendEvent sends an event to a custom resource's handler and returns the response. It retries if
+// the handler reports that it was denied access.
 func (p *Provider) sendEvent(ctx context.Context, r *provider.Request, e event) (*answer, error) {
 	if p.Responses == nil {
 		return nil, fmt.Errorf("%s %s (%s): no bucket is configured for its handler's response", strings.ToLower(e.requestType), r.LogicalID, r.Type)
@@ -187,8 +188,8 @@ func (p *Provider) sendEvent(ctx context.Context, r *provider.Request, e event) 
 	}
 }
 
-// deliver sends one event, and retries if it is rejected before delivery because of IAM propagation
-// or a busy function.
+// deliver sends one event to a custom resource's handler. It retries if the event is rejected
+// before delivery because of IAM propagation or a busy Lambda function.
 func (p *Provider) deliver(ctx context.Context, r *provider.Request, e event) (*answer, error) {
 	budget, err := budgetOf(r, e)
 	if err != nil {
@@ -206,7 +207,8 @@ func (p *Provider) deliver(ctx context.Context, r *provider.Request, e event) (*
 	}
 }
 
-// sendOnce sends an event with a new request ID and waits for the response.
+// sendOnce sends an event with a new request ID to a custom resource's handler, and waits for the
+// response.
 func (p *Provider) sendOnce(ctx context.Context, r *provider.Request, e event, b budget) (*answer, error) {
 	s := Sent{RequestID: uuid.NewString(), AnswerBy: time.Now().Add(b.limit)}
 	s.ResponseKey = p.Responses.Key(s.RequestID)
@@ -255,8 +257,9 @@ func (p *Provider) sendOnce(ctx context.Context, r *provider.Request, e event, b
 // longestInvocation is the maximum timeout of a Lambda function.
 const longestInvocation = 15 * time.Minute
 
-// prepare creates the response object and its URL, and concurrently calls Sending. Both must finish
-// before the request is sent. On error, a non-empty URL means that the object was created.
+// prepare creates the S3 object and presigned URL for the handler's response, and concurrently
+// calls [Options.Sending]. Both must finish before the request is sent. On error, a non-empty URL
+// means that the object was created.
 func (p *Provider) prepare(ctx context.Context, r *provider.Request, e event, s Sent, b budget) (url string, until time.Time, err error) {
 	sendingErr := make(chan error, 1)
 	go func() {

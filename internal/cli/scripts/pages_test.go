@@ -56,7 +56,7 @@ type scriptLogs struct {
 	mu      sync.Mutex
 	scripts map[string]bool
 	skipped bool              // a script was skipped
-	without map[string]string // output without a page link, by script and command
+	without map[string]string // output that links to no error page, by script and command
 	pages   map[guide.Page]bool
 	lines   map[string]bool // all logged messages, without prefixes
 }
@@ -89,7 +89,8 @@ func (l *scriptLogs) record(script, log string) {
 	}
 }
 
-// check requires an error page for every failure that is not in unexplained.
+// check requires every failing command to link to a page of docs/errors, unless the failure is
+// listed in [unexplained].
 func (l *scriptLogs) check(t *testing.T) {
 	for _, failure := range slices.Sorted(maps.Keys(l.without)) {
 		if unexplained[failure] == "" {

@@ -51,8 +51,9 @@ func TestOldResourceIsDeletedOnlyAfterConsumerStacksAreUpdated(t *testing.T) {
 	}
 	replaced := stacks{"Data": sharedQueue("Q", "new")}
 	for name, tt := range map[string]struct {
-		// The app starts with a queue named old in Data, which Web reads. The stacks in before
-		// override it for the first deploy, and those in edit for later deploys.
+		// In the base app, stack Data has a queue named "old" whose URL stack Web reads. before
+		// replaces stacks of that app for the first deploy, and edit replaces stacks for later
+		// deploys.
 		before, edit stacks
 		left         string
 		deleted      int

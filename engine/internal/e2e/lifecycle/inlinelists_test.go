@@ -71,8 +71,8 @@ func TestRulesAndPoliciesSurviveSwitchBetweenInlineAndStandalone(t *testing.T) {
 	}
 }
 
-// An interrupted run overwrote the policy under another logical ID. Deploying the old app restores
-// it.
+// An interrupted deploy gave a policy a new logical ID and overwrote its content in AWS. Deploying
+// the old app again restores the old content.
 func TestRevertRestoresPolicyOverwrittenByKilledRun(t *testing.T) {
 	t.Parallel()
 	const onBucket = `"Policy": {"Type": "AWS::S3::BucketPolicy", "Properties": {"Bucket": {"Ref": "Bucket"}, "PolicyDocument": {"Statement": [{"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": "*"}]}}}`

@@ -20,7 +20,7 @@ func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) 
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		ids        []string // physical IDs returned for creates and updates
-		noRollback bool     // use the rollback command
+		noRollback bool     // roll back with the rollback command, not automatically
 		want       string   // handler requests that the rollback sends
 		next       string   // handler requests that the next deploy sends
 	}{

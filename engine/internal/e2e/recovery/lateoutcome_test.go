@@ -31,7 +31,7 @@ func TestDestroyAfterCancelledCreateKeepsAnotherOwnersResource(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		late, failed bool
-		tag          string // tag key of the foreign resource; "" for none
+		tag          string // tag key of someone else's resource; "" if there is no such resource
 		want         result.Outcome
 	}{
 		"expired request, own resource":       {true, false, "", result.Success},

@@ -41,7 +41,8 @@ func TestRollbackRefusesToDeleteTopicUsedByKilledUpdateInNestedStacks(t *testing
 			s.Want(s.Process().Deploy(), result.Success)
 			declare(2, enginetest.UserOf(`"none"`))
 			s.FailDeploy()
-			// An update that depends on a new resource is saved as pending before it is sent.
+			// Make the parameter depend on a new topic, because an update that depends on a new
+			// resource is saved as pending before it is sent.
 			declare(3, `"New": {"Type": "AWS::SNS::Topic"}, `+strings.Replace(enginetest.UserOf(tt.reference), `"Type"`, `"DependsOn": "New", "Type"`, 1))
 			s.ClearLog()
 			s.KillAfter("PutParameter", s.Process().Deploy)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestHelpFitsTheTerminal(t *testing.T) {
+func TestHelpLinesDoNotExceedTerminalWidth(t *testing.T) {
 	for _, c := range commands {
 		_, out, err := start(t, []string{"COLUMNS=80"}, strings.Fields(string(c.Name)+" --help")...)
 		if err != nil {
@@ -33,7 +33,7 @@ func TestHelpExamplesParse(t *testing.T) {
 	}
 }
 
-func TestHelpGroupsEveryCommand(t *testing.T) {
+func TestEveryCommandIsListedInAHelpGroup(t *testing.T) {
 	_, out, err := start(t, nil, "--help")
 	if err != nil || !strings.Contains(out, "\nRepair:\n  rollback ") || strings.Contains(out, "\nOther:") {
 		t.Errorf("want every command in one of helpGroups, got %v:\n%s", err, out)

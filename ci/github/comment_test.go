@@ -153,7 +153,7 @@ func TestOwnCommentIsFoundPastTheFirstPage(t *testing.T) {
 	}
 }
 
-func TestOnlyOwnCommentsAreEdited(t *testing.T) {
+func TestCommentsOfOtherAuthorsAreNotEdited(t *testing.T) {
 	copied := marker("cdk.out", "") + "\ncopied"
 	tests := []struct {
 		name   string
@@ -176,7 +176,7 @@ func TestOnlyOwnCommentsAreEdited(t *testing.T) {
 			must(t)(l.comment(t, tt.token, "", "new"))
 			all := l.bodies()
 			if edited := len(all) == 2 && strings.HasSuffix(all[0], ": new"); edited != tt.edits {
-				t.Errorf("edits: want %v, got %q", tt.edits, all)
+				t.Errorf("want the existing comment edited: %v; got comments %q", tt.edits, all)
 			}
 		})
 	}
@@ -312,7 +312,7 @@ func TestRateLimitsAndServerErrorsAreRetriedWithinTheTimeLimit(t *testing.T) {
 		defer close(release)
 		_, err := Comment(t.Context(), l.getenv, Options{Client: ClientOptions{Token: "ghs_write"}, Limit: 50 * time.Millisecond}, report.Section{})
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("want the deadline, got %v", err)
+			t.Errorf("want a deadline error, got %v", err)
 		}
 	})
 	for name, effect := range map[string]bool{"a failed create is retried": false, "a create that succeeded despite an error is not repeated": true} {

@@ -145,7 +145,7 @@ func TestPlanTextMatchesGoldenFile(t *testing.T) {
 	got := PlanText(p)
 	for _, bad := range []string{"hunter", "\u202e", "\u2066", "\x1b", "\x07", "\n  [-] Everything"} {
 		if strings.Contains(got, bad) {
-			t.Errorf("the text holds %q", bad)
+			t.Errorf("the plan text unexpectedly contains %q", bad)
 		}
 	}
 	golden(t, "text.golden", got)

@@ -77,7 +77,7 @@ func TestPlanCommentNamesItsEnvironmentStacksAndCommit(t *testing.T) {
 	golden(t, "comment.md", s.Parts(CommentLimit)[0].String())
 }
 
-func TestCrossStackReferenceIsReadable(t *testing.T) {
+func TestCrossStackReferenceIsShownAsStackOutputAndRegion(t *testing.T) {
 	ref := value.NewObject("Fn::GetStackOutput", value.NewObject("StackName", "Data", "OutputName", "Arn", "Region", "eu-west-1"))
 	if got, want := formatted(expand(value.NewObject("Resource", []any{ref}))), `{"Resource":["${Data.Arn in eu-west-1}"]}`; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -45,7 +45,7 @@ func TestAnArchiveIsBuiltOnceForAllDestinations(t *testing.T) {
 	}
 }
 
-func TestAPublishedArchiveIsNotBuilt(t *testing.T) {
+func TestArchiveIsNotBuiltIfItIsAlreadyInS3(t *testing.T) {
 	l := newUploadFixture(t, 100, denyNothing)
 	l.Artifacts, l.Worked = &asset.Artifacts{}, func(time.Time, time.Duration) { t.Error("the archive was built") }
 	l.s3.PutObject(l.file.Bucket, l.file.Key, make([]byte, 23))
@@ -58,7 +58,7 @@ func TestAPublishedArchiveIsNotBuilt(t *testing.T) {
 	l.wantCalls(t, map[string]int{"HeadObject": 1, "PutObject": 0})
 }
 
-func TestAnEmptyArchiveIsOverwritten(t *testing.T) {
+func TestPublishOverwritesAnEmptyZipFileInS3(t *testing.T) {
 	l := newUploadFixture(t, 100, denyNothing)
 	l.s3.PutObject(l.file.Bucket, l.file.Key, make([]byte, 22))
 	if err := l.Publish(t.Context(), l.file); err != nil {

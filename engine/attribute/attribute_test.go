@@ -90,7 +90,7 @@ func TestGetAttIsResolvedFromStateWherePossible(t *testing.T) {
 			}
 			got, ok := row.Get(c.attribute)
 			if ok != (c.want != nil) {
-				t.Fatalf("want an answer: %v, got %v", c.want != nil, got)
+				t.Fatalf("want the attribute resolved: %v, got %v", c.want != nil, got)
 			}
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Error(diff)

@@ -149,7 +149,7 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 	}
 }
 
-func TestPropertyMissingFromCloudControlReadCanBeDrift(t *testing.T) {
+func TestReservedConcurrencyMissingFromCloudControlResponseIsDrift(t *testing.T) {
 	row := &state.Resource{ResourceType: "AWS::Lambda::Function",
 		Properties: object(t, `{"Code":{"S3Bucket":"b","S3Key":"k"},"PackageType":"Zip","ReservedConcurrentExecutions":5}`)}
 	want := []string{"ReservedConcurrentExecutions: 5 -> none", "PackageType: " + string(Untold)}

@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "write the index of the pages")
 
-func TestErrorPageURL(t *testing.T) {
+func TestErrorPageURLPointsToReleaseTagOrMainBranch(t *testing.T) {
 	const pages = "https://github.com/org/cdkd-action/blob/"
 	for _, tt := range []struct {
 		page          guide.Page
@@ -51,7 +51,7 @@ func allPages(t *testing.T) (groups []guidetest.Group, pages []guide.Page) {
 }
 
 // Page constants and files in docs/errors correspond one to one.
-func TestPageNamesMatchFiles(t *testing.T) {
+func TestErrorPageConstantsMatchDocumentationFiles(t *testing.T) {
 	_, pages := allPages(t)
 	files, err := filepath.Glob(filepath.Join(guidetest.Docs(), "*.md"))
 	if err != nil {
@@ -66,7 +66,7 @@ func TestPageNamesMatchFiles(t *testing.T) {
 	slices.Sort(pages)
 	for i, p := range pages {
 		if i > 0 && pages[i-1] == p {
-			t.Errorf("%s is there twice", p)
+			t.Errorf("page %s is declared twice", p)
 		}
 		if !slices.Contains(there, p) {
 			t.Errorf("%s has no page in docs/errors", p)
@@ -82,7 +82,7 @@ func TestPageNamesMatchFiles(t *testing.T) {
 var heading = regexp.MustCompile(`(?m)^(#+ .*)$`)
 
 // All pages have the same sections.
-func TestPagesHaveTheirSections(t *testing.T) {
+func TestEveryErrorPageHasTheStandardSections(t *testing.T) {
 	_, pages := allPages(t)
 	titles := map[string]guide.Page{}
 	for _, p := range pages {
@@ -125,7 +125,7 @@ func anchors(text string) map[string]bool {
 	return found
 }
 
-func TestLinksResolve(t *testing.T) {
+func TestErrorPagesHaveNoBrokenRelativeLinks(t *testing.T) {
 	_, pages := allPages(t)
 	for _, p := range append(pages, "README") {
 		text, err := guidetest.Read(p)

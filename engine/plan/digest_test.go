@@ -60,7 +60,7 @@ func TestDigestIgnoresOrder(t *testing.T) {
 		}
 	}
 	if b := compute(t, in); a.Digest() != b.Digest() {
-		t.Error("the same deploy in another order has another digest")
+		t.Error("reordering the same changes altered the digest")
 	}
 	b := compute(t, inputWithEveryChange(t))
 	b.Changes = append(b.Changes, &Change{LogicalID: "Unchanged", Type: "AWS::SNS::Topic", Action: NoChange, PhysicalID: "x"})

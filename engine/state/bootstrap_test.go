@@ -93,7 +93,7 @@ func TestBootstrapChangesAnExistingBucketOnlyIfOwnedAndForced(t *testing.T) {
 			t.Errorf("got %+v, %v; want an unchanged bucket in eu-west-1 with a versioning notice", b, err)
 		}
 		if n := settings(c); n != 0 {
-			t.Errorf("got %d settings were put; want 0", n)
+			t.Errorf("got %d writes of bucket settings; want 0", n)
 		}
 	})
 	t.Run("gets the settings when forced", func(t *testing.T) {
@@ -103,10 +103,10 @@ func TestBootstrapChangesAnExistingBucketOnlyIfOwnedAndForced(t *testing.T) {
 			t.Errorf("got %+v, %v; want configured but not created", b, err)
 		}
 		if n := settings(c); n != 2 {
-			t.Errorf("got %d settings were put; want 2", n)
+			t.Errorf("got %d writes of bucket settings; want 2", n)
 		}
 		if b, err = bootstrap(false); err != nil || b.Notice != "" {
-			t.Errorf("then %+v, %v; want no notice", b, err)
+			t.Errorf("next bootstrap: got %+v, %v; want no notice", b, err)
 		}
 	})
 	t.Run("another account's bucket is rejected", func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestBootstrapChangesAnExistingBucketOnlyIfOwnedAndForced(t *testing.T) {
 			t.Errorf("got %+v; want the bucket's name and advice on state-bucket", e)
 		}
 		if n := settings(c); n != 0 {
-			t.Errorf("got %d settings were put; want 0", n)
+			t.Errorf("got %d writes of bucket settings; want 0", n)
 		}
 	})
 	t.Run("another account's bucket is rejected even if HeadBucket misses it", func(t *testing.T) {
@@ -154,7 +154,7 @@ func TestBootstrapChangesAnExistingBucketOnlyIfOwnedAndForced(t *testing.T) {
 
 // A bootstrap that fails after creating the bucket advises the user to run it with --force. Until
 // then, each bootstrap reports the missing settings.
-func TestForceCompletesAPartialBootstrap(t *testing.T) {
+func TestForcedBootstrapFinishesConfiguringBucketOfFailedBootstrap(t *testing.T) {
 	for op, missing := range map[string]string{"PutBucketVersioning": "versioning is disabled", "PutBucketPolicy": "no policy that denies other accounts"} {
 		t.Run(op, func(t *testing.T) {
 			c := &cloud{Server: newEmptyS3(t)}
@@ -169,13 +169,13 @@ func TestForceCompletesAPartialBootstrap(t *testing.T) {
 				t.Fatalf("failed with %v; want advice to use force", err)
 			}
 			if b, err := bootstrap(false); err != nil || b.Configured || !strings.Contains(b.Notice, missing) {
-				t.Errorf("then %+v, %v; want a notice of the missing setting", b, err)
+				t.Errorf("next bootstrap: got %+v, %v; want a notice of the missing setting", b, err)
 			}
 			if b, err := bootstrap(true); err != nil || !b.Configured {
 				t.Errorf("forced: %+v, %v; want configured", b, err)
 			}
 			if b, err := bootstrap(false); err != nil || b.Notice != "" {
-				t.Errorf("at last %+v, %v; want no notice", b, err)
+				t.Errorf("bootstrap after the forced one: got %+v, %v; want no notice", b, err)
 			}
 		})
 	}

@@ -264,7 +264,7 @@ func TestReadsRunsWrittenByCdkd(t *testing.T) {
 				enc.Encode(e)
 			}
 			if diff := cmp.Diff(string(history), written.String()); diff != "" {
-				t.Errorf("written again (-want +got):\n%s", diff)
+				t.Errorf("re-encoded events (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -317,7 +317,7 @@ func TestUnreadableRunIndexIsNotOverwritten(t *testing.T) {
 				t.Errorf("warned %q, want %q", got, why)
 			}
 			if c.body(t, indexKey) != body || !c.has(runKey(id)) {
-				t.Errorf("index %s, history there: %v; want the index unchanged and the history saved", c.body(t, indexKey), c.has(runKey(id)))
+				t.Errorf("index %s, history saved: %v; want the index unchanged and the history saved", c.body(t, indexKey), c.has(runKey(id)))
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // Removing the lock of an interrupted destroy records a pending delete for each resource that the
 // destroy may have deleted. Removing a deploy's lock records none.
-func TestUnlockRecordsDeletesOfAnInterruptedDestroy(t *testing.T) {
+func TestRemovingLockOfInterruptedDestroyRecordsItsDeletesAsPending(t *testing.T) {
 	const record = `{"version":9,"stackName":"Shop","region":"eu-west-1","resources":{
 		"Queue":{"physicalId":"q","resourceType":"AWS::SQS::Queue","properties":{},"provisionedBy":"cc-api"},
 		"Topic":{"physicalId":"t","resourceType":"AWS::SNS::Topic","properties":{}},
@@ -62,11 +62,11 @@ func TestUnlockRecordsDeletesOfAnInterruptedDestroy(t *testing.T) {
 				}
 				got = append(got, line)
 				if op.ChangeType != OpDelete || op.PhysicalID != strings.ToLower(op.LogicalID[:1]) {
-					t.Errorf("entered %+v; want a delete with the resource's ID", op)
+					t.Errorf("got pending operation %+v; want a delete with the resource's ID", op)
 				}
 			}
 			if slices.Sort(got); !slices.Equal(got, c.want) {
-				t.Errorf("open is %q, want %q", got, c.want)
+				t.Errorf("got pending operations %q, want %q", got, c.want)
 			}
 			if got == nil {
 				return
@@ -99,7 +99,7 @@ func TestInterruptedDestroyIsRecordedEvenIfLockTakeoverFails(t *testing.T) {
 
 // If a dead run's creates all use idempotency tokens, force-unlock stores the run's end time in
 // each create's entry in the create-token ledger, instead of once for the whole ledger.
-func TestUnlockRecordsEndTimeOfCreatesWithIdempotencyTokens(t *testing.T) {
+func TestForceUnlockStoresDeadRunsEndTimeWithEachIdempotencyToken(t *testing.T) {
 	cloud, k := shop(t)
 	cloud.PutObject(bucket, lockKey, fmt.Appendf(nil, `{"owner":"dead","operation":"deploy","timestamp":4,"expiresAt":%d}`, LockTTL.Milliseconds()+5))
 	cloud.PutObject(bucket, ledgerKey, []byte(`{"ledgerVersion":1,"nonce":"n","sent":{"G":{"base":"create:AWS::IAM::Group","token":"0123456789abcdef0123456789abcdef","firstSentAt":4}}}`))
@@ -109,6 +109,6 @@ func TestUnlockRecordsEndTimeOfCreatesWithIdempotencyTokens(t *testing.T) {
 	ledger := k.OpenLedger(t.Context(), true, nil)
 	defer ledger.End(t.Context())
 	if got := ledger.Open()["G"].FailedAt; got != LockInterval.Milliseconds()+5 || !ledger.Abandoned().IsZero() {
-		t.Errorf("ended at %d, the ledger at %v; want a bound on the entry only", got, ledger.Abandoned())
+		t.Errorf("the entry has end time %d and the ledger %v; want an end time only in the entry", got, ledger.Abandoned())
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestPartialBodyIsReadAgain(t *testing.T) {
+func TestS3ReadIsRetriedIfResponseBodyIsTruncated(t *testing.T) {
 	c := newCloud(t)
 	s := open(t, c.overHTTP(t))
 	c.PutObject(bucket, "key", []byte("whole"))

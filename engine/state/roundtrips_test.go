@@ -82,7 +82,7 @@ func TestFirstDeployStartsCreatingAfterThreeS3RoundTrips(t *testing.T) {
 	})
 }
 
-func TestDeployWithoutCreatesNeedsNoExtraRequests(t *testing.T) {
+func TestDeployWithoutChangesOnlyLocksListsAndReadsState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := slowShop(t)
 		c.PutObject(bucket, recordKey, []byte(ownRecord))
@@ -113,7 +113,7 @@ func TestDeployWithoutCreatesNeedsNoExtraRequests(t *testing.T) {
 	})
 }
 
-func TestDestroySendsNoExtraS3Requests(t *testing.T) {
+func TestDestroyUpdatesStackRegistryAndRetainedListInAtMostFourRequests(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		kept []Kept

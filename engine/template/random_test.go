@@ -197,7 +197,7 @@ func TestRandomExpressionsEvaluateToTheirKnownResults(t *testing.T) {
 		got, unresolved, err := s.Preview(t.Context(), "R")
 		check("in a preview", got, err)
 		if len(unresolved) > 0 {
-			t.Errorf("seed %d: the preview leaves %v", seed, unresolved)
+			t.Errorf("seed %d: Preview left %v unresolved", seed, unresolved)
 		}
 		if value.JSON(tmpl.Body) != before {
 			t.Errorf("seed %d: the template was changed", seed)
@@ -241,7 +241,7 @@ func TestValuesKnownAtPlanTimeEqualThoseAtDeployTime(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		if !value.Equal(shown.Value("A"), done.Value("A")) {
-			t.Fatalf("seed %d: the preview says %s, the deploy %s", seed, value.JSON(shown.Value("A")), value.JSON(done.Value("A")))
+			t.Fatalf("seed %d: the value is %s at plan time but %s at deploy time", seed, value.JSON(shown.Value("A")), value.JSON(done.Value("A")))
 		}
 		if text, ok := done.Value("B").(string); !ok || !strings.HasSuffix(text, "-made") {
 			t.Fatalf("seed %d: B is %v; want a string ending in -made", seed, done.Value("B"))

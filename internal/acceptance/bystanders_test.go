@@ -91,7 +91,7 @@ func (e *environment) deployBystanders(t *testing.T) {
 // command fails.
 func (u *user) runAs(c appCopy, args ...string) {
 	if output, code := u.start(c, u.env.baseline.assemblies[c], args); code != 0 {
-		u.t.Fatalf("the command of %s exited with %d:\n%s", c, code, output)
+		u.t.Fatalf("the command for deployment %s exited with %d:\n%s", c, code, output)
 	}
 }
 
@@ -140,7 +140,7 @@ func (u *user) checkBystanders(sent []sandbox.Request) {
 	}
 	u.live = u.env.read(u.t)
 	if before, now := u.env.baseline.description, u.env.describeBystanders(u.t, u.live); !slices.Equal(before, now) {
-		u.t.Fatalf("the command changed a bystander. Only before:\n%s\nOnly now:\n%s", before.without(now), now.without(before))
+		u.t.Fatalf("the command changed another deployment's resources. Only before:\n%s\nOnly now:\n%s", before.without(now), now.without(before))
 	}
 	u.runAs(prod, "diff", "--all", "--fail")
 	u.runAs(preview, "diff", "--all", "--fail")

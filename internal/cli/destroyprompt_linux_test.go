@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestStrayEnterDestroysNothing(t *testing.T) {
+func TestAccidentalEnterKeyDoesNotConfirmDestroyPrompt(t *testing.T) {
 	app := t.TempDir()
 	if err := os.CopyFS(app, fstest.MapFS{
 		"manifest.json": {Data: []byte(`{"version": "48.0.0", "artifacts": {"S": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "S.json"}}}}`)},

@@ -98,7 +98,7 @@ func testDeploy(t *testing.T) {
 	})
 	var outputs map[string]map[string]string
 	if err := json.Unmarshal([]byte(first.Outputs["outputs"]), &outputs); err != nil {
-		t.Fatalf("the output outputs is %q: %v", first.Outputs["outputs"], err)
+		t.Fatalf("the step output \"outputs\" is %q: %v", first.Outputs["outputs"], err)
 	}
 	for _, name := range []string{"ShopStorage.OrdersTable", "ShopStorage.ReceiptsBucket", "ShopOrders.QueueUrl", "ShopOrders.ShippingArn"} {
 		stack, output, _ := strings.Cut(name, ".")
@@ -335,13 +335,13 @@ func (a *awsAccount) recorded(t *testing.T, stack string) []string {
 	t.Helper()
 	o, ok := a.S3.Object(bucket, "cdkd/"+stack+"/"+region+"/state.json")
 	if !ok {
-		t.Fatalf("%s has no record", stack)
+		t.Fatalf("%s has no state file", stack)
 	}
 	var record struct {
 		Resources map[string]struct{ ResourceType string }
 	}
 	if err := json.Unmarshal(o.Body, &record); err != nil {
-		t.Fatalf("the record of %s: %v\n%s", stack, err, o.Body)
+		t.Fatalf("the state of %s: %v\n%s", stack, err, o.Body)
 	}
 	var types []string
 	for _, r := range record.Resources {
@@ -356,7 +356,7 @@ func (a *awsAccount) wantRecorded(t *testing.T, stack string, types ...string) {
 	got := a.recorded(t, stack)
 	for _, typ := range types {
 		if !slices.Contains(got, typ) {
-			t.Errorf("the record of %s has no %s, only %q", stack, typ, got)
+			t.Errorf("the state of %s has no %s, only %q", stack, typ, got)
 		}
 	}
 }

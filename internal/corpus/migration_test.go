@@ -86,7 +86,7 @@ func (l *lab) migrate(t *testing.T, e entry) error {
 	for _, r := range recorded(t, ctx, newEngine(t, l.s, nil)) {
 		n := slices.IndexFunc(created, func(c resource) bool { return c.stack == r.stack && c.region == r.region && c.logicalID == r.logicalID })
 		if was := created[n].row.PhysicalID; was != r.row.PhysicalID && !slices.Contains(typesWithTwoIDForms, r.row.ResourceType) {
-			t.Errorf("%s was created as %s", r, was)
+			t.Errorf("%s had a different physical ID before the import: %s", r, was)
 		}
 	}
 	run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)

@@ -89,7 +89,7 @@ func TestImportedStacksRevertDriftAndExportUnchanged(t *testing.T) {
 			lines = append(lines, line)
 			t.Log(line)
 			if !*update && !slices.Contains(strings.Split(string(want), "\n"), line) {
-				t.Errorf("%s says something else; write it with -run TestImportedStacksRevertDriftAndExportUnchanged -update", countsFile)
+				t.Errorf("%s has different counts; regenerate it with -run TestImportedStacksRevertDriftAndExportUnchanged -update", countsFile)
 			}
 		})
 	}
@@ -136,7 +136,7 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r migrationCounts) {
 		opt.DryRun = false
 		i, err = newEngine(t, l.s, nil).Import(ctx, opt)
 		if err != nil || !i.Retired || i.Count(engine.ImportDone) != resources(s) {
-			t.Fatalf("import %s: %v: %+v; want every resource imported and the stack retired", s.Name, err, i)
+			t.Fatalf("import %s: %v: %+v; want every resource imported and the CloudFormation stack deleted", s.Name, err, i)
 		}
 		if k, ok := l.s.CloudFormation.Stack(regionOf(s), s.Name); ok {
 			t.Errorf("CloudFormation still has %s, %s", s.Name, k.Status)
@@ -214,7 +214,7 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r migrationCounts) {
 	}
 	l.wantNoResourceChanges(t, "the export", "PutRolePolicy", "DeleteRolePolicy") // the export recreates inline policies
 	if refs, err := newEngine(t, l.s, nil).StateList(ctx); err != nil || len(refs) > 0 {
-		t.Errorf("still recorded: %v, %v", refs, err)
+		t.Errorf("stacks that still have state after the export: %v, %v", refs, err)
 	}
 	return r
 }
@@ -267,7 +267,7 @@ func (l *lab) wantNoResourceChanges(t *testing.T, what string, except ...string)
 	for _, r := range l.s.Log() {
 		own := r.Service == "cloudformation" || r.Service == "s3" && strings.HasPrefix(r.Resource, bucket+"/")
 		if mutates(r) && !own && !slices.Contains(except, r.Action) {
-			t.Errorf("got %s sent %s:%s %s; want no resource changes", what, r.Service, r.Action, r.Resource)
+			t.Errorf("%s sent the request %s:%s %s; want no resource changes", what, r.Service, r.Action, r.Resource)
 		}
 	}
 }

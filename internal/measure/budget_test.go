@@ -71,7 +71,7 @@ func testWideBudgets(t *testing.T, program string) {
 		s := play(c)
 		within(c.name, budgets[c.name], s)
 		if i := slices.IndexFunc(s.log, isNameLookup); c.name == noChange.name && i >= 0 {
-			t.Errorf("%s: %s %s looks a name up", c.name, s.log[i].Service, s.log[i].Action)
+			t.Errorf("%s: unexpected name lookup %s %s", c.name, s.log[i].Service, s.log[i].Action)
 		}
 	}
 	// In practice, most deploys find the run history full at 20 entries and must delete the oldest.
@@ -115,7 +115,7 @@ func checkBinarySize(t *testing.T, program string) {
 	}
 	for _, flags := range append([]string{"-trimpath -buildvcs=false -tags release,timetzdata", "-s -w -buildid="}, gcflags...) {
 		if !strings.Contains(string(image), flags) {
-			t.Errorf("the Dockerfile does not build with %s, which is measured", flags)
+			t.Errorf("the Dockerfile does not use %s, the build flags of the measured binary", flags)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestForkedMotoSandboxesAreIndependent(t *testing.T) {
 	}
 	boxes[0].Close()
 	if out, err := sqs.NewFromConfig(boxes[1].Config()).ListQueues(t.Context(), &sqs.ListQueuesInput{}); err != nil || len(out.QueueUrls) > 0 {
-		t.Errorf("the other has %v, %v; want no queues", out, err)
+		t.Errorf("the second sandbox has %v, %v; want no queues", out, err)
 	}
 	if res, err := http.Get(boxes[0].upstream.url + "/moto-api/"); err == nil {
 		res.Body.Close()

@@ -50,7 +50,7 @@ func TestStackPatternsAreGroupedByStage(t *testing.T) {
 	}
 }
 
-func TestRolesTrustOnlyTheirOwnJobs(t *testing.T) {
+func TestGeneratedIAMRolesTrustOnlyTheWorkflowJobsThatNeedThem(t *testing.T) {
 	opt := stagesApp(t)
 	run(t, opt.Dir, "git", "remote", "set-url", "origin", "https://github.com/acme/SHOP") // differs in case from GitHub's name, Acme/shop
 	run(t, opt.Dir, "git", "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/trunk")

@@ -41,16 +41,16 @@ func TestImportRejectsResourceWhoseNameDiffersFromTemplate(t *testing.T) {
 		var refused *engine.ImportRefusedError
 		err := read(id)
 		if !errors.As(err, &refused) || !strings.Contains(err.Error(), "but the template declares ") || !strings.Contains(err.Error(), physical) {
-			t.Errorf("got %s as %s: %v; want a refusal that names the ID", id, physical, err)
+			t.Errorf("import of %s with physical ID %s: %v; want a refusal that names the ID", id, physical, err)
 		}
 	}
 	if keys := f.Keys(); keys != nil {
-		t.Errorf("recorded: %v; want no state", keys)
+		t.Errorf("got objects %v; want no state", keys)
 	}
 	f.Write("formed.json", fmt.Sprintf(one, "orders"))
 	for id := range ids {
 		if err := read(id); err != nil {
-			t.Errorf("%s, as declared: %v", id, err)
+			t.Errorf("import of %s with the name that the template declares: %v", id, err)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func TestNestedStackResultIsMergedIntoParentOnce(t *testing.T) {
 	}
 }
 
-func TestUndoingANestedStackSubtractsOnlyItsOwnCounts(t *testing.T) {
+func TestRollingBackANestedStackKeepsChangeCountsOfItsSiblings(t *testing.T) {
 	top, childOf := newReporters()
 	child, sibling := childOf(top, "Db"), childOf(top, "Db2")
 	top.Done("Db", countCreate)
@@ -78,7 +78,7 @@ func TestUndoingANestedStackSubtractsOnlyItsOwnCounts(t *testing.T) {
 	}
 }
 
-func TestSkippedResourcesOmitDeletedAndRepeatedEntries(t *testing.T) {
+func TestSkippedResourceIsReportedOnceUnlessItIsLaterDeleted(t *testing.T) {
 	top, childOf := newReporters()
 	rollback, destroy := childOf(top, "Db"), childOf(top, "Db")
 	for _, id := range []string{"Deleted", "Repeated", "Remaining"} {

@@ -124,7 +124,7 @@ func TestFinalSnapshotIsTakenUnlessARecentOneExists(t *testing.T) {
 					LogicalID: "Res", Type: typ, PhysicalID: "res", FinalSnapshot: "res-final-20260801-120509", Draining: ended,
 				}, time.Time{})
 				if (id == "") != (test.refuse != "") {
-					t.Errorf("its id is %q; want an ID unless the create was rejected", id)
+					t.Errorf("the snapshot ID is %q; want an ID unless the create was rejected", id)
 				}
 				if test.err == "" && err != nil || test.err != "" && (err == nil || !strings.Contains(err.Error(), test.err)) {
 					t.Errorf("got %v, want %q", err, test.err)
@@ -133,7 +133,7 @@ func TestFinalSnapshotIsTakenUnlessARecentOneExists(t *testing.T) {
 					t.Errorf("got %v; want ErrDraining", err)
 				}
 				if diff := cmp.Diff(test.want, service.asked); diff != "" {
-					t.Errorf("asked for (-want +got):\n%s", diff)
+					t.Errorf("requests (-want +got):\n%s", diff)
 				}
 			})
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // No emulator supports provisioned concurrency, so the responses are canned.
-func TestLambdaInitializationFailureFailsVersionOrAlias(t *testing.T) {
+func TestDeployingLambdaVersionOrAliasFailsIfFunctionCannotInitialize(t *testing.T) {
 	const arn = "arn:aws:lambda:eu-west-1:123456789012:function:f:"
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, map[string]string{

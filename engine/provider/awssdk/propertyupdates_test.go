@@ -115,7 +115,7 @@ func (l lifecycleTest) updateEachProperty(t *testing.T, s *provider.Session, cur
 		with.Set(name, given)
 		err := change(base, with)
 		if refused, ok := errors.AsType[*provider.UnsupportedUpdateError](err); ok && refused.Err == nil {
-			t.Errorf("%s has no call that changes it", name)
+			t.Errorf("no API call updates property %s", name)
 		}
 		if err != nil {
 			remark("%s is refused: %s", name, stableErrorText(err))
@@ -193,7 +193,7 @@ func (l lifecycleTest) updateEachProperty(t *testing.T, s *provider.Session, cur
 	file := filepath.Join("testdata", "lives", strings.ReplaceAll(strings.TrimPrefix(l.typ, "AWS::"), "::", "-")+"."+unsafeInFileName.ReplaceAllString(testName, "-")+".txt")
 	if len(lines) == 0 {
 		if _, err := os.Stat(file); err == nil {
-			t.Errorf("delete %s: the emulator has no limits to record", file)
+			t.Errorf("golden file %s is obsolete, because the emulator handled every update; delete it", file)
 		}
 		return
 	}

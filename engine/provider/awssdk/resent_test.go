@@ -71,7 +71,7 @@ func resentCell(names, updatable []string) string {
 	}
 }
 
-func TestUpdatesLeaveUnchangedPropertiesAlone(t *testing.T) {
+func TestUpdateRequestsOmitUnchangedProperties(t *testing.T) {
 	cases := map[string]exchange{}
 	// Each row has a resource type, its unchanged properties, text that must not be sent, and the
 	// property that changes.

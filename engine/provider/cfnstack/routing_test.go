@@ -65,7 +65,7 @@ func TestFallsBackToCloudFormationForUnsupportedType(t *testing.T) {
 	a.wantStacks()
 }
 
-func TestOptionsDisableCloudFormationFallback(t *testing.T) {
+func TestFallbackToCloudFormationCanBeDisabled(t *testing.T) {
 	for name, options := range map[string]provider.RouterOptions{
 		"cloudformation-provider is false": {NoCloudFormation: true},
 		"the type is allowed":              {AllowTypes: []string{"AWS::Athena::WorkGroup"}},
@@ -135,7 +135,7 @@ func TestGeneratedIAMPolicyAllowsCloudFormationFallback(t *testing.T) {
 	a.contains(strings.Join(p.Unknown, " "), "service permissions for AWS::Athena::WorkGroup")
 }
 
-func TestIAMPropagationIsRetried(t *testing.T) {
+func TestStackCreationIsRetriedAfterIAMPropagationError(t *testing.T) {
 	a := newApp(t)
 	a.aws.CloudFormation.FailNext("CREATE", "Invalid InstanceProfile: p")
 	a.deploy(result.Success, mesh("one", "v1"))

@@ -31,7 +31,7 @@ func updateOf(t *testing.T, typeName, previous, want string) *update {
 	return u
 }
 
-func TestUndeclaredValuesNamedInAWSErrorsAreIdentified(t *testing.T) {
+func TestPropertyThatAWSRejectsIsChosenForRemovalOnlyIfNotInTemplate(t *testing.T) {
 	for _, c := range []struct{ typ, declared, live, reason, want string }{
 		{domain, `{}`, `{"AdvancedOptions":{"override_main_response_version":"false","other":"true"}}`, override, "[[AdvancedOptions override_main_response_version]]"},
 		{"AWS::WAFv2::IPSet", `{}`, `{"Description":""}`, "#/Description: failed validation constraint for keyword [pattern]", "[[Description]]"},
@@ -49,7 +49,7 @@ func TestUndeclaredValuesNamedInAWSErrorsAreIdentified(t *testing.T) {
 	}
 }
 
-func TestRollbackPatchesOnlyIfFailedUpdateMayHaveApplied(t *testing.T) {
+func TestRollbackSendsAPatchOnlyIfFailedUpdateMayHaveTakenEffect(t *testing.T) {
 	const small, master = `{"EBSOptions":{"VolumeSize":10}}`, `{"AdvancedSecurityOptions":{"Enabled":true,"MasterUserOptions":{"MasterUserName":"a"}}}`
 	for name, c := range map[string]struct {
 		typ, attempted, want, live string
@@ -98,7 +98,7 @@ func TestRejectedPatchFallsBackToServiceAPIOrCorrectedPatch(t *testing.T) {
 			w.Fail(emulator.Failure{Code: "InvalidRequest", Message: c.refusal})
 			_, err := New(Options{UpdateDirectly: func(context.Context, *provider.Request) error { return c.direct }}).Update(t.Context(), r)
 			if sent := w.bodies("UpdateResource"); err != nil || len(sent) != c.patches || !strings.Contains(sent[c.patches-1].String("PatchDocument"), c.last) {
-				t.Errorf("%s: %v after %v", name, err, sent)
+				t.Errorf("%s: got error %v after the update requests %v", name, err, sent)
 			}
 		})
 	}

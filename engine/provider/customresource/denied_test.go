@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestDeniedHandlersAreInvokedAgain(t *testing.T) {
+func TestCustomResourceHandlerIsRetriedIfItReportsAccessDenied(t *testing.T) {
 	denied := `{"Status":"FAILED","Reason":"User is NOT AUTHORIZED to perform: s3:PutObject","PhysicalResourceId":"half"}`
 	for _, c := range []struct {
 		rule    string
@@ -57,7 +57,7 @@ func TestDeniedHandlersAreInvokedAgain(t *testing.T) {
 	}
 }
 
-func TestForcedColdStartRestoresFunctionDescription(t *testing.T) {
+func TestFunctionDescriptionIsRestoredAfterBeingChangedToForceAColdStart(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.description = "my function"
 		w.handle = func(*value.Object) reply {

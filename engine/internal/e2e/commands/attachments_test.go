@@ -12,7 +12,7 @@ import (
 
 // Group memberships, managed policies and ingress rules are resources of their own here. Adding or
 // removing them must not show up as drift of the user, group or security group that they attach to.
-func TestAttachmentsAreNotDrift(t *testing.T) {
+func TestSeparatelyDeclaredPoliciesMembershipsAndIngressRulesAreNotDrift(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	_, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

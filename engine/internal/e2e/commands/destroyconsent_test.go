@@ -40,14 +40,14 @@ func TestDestroyFailsIfAResourceIsAddedAfterThePrompt(t *testing.T) {
 				},
 			})
 			if asked != tt.asked {
-				t.Errorf("asked: %t, want %t", asked, tt.asked)
+				t.Errorf("asked for confirmation: %t, want %t", asked, tt.asked)
 			}
 			_, left := aws.S3.Object(enginetest.Bucket, enginetest.ShopKey+"state.json")
 			switch message := run.Stacks[0].Message; {
 			case tt.want == "" && (left || run.Outcome != result.Success):
-				t.Errorf("ended %s (%s), record left: %t; want it gone: %v", run.Outcome, message, left, run.Stacks[0].Unaddressed)
+				t.Errorf("outcome %s (%s), state exists: %t; want the state deleted: %v", run.Outcome, message, left, run.Stacks[0].Unaddressed)
 			case tt.want != "" && (!left || run.Outcome != result.Failed || !strings.Contains(message, tt.want)):
-				t.Errorf("ended %s (%s), record left: %t; want it refused with %q", run.Outcome, message, left, tt.want)
+				t.Errorf("outcome %s (%s), state exists: %t; want the destroy to fail with %q", run.Outcome, message, left, tt.want)
 			}
 			if _, locked := aws.S3.Object(enginetest.Bucket, enginetest.ShopKey+"lock.json"); locked {
 				t.Error("the lock was not released")
@@ -58,7 +58,7 @@ func TestDestroyFailsIfAResourceIsAddedAfterThePrompt(t *testing.T) {
 
 // Another run may lock or change the stack while the state orphan command waits for the user's
 // confirmation.
-func TestOrphanRechecksStateAfterConfirmation(t *testing.T) {
+func TestOrphanCommandFailsIfStackIsLockedOrChangedDuringPrompt(t *testing.T) {
 	t.Parallel()
 	const lock = `{"owner": "bob@laptop:1", "timestamp": 4000000000000, "expiresAt": 4000001800000, "operation": "deploy"}`
 	for name, tt := range map[string]struct {
@@ -93,7 +93,7 @@ func TestOrphanRechecksStateAfterConfirmation(t *testing.T) {
 			tt.opt.Consent = func([]engine.Orphaned) bool { tt.meanwhile(aws); return true }
 			done, err := e.StateOrphan(t.Context(), tt.opt)
 			if !tt.refused(err) || len(done) > 0 {
-				t.Errorf("done %v, error %v; want it refused", done, err)
+				t.Errorf("orphaned %v, error %v; want a lock or conflict error and nothing orphaned", done, err)
 			}
 			if _, there := aws.S3.Object(enginetest.Bucket, enginetest.ShopKey+"state.json"); !there {
 				t.Error("the state file was deleted")

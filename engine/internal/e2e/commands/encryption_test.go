@@ -39,7 +39,7 @@ func TestDeployWorksWithStateBucketThatRequiresKMSHeaders(t *testing.T) {
 	s.Declare(`"It": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler", "ServiceTimeout": 60}}`)
 	for _, action := range []string{"kms:Decrypt", "kms:GenerateDataKey"} {
 		if got := enginetest.AllowedActions(printedPolicy(s, permission.Deploy))[action]; !slices.Equal(got, []string{key}) {
-			t.Errorf("%s is allowed on %v", action, got)
+			t.Errorf("%s is allowed on %v; want only the KMS key", action, got)
 		}
 	}
 	s.Want(s.Process().Deploy(), result.Success)

@@ -167,7 +167,7 @@ func TestRevertingMovesFailsAndPrintsTheReverseMapping(t *testing.T) {
 					return !inAssembly
 				})
 				if r.wantSuggested(run, suggested); run.Outcome != result.Success {
-					t.Fatalf("applied entries fail the plan: %s", messagesOf(run))
+					t.Fatalf("the plan fails with mapping entries that were already applied: %s", messagesOf(run))
 				}
 				maps.Copy(file, commit.moves)
 				r.deploy(commit.app, file, 0)
@@ -261,7 +261,7 @@ func TestMoveOutOfAnUnselectedStackWarns(t *testing.T) {
 	r.wantMessage(r.diffWith(opt), "stack Data is not selected, and no longer declares Q.")
 }
 
-func TestDataLossConfirmationAcceptsStackDotLogicalID(t *testing.T) {
+func TestDataLossCanBeApprovedByStackNameAndLogicalID(t *testing.T) {
 	r := newRefactoring(t, revision{"Data": declare("T")})
 	opt := r.options(revision{"Data": tableWithNewKey}, nil)
 	opt.ProtectData, opt.LoseData = true, []string{"Data.T"}
@@ -322,7 +322,7 @@ func TestNameConflictBetweenStacksAdvisesAMoveThatKeepsTheQueue(t *testing.T) {
 	r.deploy(moved, moves, 0)
 }
 
-func TestNameOwnedByRemovedStackSuggestsAMove(t *testing.T) {
+func TestNameConflictWithStackRemovedFromAppSuggestsMovingTheResource(t *testing.T) {
 	for name, resource := range map[string]string{
 		"create fails":                           strings.Replace(declare("T"), `"BillingMode"`, `"TableName": "orders", "BillingMode"`, 1),
 		"create would return the existing queue": `"T": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`,

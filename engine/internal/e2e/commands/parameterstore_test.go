@@ -47,13 +47,13 @@ func TestNoEchoSSMParameterIsComparedByVersion(t *testing.T) {
 	opt.Parameters = map[string]string{"Pw": "/source"}
 	enginetest.WantOutcomes(t, cloud, opt, result.Success)
 	if got := getSSMParameter(t, cloud, "/s"); got != "the second" {
-		t.Errorf("value = %q, want the second", got)
+		t.Errorf("value = %q, want \"the second\"", got)
 	}
 	opt.Parameters = nil
 	enginetest.WantOutcomes(t, cloud, opt, result.NoChange)
 }
 
-func TestAccessBroadenedAfterApprovalIsRejected(t *testing.T) {
+func TestDeployFailsIfSSMParameterBroadensIAMAccessAfterApproval(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	opt := enginetest.DeployAll(t, t.TempDir())
@@ -88,7 +88,7 @@ func TestLaterStackReadsUpdatedSSMParameter(t *testing.T) {
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{"A": parameter("/a", "{{resolve:ssm:/b}}"), "B": parameter("/b", "two"), "C": parameter("/c", "{{resolve:ssm:/b}}")})
 	enginetest.WantOutcomes(t, cloud, opt, result.Success, result.Success, result.Success)
 	if got := getSSMParameter(t, cloud, "/a") + " " + getSSMParameter(t, cloud, "/c"); got != "one two" {
-		t.Errorf("they read %s; want one two", got)
+		t.Errorf("parameters /a and /c have the values %s; want one two", got)
 	}
 }
 

@@ -115,10 +115,10 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 				t.Errorf("the remedy of %v names the input: %t, want %t", err, advised, c.remedy)
 			}
 			if diff := cmp.Diff(c.by, got.SharedBy); diff != "" {
-				t.Errorf("who shares (-want +got):\n%s", diff)
+				t.Errorf("state buckets that share the storage (-want +got):\n%s", diff)
 			}
 			if diff := cmp.Diff(c.left, left(cloud)); diff != "" {
-				t.Errorf("what is left (-want +got):\n%s", diff)
+				t.Errorf("remaining assets (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -131,10 +131,10 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 			t.Fatalf("got %+v, %v; want it shared with the other bucket", got, err)
 		}
 		if diff := cmp.Diff(all, left(cloud)); diff != "" {
-			t.Errorf("what is left (-want +got):\n%s", diff)
+			t.Errorf("remaining assets (-want +got):\n%s", diff)
 		}
 		if _, there := cloud.S3.Object(enginetest.Bucket, "cdkd-bootstrap/us-east-1.json"); there {
-			t.Error("the marker is still there")
+			t.Error("the bootstrap marker was not deleted")
 		}
 		cloud.S3.PutObject(other, "team/A/us-east-1/state.json", nothing)
 		c := enginetest.ConfigOn(t, cloud)
@@ -164,7 +164,7 @@ func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 			t.Errorf("got error %v; want a StorageError", err)
 		}
 		if diff := cmp.Diff(all, left(cloud)); diff != "" {
-			t.Errorf("what is left (-want +got):\n%s", diff)
+			t.Errorf("remaining assets (-want +got):\n%s", diff)
 		}
 	})
 }

@@ -195,7 +195,7 @@ func TestRollbackReportsPolicyWithNoEchoValueThatItCannotRestore(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsPartlyCreatedRoleThatTheDeployCompleted(t *testing.T) {
+func TestRollbackKeepsRoleThatAnEarlierDeployPartlyCreated(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role",
 		"Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+enginetest.TrustPolicy+`, "Policies": [{"PolicyName": "own", "PolicyDocument": `+enginetest.AllowPolicy+`}]}}}}`)
@@ -211,7 +211,7 @@ func TestRollbackKeepsPartlyCreatedRoleThatTheDeployCompleted(t *testing.T) {
 	s.WantPolicies(1)
 }
 
-func TestRollbackDeletesResultOfCancelledCreate(t *testing.T) {
+func TestRollbackDeletesTopicThatWasBeingCreatedWhenDeployWasCancelled(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, enginetest.NoRoleTemplate)
@@ -221,7 +221,7 @@ func TestRollbackDeletesResultOfCancelledCreate(t *testing.T) {
 	s.WantOnce("DeleteTopic")
 }
 
-func TestPartlyCreatedRoleIsCompletedOnceInvalidARNIsRemoved(t *testing.T) {
+func TestDeployFinishesCreatingRoleOnceInvalidPolicyARNIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role", "Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+enginetest.TrustPolicy+`, "ManagedPolicyArns": ["malformed"]}}}}`)
 	s.AddFault(sandbox.Fault{Service: "iam", Action: "AttachRolePolicy", Code: "InvalidInput"})

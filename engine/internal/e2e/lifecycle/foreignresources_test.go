@@ -159,7 +159,7 @@ func TestRollbackAndDestroyKeepResourcesThatPredateFailedDeploy(t *testing.T) {
 				}
 				for _, key := range enginetest.RemainingObjects(cloud) {
 					if strings.Contains(key, "Shop") {
-						t.Errorf("left of the stack: %s", key)
+						t.Errorf("the stack's object was not deleted: %s", key)
 					}
 				}
 			})
@@ -199,7 +199,7 @@ func TestRollbackAndDestroyKeepResourcesOfAConcurrentDeployment(t *testing.T) {
 				t.Fatal(err)
 			}
 			if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
-				t.Errorf("theirs: %v %+v; want success", err, run.Stacks[0])
+				t.Errorf("the other deployment: %v %+v; want success", err, run.Stacks[0])
 			}
 			cloud.ClearLog()
 			cloud.RemoveFault("")
@@ -245,13 +245,13 @@ func TestRollbackAndDestroyKeepResourcesOfAConcurrentDeployment(t *testing.T) {
 			}
 			for _, key := range enginetest.RemainingObjects(cloud) {
 				if strings.Contains(key, "Shop") {
-					t.Errorf("left of the stack: %s", key)
+					t.Errorf("the stack's object was not deleted: %s", key)
 				}
 			}
 			// The other deployment still owns everything.
 			run, err = undoCommands["destroy"](t.Context(), theirs, dir)
 			if err != nil || run.Outcome != result.Success || len(deletes()) < len(upserts) {
-				t.Errorf("theirs: %v %+v: %q; want every resource deleted", err, run.Stacks[0], deletes())
+				t.Errorf("the other deployment: %v %+v: %q; want every resource deleted", err, run.Stacks[0], deletes())
 			}
 		})
 	}
@@ -259,7 +259,7 @@ func TestRollbackAndDestroyKeepResourcesOfAConcurrentDeployment(t *testing.T) {
 
 // If another owner's resource stayed in the rollback journal, the next deploy would treat that
 // resource as its own.
-func TestTopicOfAnotherOwnerIsNotAdoptedAfterIncompleteRollback(t *testing.T) {
+func TestDeployDoesNotAdoptSomeoneElsesTopicAfterIncompleteRollback(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	theirs := engineWithOtherBucket(t, cloud)
@@ -279,7 +279,7 @@ func TestTopicOfAnotherOwnerIsNotAdoptedAfterIncompleteRollback(t *testing.T) {
 		t.Fatal(err)
 	}
 	if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(t, other)); err != nil || run.Outcome != result.Success {
-		t.Errorf("theirs: %v %+v; want success", err, run.Stacks[0])
+		t.Errorf("the other deployment: %v %+v; want success", err, run.Stacks[0])
 	}
 	cloud.Release(held)
 	wg.Wait()
@@ -303,7 +303,7 @@ func quoted[V any](m map[string]V) string { return `"` + strings.Join(sortedName
 
 // If a topic is not the stack's own, its policy may have existed before the deploy. The rollback
 // therefore removes only the policies of the stack's own topics.
-func TestRollbackKeepsPolicyOnTopicOfAnotherOwner(t *testing.T) {
+func TestRollbackKeepsPolicyOnTopicThatTheStackDoesNotOwn(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
@@ -350,7 +350,7 @@ func TestRollbackKeepsPolicyOnTopicOfAnotherOwner(t *testing.T) {
 
 // If the check of who owns a new resource is denied, the resource stays in state and in the
 // rollback journal until a later rollback can verify that it belongs to the stack.
-func TestRollbackKeepsResourceIfOwnerCheckIsDenied(t *testing.T) {
+func TestRollbackKeepsResourceIfItLacksPermissionToVerifyOwnership(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]sandbox.Fault{
 		"resource read denied": {Service: "sns", Action: "GetTopicAttributes", Status: 403, Code: "AuthorizationError"},

@@ -92,7 +92,7 @@ func TestResourcesWithEqualPhysicalIDsAreManagedSeparately(t *testing.T) {
 				run := enginetest.Must(e.Deploy(ctx, enginetest.DeployAll(t, dir)))
 				got := strings.Join(slices.Sorted(slices.Values(tt.there())), "")
 				if got != step[1] || run.Outcome != want || len(run.Stacks[0].Unaddressed) > 0 {
-					t.Fatalf("after a deploy of %s there are %s, want %s: %+v", step[0], got, step[1], run.Stacks[0])
+					t.Fatalf("after a deploy of resources %s, AWS has %s, want %s: %+v", step[0], got, step[1], run.Stacks[0])
 				}
 			}
 		})
@@ -124,7 +124,7 @@ func TestIngressRulesWithNoEchoCIDRsAreDeletedSeparately(t *testing.T) {
 }
 
 // The policy gets a new logical ID and keeps only one of its two queues.
-func TestRenamedPolicyIsRemovedFromDroppedQueue(t *testing.T) {
+func TestQueuePolicyWithNewLogicalIDIsRemovedFromQueueItNoLongerLists(t *testing.T) {
 	t.Parallel()
 	for _, stays := range []string{"One", "Two"} {
 		const both = `{"Ref": "One"}, {"Ref": "Two"}`

@@ -81,7 +81,7 @@ func TestCreateWithoutOwnershipTagIsNotResentAfterLostResponse(t *testing.T) {
 		}
 		for _, r := range cloud.Log() {
 			if r.Action == "CreateTable" {
-				t.Error("it was sent again")
+				t.Error("CreateTable was sent again")
 			}
 		}
 	}

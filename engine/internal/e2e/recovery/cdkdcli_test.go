@@ -258,7 +258,7 @@ func (m *stageRun) runCdkd(what string) {
 		case m.name == "OldCopy":
 			p, err := state.ParsePending("", []byte(m.Object(m.key(stack, "pending.json"))))
 			if err != nil || len(p.Leftovers) != 1 {
-				m.T.Fatalf("%v: %+v; want one deposed instance", err, p)
+				m.T.Fatalf("%v: %+v; want one replaced resource that awaits deletion", err, p)
 			}
 			m.edit(stack, func(r *state.Record) {
 				m.delete(stack, r.Row("X"))
@@ -382,7 +382,7 @@ func TestResumeDuplicatesNothingAfterCdkdCLIChangesCancelledStack(t *testing.T) 
 							t.Errorf("%s: %s, without saying what to do: %s", name, f.Message, f.Remedy)
 						}
 						if id, found := unconfirmedID(f.Message); found && !strings.Contains(f.Remedy, "X="+id) {
-							t.Errorf("%s: it names %s, and does not say how to import it: %s", name, id, f.Remedy)
+							t.Errorf("%s: the error names %s, but does not say how to import it: %s", name, id, f.Remedy)
 						}
 					}
 					if open && s.Outcome != result.Failed {

@@ -28,7 +28,7 @@ func TestDestroyWaitsForCloudControlCreateOfKilledRun(t *testing.T) {
 	s.DeleteObjects("pending.json", "rollback-journal.json")
 	s.Want(s.FinishWhenListed(s.Process().Destroy), result.Success)
 	if s.CountRequests("DeleteResource") != 1 || s.WorkGroups() != nil {
-		t.Errorf("left: %v; want none after one delete\n%s", s.WorkGroups(), s.Output.String())
+		t.Errorf("got work groups %v; want none, and one delete request\n%s", s.WorkGroups(), s.Output.String())
 	}
 }
 
@@ -49,7 +49,7 @@ func TestDeployWaitsForCloudControlDeleteOfKilledRun(t *testing.T) {
 	s.Write("Slow.template.json", enginetest.Only("Group"))
 	s.Want(s.FinishWhenListed(s.Process().Deploy), result.Success)
 	if s.CountRequests("CreateResource") != 1 || len(s.WorkGroups()) != 1 {
-		t.Errorf("got %v; want one after one create\n%s", s.WorkGroups(), s.Output.String())
+		t.Errorf("got work groups %v; want one, and one create request\n%s", s.WorkGroups(), s.Output.String())
 	}
 }
 
@@ -81,7 +81,7 @@ func TestDestroyWaitsForCreateRequestThatMayStillArrive(t *testing.T) {
 		s, st := start(t, 0, func(_ *enginetest.Stack, r *enginetest.Process) { r.Signals <- syscall.SIGINT })
 		s.Want(st, result.Cancelled)
 		if !strings.Contains(s.Object(enginetest.SlowKey+"create-tokens.json"), token) {
-			t.Error("the ledger lost the create")
+			t.Error("the create is missing from the create-token ledger")
 		}
 	})
 }
@@ -113,7 +113,7 @@ func TestResourceOfKilledDeployIsReplacedIfAppRenamesIt(t *testing.T) {
 	}
 }
 
-func TestKeyOfKilledDeployIsReusedDespiteCreateOnlyProperties(t *testing.T) {
+func TestKMSKeyCreatedByKilledDeployIsReusedInsteadOfReplaced(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "Properties": {"KeySpec": "RSA_2048", "KeyUsage": "SIGN_VERIFY"}}}}`)
 	killDuringCreate(s, "CreateKey")
@@ -163,7 +163,7 @@ func TestDeployOfOldTemplateWaitsForCloudControlUpdateInProgress(t *testing.T) {
 	}
 }
 
-func TestDeployOfOldTemplateIsPartialIfUpdatesInProgressCannotBeListed(t *testing.T) {
+func TestRevertingCancelledUpdateIsPartialSuccessIfListingRequestsIsDenied(t *testing.T) {
 	t.Parallel()
 	s := startReverted(t)
 	s.AddFault(sandbox.Fault{Action: "ListResourceRequests", Status: 403, Code: "AccessDeniedException"})
@@ -207,7 +207,7 @@ func TestDestroyWaitsForCloudControlCreateThatGotNoResponse(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestResentCreateIsRecordedWithNewToken(t *testing.T) {
+func TestDeployResumesCloudControlCreateThatWasRetriedAndThenCancelled(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.Fail(emulated.Failure{Operation: "CREATE", Code: "InvalidRequest", Message: "quota"})

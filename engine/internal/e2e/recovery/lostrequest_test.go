@@ -36,7 +36,7 @@ func captureBody(s *enginetest.Stack, action string, body *string) func(*http.Re
 
 // A create request without a response may still reach AWS up to two minutes after its run ended.
 // The next deploy waits out that time, and then resends the create with the same token.
-func TestLostCreateIsResentAfterWaiting(t *testing.T) {
+func TestCreateRequestWithoutResponseIsResentOnceItCanNoLongerReachAWS(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Table"))
 	s.TableReady.Store(true)
@@ -77,7 +77,7 @@ func TestLostCreateIsResentAfterWaiting(t *testing.T) {
 	s.Intercept = captureBody(s, ".CreateTable", &sent)
 	s.Want(s.Process().Deploy(), result.Success)
 	if !strings.Contains(sent, tag) {
-		t.Errorf("the next create does not give the tag %s: %s", tag, sent)
+		t.Errorf("the resent create request lacks the tag %s: %s", tag, sent)
 	}
 	s.WantSettled()
 }
@@ -107,6 +107,6 @@ func TestDeleteWithoutResponseIsNotResentToNewerQueueOfSameName(t *testing.T) {
 		t.Error("state still lists the queue")
 	}
 	if list, err := queues.ListQueues(t.Context(), &sqs.ListQueuesInput{}); err != nil || len(list.QueueUrls) != 1 {
-		t.Errorf("%v: there is %v; want the foreign queue", err, list.QueueUrls)
+		t.Errorf("%v: got queues %v; want the queue that someone else created", err, list.QueueUrls)
 	}
 }

@@ -56,7 +56,7 @@ func TestRollbackUndoesOperationFinishedAfterCancel(t *testing.T) {
 			}
 			s.WantSettled()
 			if body := s.Object(journal); body != "" {
-				t.Errorf("the journal is left:\n%s", body)
+				t.Errorf("the rollback journal was not deleted:\n%s", body)
 			}
 		})
 	}

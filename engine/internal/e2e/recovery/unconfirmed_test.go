@@ -89,7 +89,7 @@ func TestDestroyDeletesResourceThatKilledDeployDidNotSaveInState(t *testing.T) {
 // A topic has the name that the create-token ledger records, but must not be deleted. Without an
 // ownership tag, nothing shows who created it, because SNS reports no creation time. With a
 // different ownership tag, it belongs to someone else.
-func TestDestroySparesResourceMatchedOnlyByName(t *testing.T) {
+func TestDestroyKeepsTopicThatMatchesAnUnfinishedCreateOnlyByName(t *testing.T) {
 	t.Parallel()
 	for name, tag := range map[string]string{"it has no tag": "", "it has another tag": "another"} {
 		t.Run(name, func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestDestroyDeletesResourceOfKilledDeployOnlyIfOwnershipTagMatches(t *testin
 				}
 				left := map[string]int{"AWS::SQS::Queue": len(q.QueueUrls), "AWS::SNS::Topic": len(s.Topics), "AWS::SecretsManager::Secret": len(m.SecretList)}
 				if gone := left[typ] == 0; gone != (proof == token) {
-					t.Errorf("deleted: %t; want it only with the matching tag", gone)
+					t.Errorf("deleted: %t; want a delete only if the ownership tag matches", gone)
 				}
 			})
 		}
@@ -202,7 +202,7 @@ func TestDestroyDeletesResourceOfKilledDeployOnlyIfOwnershipTagMatches(t *testin
 }
 
 // Without the ownership tag, a matching name does not prove that this stack created the queue.
-func TestDestroyReportsUntaggedResourceWithoutDeleting(t *testing.T) {
+func TestDestroyKeepsAndReportsUntaggedQueueThatKilledDeployMayHaveCreated(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	queues := sqs.NewFromConfig(cloud.Config())
@@ -269,7 +269,7 @@ func TestDestroyKeepsStateWhileOutcomeOfCreateIsUnknown(t *testing.T) {
 				t.Fatal(err)
 			}
 			if s := destroy(); s.Outcome != result.Success || there() {
-				t.Errorf("after the orphan: %s, state exists: %t; want success and no state", s.Outcome, there())
+				t.Errorf("after state orphan: %s, state exists: %t; want success and no state", s.Outcome, there())
 			}
 		})
 	}

@@ -40,8 +40,8 @@ func acceptCDKFlags(flags *pflag.FlagSet, command Name) {
 
 var cdkEnvironment = regexp.MustCompile(`^(?:aws://)?([0-9]{12})/([a-z0-9-]+)$`)
 
-// takeEnvironment parses bootstrap's aws://ACCOUNT/REGION argument, which the parser has put in
-// Stacks.
+// takeEnvironment parses bootstrap's aws://ACCOUNT/REGION argument, which the command-line parser
+// has stored in in.Stacks as if it were a stack name.
 func (in *Inputs) takeEnvironment() []Fault {
 	argument := strings.Join(in.Stacks, " ")
 	m := cdkEnvironment.FindStringSubmatch(argument)

@@ -17,7 +17,8 @@ import (
 // pairs maps names to values. The values may be secrets, so no error quotes one.
 type pairs map[string]string
 
-// parsePairs reads entries that are JSON, or lines of name=value and file://path.
+// parsePairs parses the entries of a name=value input. An entry is either JSON, or lines that each
+// have the form name=value or file://path. The paths are returned in files.
 func parsePairs(entries []string) (p pairs, files []string, err error) {
 	p = pairs{}
 	for _, entry := range entries {
@@ -69,7 +70,8 @@ func (p pairs) add(name string, v any) error {
 	return nil
 }
 
-// addJSON reads an object, or one of the formats of `aws cloudformation deploy`.
+// addJSON adds the names and values in text, which is a plain JSON object or one of the JSON
+// parameter formats of `aws cloudformation deploy`.
 func (p pairs) addJSON(text string) error {
 	parsed, err := value.Parse([]byte(text))
 	if syntax, ok := errors.AsType[*value.SyntaxError](err); ok {
@@ -179,8 +181,8 @@ func (g given) ambiguousValues() (warnings []string) {
 					problem = "includes the text after #"
 				case strings.HasSuffix(v, ","):
 					problem = "includes the trailing comma"
-				// Skip parameters here. They are checked for a second key=value later, when the
-				// templates show whether that key is the name of a parameter.
+				// Skip the "parameters" input here. Its values are checked for a second key=value
+				// later, when the templates show whether that key is the name of a parameter.
 				case input != "parameters" && anotherPair.MatchString(v):
 					problem = "includes another key=value; put each pair on its own line"
 				default:

@@ -278,7 +278,8 @@ func TestProcessSignalsStartShutdown(t *testing.T) {
 		}
 		<-w.Draining()
 	}
-	<-w.Sealing() // the SIGTERM ends draining long before DrainLimit
+	// The SIGTERM ends the wait for calls in flight, so this returns long before DrainLimit.
+	<-w.Sealing()
 	if at, _ := w.Deadline(); time.Until(at) > killAfterTerm {
 		t.Errorf("the deadline did not follow the SIGTERM: %v left", time.Until(at))
 	}
@@ -309,7 +310,9 @@ func TestSIGHUPCancelsRunExceptUnderNohup(t *testing.T) {
 	w = Open(Options{})
 	defer w.Close()
 	hangUp()
-	if err := syscall.Kill(os.Getpid(), syscall.SIGINT); err != nil { // delivered after the SIGHUP
+	// This SIGINT is delivered after the SIGHUP, so it is the first signal only if the SIGHUP was
+	// ignored.
+	if err := syscall.Kill(os.Getpid(), syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
 	<-w.Draining()

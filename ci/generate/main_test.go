@@ -24,7 +24,8 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 	}
 }
 
-// The generated action.yml must parse as YAML and contain the whole table.
+// The generated action.yml must parse as YAML and contain all of the Action's inputs and outputs
+// that package ci defines.
 func TestActionYAMLDeclaresEveryInputAndOutput(t *testing.T) {
 	b, err := os.ReadFile("../../action.yml")
 	if err != nil {

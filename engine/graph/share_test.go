@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Limits apply across runs. A task that runs other tasks does not count against them, and a
-// finished task unblocks other runs.
+// Concurrency limits apply across all calls of Run that use the same Share. A task that runs other
+// tasks does not count against the limits, and a finished task unblocks the other calls.
 func TestConcurrencyLimitsApplyAcrossRuns(t *testing.T) {
 	for name, c := range map[string]struct {
 		limit, each int
@@ -50,7 +50,8 @@ func TestConcurrencyLimitsApplyAcrossRuns(t *testing.T) {
 				start := time.Now()
 				var wg sync.WaitGroup
 				wg.Go(func() { Run(t.Context(), resources(), nil, Options{Share: share}) })
-				// The second run stands for a stack whose resources are all in a nested stack.
+				// The second call of Run stands for a stack whose resources are all in a nested
+				// stack.
 				wg.Go(func() {
 					Run(t.Context(), []Task{{ID: "Nested", Run: func(ctx context.Context) error {
 						Run(ctx, resources(), nil, Options{Share: share})

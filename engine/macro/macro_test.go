@@ -26,7 +26,7 @@ type fakeCloudFormation struct {
 	processed string
 	statuses  []string // one change set status per poll; the last repeats
 	reason    string
-	denied    string // an action to deny
+	denied    string // an API action to deny, such as DeleteStack
 
 	created []url.Values
 	deleted []string

@@ -29,7 +29,9 @@ type side struct {
 // Without a rule, the schema's create-only properties decide.
 func judge(typ string, shape *schema.Type, property string, old, new side) verdict {
 	if custom(typ) {
-		return inPlace // the handler signals a replacement by returning a new ID
+		// A custom resource's handler decides during the update, and signals a replacement by
+		// returning a new physical ID.
+		return inPlace
 	}
 	r := catalog.Of(typ).Replacement
 	switch {

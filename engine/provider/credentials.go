@@ -21,7 +21,8 @@ func IsCredential(property string) bool {
 }
 
 // WithoutUnchangedCredentials returns a copy of an update request that omits unchanged passwords
-// and secret values. See [IsCredential] for the reason.
+// and secret values, because sending one again undoes a rotation or generates another password. See
+// [IsCredential].
 func (r *Request) WithoutUnchangedCredentials() *Request {
 	unchanged := slices.DeleteFunc(slices.Clone(catalog.Of(r.Type).Credentials), func(name string) bool {
 		return !r.Properties.Has(name) || !value.Equal(r.Previous.Value(name), r.Properties.Value(name))

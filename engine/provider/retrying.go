@@ -31,11 +31,13 @@ type Policies struct {
 	Stop <-chan struct{}
 	// Throttled, if set, is called with the resource type for each throttled attempt.
 	Throttled func(typ string)
-	// NewDependency, when set, reports whether a resource depends on one that this run created.
+	// NewDependency, when set, reports whether a resource depends on another resource that this run
+	// created. See [retry.Policy] for the effect.
 	NewDependency func(logicalID string) bool
 	// NewRole, when set, reports whether this run created or changed a role or policy that a resource depends on.
 	NewRole func(logicalID string) bool
-	// Crowded, Retrying and GaveUp are passed to retry.Task.
+	// Crowded reports whether many operations are in flight. Retrying and GaveUp receive log lines
+	// about the retries. All three are passed to [retry.Task].
 	Crowded          func() bool
 	Retrying, GaveUp func(line string)
 }
@@ -94,9 +96,11 @@ func (w *retrying) do(ctx context.Context, p retry.Policy, r *Request, op func(c
 		p.NewDependency = func() bool { return w.NewDependency(r.LogicalID) }
 	}
 	if w.NewRole != nil {
-		// If an earlier run already sent this create's token, AWS may replay that run's failures,
-		// and this run must repeat its retries to reach its result. The resource's IAM role may
-		// have been new in that run, so retry role errors as if it still were.
+		// r.Resent means that an earlier run already sent this create with the same idempotency
+		// token. AWS may then replay the earlier run's failed attempts, and this run must retry
+		// past each of them to reach the earlier run's final result. Those attempts may have failed
+		// because the resource's IAM role was new at the time, so retry role errors as if the role
+		// were still new.
 		p.NewRole = func() bool { return r.Resent || w.NewRole(r.LogicalID) }
 	}
 	t := w.task(r)
@@ -137,7 +141,8 @@ func (w *retrying) create(ctx context.Context, r *Request, partial *PartialError
 	return w.p.Create(ctx, r)
 }
 
-// find searches for the result of a create with an unknown outcome.
+// find searches for the resource that a create with an unknown outcome may have produced, and
+// returns its physical ID or "".
 func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 	f, ok := w.p.(finder)
 	if !ok || f.Resource().Idempotent {
@@ -145,7 +150,8 @@ func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 	}
 	id, err := f.Find(ctx, r)
 	if errors.Is(err, ErrUntagged) || errors.Is(err, ErrNotFound) {
-		// Let the create be retried, and rely on AWS to report a conflict if the resource exists.
+		// The search found nothing, or needs an ownership tag that the request lacks. Let the
+		// create be retried, and rely on AWS to report a conflict if the resource exists.
 		return "", nil
 	}
 	return id, err

@@ -8,8 +8,9 @@ import (
 // ellipsis marks where text was truncated. [Set.Mask] looks next to it for part of a secret.
 const ellipsis = "…"
 
-// Shorten limits text to n characters and an ellipsis, and returns how many it omitted.
-// It first hides what looks like a credential, which a cut would make unrecognizable.
+// Shorten limits text to n characters and an ellipsis, and returns how many characters it omitted.
+// It first hides text that looks like a credential, because a truncated credential could not be
+// recognized and masked later.
 func Shorten(text string, n int) (short string, omitted int) {
 	if len(text) > n {
 		text = Discreet(text)
@@ -89,7 +90,8 @@ func maskAtCuts(text string, secrets []string) string {
 	return strings.Join(pieces, ellipsis)
 }
 
-// overlap returns the length of the longest suffix of a that begins b, or 0 if that is too short to mask.
+// overlap returns the length of the longest suffix of a that is also a prefix of b, or 0 if that
+// suffix is too short to mask.
 func overlap(a, b string) int {
 	for n := min(len(a), len(b)); n >= minSubstring; n-- {
 		if a[len(a)-n:] == b[:n] {

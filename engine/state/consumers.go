@@ -50,7 +50,7 @@ func (s *Store) Referrers(ctx context.Context, want func(Ref) bool) ([]Surveyed,
 	return s.QueryReferrers(ctx, Query{Stacks: want})
 }
 
-// QueryReferrers is Referrers with the options of a query.
+// QueryReferrers is like [Store.Referrers], but selects the stacks with a [Query].
 func (s *Store) QueryReferrers(ctx context.Context, q Query) ([]Surveyed, error) {
 	records, err := s.Query(ctx, q)
 	if err != nil {

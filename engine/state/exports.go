@@ -151,8 +151,9 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 	defer x.mu.Unlock()
 	var known *exportIndex
 	// Reuse the cached index. A destroyed stack (r is nil) is the exception: all of its exports
-	// must be removed, including any that another run added after the cache was filled. It needs a
-	// read that started after this call did, and concurrent calls can share that read.
+	// must be removed, including any that another run added after the cache was filled. For such a
+	// stack, the cached index is used only if its read started after this call did, which lets
+	// concurrent calls share one read.
 	if x.loaded != nil && (r != nil || x.loaded.serial > earlier) {
 		index := *x.loaded
 		index.entries = index.entries.Clone() // leave the cached copy unchanged until the write succeeds
@@ -332,7 +333,8 @@ func without(entries *value.Object, stack string) *value.Object {
 	return rest
 }
 
-// replace sets a stack's entries to want, and reports whether anything changed.
+// replace sets a stack's entries in the exports index to want, and reports whether anything
+// changed.
 func replace(entries *value.Object, stack, region string, want *value.Object) bool {
 	changed := false
 	for _, name := range entries.Keys() {

@@ -15,8 +15,8 @@ const parametersVersion = 1
 // destroys a stack, so ignore it if the stack has no state file.
 type Parameters struct {
 	Values map[string]string `json:"values,omitempty"`
-	// Unfinished names the parameters that a deploy began to change. Until a
-	// deploy succeeds, resources may have either value.
+	// Unfinished names the parameters that a deploy began to change. Until a deploy succeeds,
+	// resources may have either the old or the new value.
 	Unfinished map[string]bool `json:"unfinished,omitempty"`
 }
 

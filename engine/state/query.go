@@ -52,7 +52,8 @@ type download struct {
 	shared    *Record
 }
 
-// readListed returns nil if the state was deleted after the listing, or the query omits it.
+// readListed reads the state of a stack that was found by listing the state bucket. It returns nil
+// if the state was deleted after the listing, or if q excludes the stack.
 func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (r *Record, err error) {
 	k := s.Stack(ref.Stack, ref.Region)
 	// The state file is at the old-format key without a region. The listing has no ETag for such

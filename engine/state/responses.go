@@ -37,8 +37,9 @@ func (k *Stack) LeftAnswers(ctx context.Context, wanted func(body []byte) bool) 
 	if left == nil {
 		return nil, nil
 	}
-	// Read the pending operations after the listing. A request is recorded there before its
-	// response is uploaded, so every listed response that is still needed is found.
+	// Read pending.json only after listing the responses. A custom resource request is recorded in
+	// pending.json before the handler uploads the response, so any listed response that a run still
+	// needs is sure to have an entry.
 	open, err := k.ReadPending(ctx)
 	if open == nil || err != nil {
 		return left, err

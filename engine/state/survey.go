@@ -66,8 +66,8 @@ func (s *Store) Locks(ctx context.Context) ([]Surveyed, error) {
 	return all, nil
 }
 
-// Examine reads the objects that a run on each stack would need, and returns the errors in the
-// order of refs.
+// Examine checks that the objects in the state bucket that a run on each stack would need, such as
+// the state file and the rollback journal, can be read. It returns the errors in the order of refs.
 func (s *Store) Examine(ctx context.Context, refs []Ref) [][]error {
 	all := make([][]error, len(refs))
 	parallel(len(refs), func(i int) {
@@ -80,7 +80,9 @@ func (s *Store) Examine(ctx context.Context, refs []Ref) [][]error {
 		_, _, err := k.Read(ctx)
 		note(err)
 		if k.Region == "" {
-			return // the old format without a region has none of the objects below
+			// A stack in the old bucket layout, whose keys have no region, has none of the objects
+			// that are read below.
+			return
 		}
 		_, err = k.ReadJournal(ctx)
 		note(err)

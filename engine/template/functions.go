@@ -115,8 +115,8 @@ func (e *evaluation) choose(arg any, at *place) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// In a literal list, only the selected element is evaluated. Evaluating the whole list would
-	// drop its AWS::NoValue elements and shift the indexes.
+	// If Fn::Select is given a literal list, only the selected element is evaluated. Evaluating the
+	// whole list would drop its AWS::NoValue elements and shift the indexes.
 	from, ok := list[1].([]any)
 	if !ok {
 		if from, err = e.elements(list[1], at.item(1)); err != nil {

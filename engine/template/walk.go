@@ -29,8 +29,8 @@ type name struct {
 	at        *place
 }
 
-// names calls emit for every reference in v. taken selects the branches of an Fn::If to visit, by
-// condition name.
+// names calls emit for every target of a Ref, Fn::GetAtt or Fn::Sub in v. taken selects the
+// branches of an Fn::If to visit, by condition name.
 func names(v any, at *place, taken func(condition string) (yes, no bool), emit func(name)) {
 	switch v := v.(type) {
 	case []any:

@@ -85,7 +85,7 @@ func (s *step) endDeployment(id int64, status github.DeploymentStatus) {
 	opt := s.commentOptions()
 	if at, cancelled := s.window.Deadline(); cancelled {
 		if opt.Limit = time.Until(at) - 500*time.Millisecond; opt.Limit <= 0 {
-			return // no time is left, so the post step sets the status
+			return // no time is left, so the Action's post step sets the status
 		}
 	}
 	status.Description = s.surface.Redact(status.Description)
@@ -102,8 +102,8 @@ func (s *step) deactivateEnvironments(run *result.Run) {
 	if !destroys || s.in.Environment == "" || s.in.DryRun || s.in.GitHubToken == "" || s.window.Interrupted() {
 		return
 	}
-	// Without {pr} in its name, the environment may be shared with pull requests that are still
-	// open.
+	// Without {pr} in its name, the GitHub environment may be shared with pull requests that are
+	// still open.
 	if s.in.Command == ci.Sweep && !strings.Contains(s.in.Environment, "{pr}") {
 		s.notice(errors.New("environment: sweep needs {pr} in the name, so no deployment was marked inactive"), guide.Inputs)
 		return

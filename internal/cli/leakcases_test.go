@@ -87,7 +87,8 @@ func TestSecretsNeverReachOutput(t *testing.T) {
 			w.echo("cloudformation", "CreateChangeSet", "")
 		}},
 		{name: "export", env: one("export"), first: func() { clear(); w.echo("cloudcontrolapi", "GetResource", "") }},
-		// Resources that the sandbox cannot read are not imported.
+		// The migration fails because the sandbox cannot read some of the resources, so they cannot
+		// be imported.
 		{name: "a rejected migration from CloudFormation", env: one("import", "INPUT_MIGRATE-FROM-CLOUDFORMATION=true"), fails: true, first: clear},
 		{name: "bootstrap of asset storage", env: []string{"INPUT_COMMAND=bootstrap"}},
 		{name: "gc that fails", env: []string{"INPUT_COMMAND=gc", "INPUT_YES=true"}, fails: true, first: func() { w.echo("s3", "GetObject", "Preview") }},
@@ -132,7 +133,8 @@ func (w *leakWorld) hold() {
 	w.aws.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Mentions: "planted", Hold: true})
 }
 
-// cancel sends the signal that a cancelled job gets, once a call is held.
+// cancel waits until the sandbox is blocking a request (see hold), then sends the signal that a
+// cancelled job gets.
 func (w *leakWorld) cancel(p *os.Process) {
 	if _, err := w.aws.Await(w.t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held }); err != nil {
 		w.t.Fatal(err)

@@ -42,9 +42,9 @@ var standIns = []string{
 	"CloudFront::CloudFrontOriginAccessIdentity", "CloudWatch::CompositeAlarm", "CodeBuild::Project",
 }
 
-// extraStandIns lists further types that are rewritten like [standIns], but only in one stack. This
-// stack's ECS service has a property that makes the engine use Cloud Control, and the emulated
-// Cloud Control cannot update a resource that moto created.
+// extraStandIns lists further types that are rewritten like [standIns], but only in one stack. The
+// listed stack's ECS service has a property that makes the engine use Cloud Control, and the
+// emulated Cloud Control cannot update a resource that moto created.
 var extraStandIns = map[string][]string{"dotcom-rendering/renderingstack": {"ECS::Service", "ApplicationAutoScaling::ScalableTarget"}}
 
 const standInPrefix = "StandIn::"

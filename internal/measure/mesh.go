@@ -16,8 +16,8 @@ import (
 // previous group's topic.
 type mesh struct {
 	resources int
-	// recorded is true if the stack already has state, from which every fifth resource in the
-	// template differs.
+	// recorded is true if the stack already has state from an earlier deploy. Every fifth resource
+	// in the template then differs from that state.
 	recorded bool
 }
 

@@ -92,7 +92,8 @@ func (s *Step) result() (*Result, error) {
 	return r, nil
 }
 
-// Post returns the action's post step with the saved state, or false if it has none.
+// Post returns the action's post step, with the values that this step saved in GITHUB_STATE. It
+// returns false if the action has no post step.
 func (r *Result) Post(use Use) (Use, bool) {
 	if use.Action.Runs.PostEntrypoint == "" {
 		return Use{}, false

@@ -7,8 +7,9 @@ import (
 	"sync"
 )
 
-// A Stock is an idle moto process that is forked for each sandbox, because forking takes
-// milliseconds and starting takes seconds. It starts on first use. The zero value is valid.
+// A Stock is an idle process of moto, the AWS emulator, that is forked for each sandbox, because
+// forking takes milliseconds and starting takes seconds. It starts on first use. The zero value is
+// valid.
 type Stock struct {
 	mu   sync.Mutex
 	moto *upstream

@@ -211,8 +211,9 @@ func ExplainDeniedCreate(err error, resource, more string) error {
 		resource + " with your own tools and rerun bootstrap" + more}
 }
 
-// StorageSharers finds the state buckets that use an asset storage. It fails if a
-// bucket of the account is unreadable, unless assumeNone is set.
+// StorageSharers finds the state buckets whose stacks use the asset bucket and repository in a. It
+// fails if a bucket of the account is unreadable, unless assumeNone is set, which means that the
+// user has declared that no other state bucket uses them.
 func StorageSharers(ctx context.Context, env *run.Env, store *state.Store, a state.AssetStorage, assumeNone bool) (state.Sharers, error) {
 	if a.AssetBucket == store.Bucket() {
 		return state.Sharers{}, &StorageError{a.Region, fmt.Sprintf("bucket %s also stores state, so assets cannot be deleted from it", a.AssetBucket),

@@ -23,14 +23,14 @@ type Operation struct {
 	// Guarded by pending.mu.
 	entry       state.OpenOperation
 	invocations []customresource.Sent
-	written     bool // the entry is in the pending file
+	written     bool // entry has been written to pending.json
 	// inDoubt is set if this update failed and an earlier run's update of the resource has an
-	// unknown outcome. The two share one entry in the pending file, so that entry must stay.
+	// unknown outcome. The two share one entry in pending.json, so that entry must stay.
 	inDoubt bool
 }
 
-// An operationKey identifies an entry in the pending file, which holds one operation per logical ID
-// and change type.
+// An operationKey identifies an entry in pending.json, which holds one operation per logical ID and
+// change type.
 type operationKey struct{ logicalID, changeType string }
 
 func keyOf(op state.OpenOperation) operationKey { return operationKey{op.LogicalID, op.ChangeType} }
@@ -47,8 +47,9 @@ func clearTokens(op *state.OpenOperation) {
 	op.RequestToken, op.ResponseKey, op.RequestID, op.AnswerBy = "", "", "", 0
 }
 
-// storable returns op in the form to write to the pending file. It drops op.Sent, which is needed
-// only if a request token or response key lets a later run query the outcome.
+// storable returns op in the form to write to pending.json. It drops op.Sent, the properties that
+// an update sent, unless a Cloud Control request token or a custom resource response key lets a
+// later run query the outcome.
 func storable(op state.OpenOperation) state.OpenOperation {
 	if op.Sent != nil && op.RequestToken == "" && op.ResponseKey == "" {
 		return WithoutTokens(op)
@@ -61,8 +62,8 @@ func (p *Pending) startedNow(op state.OpenOperation) state.OpenOperation {
 	return op
 }
 
-// Begin registers an operation in memory. entry is written to the pending file if the run ends
-// before the operation does.
+// Begin registers an operation in memory. entry is written to pending.json if the run ends before
+// the operation does.
 func (p *Pending) Begin(req *provider.Request, entry state.OpenOperation) *Operation {
 	entry.LogicalID, entry.ResourceType = req.LogicalID, req.Type
 	if entry.Name != p.env.PublicName(entry.Name) {
@@ -78,15 +79,16 @@ func (p *Pending) Begin(req *provider.Request, entry state.OpenOperation) *Opera
 // Request returns the request given to Begin.
 func (op *Operation) Request() *provider.Request { return op.request }
 
-// Entry returns the operation's pending entry from memory. It may not have been stored yet.
+// Entry returns the in-memory copy of the operation's pending.json entry, which may not have been
+// written yet.
 func (op *Operation) Entry() state.OpenOperation {
 	op.pending.mu.Lock()
 	defer op.pending.mu.Unlock()
 	return op.entry
 }
 
-// Amend edits the operation's pending entry in memory. It is used when a create is retried with a
-// changed request.
+// Amend edits the in-memory copy of the operation's pending.json entry. It is used when a create is
+// retried with a changed request.
 func (op *Operation) Amend(edit func(*state.OpenOperation)) {
 	op.pending.mu.Lock()
 	defer op.pending.mu.Unlock()
@@ -110,8 +112,8 @@ func (op *Operation) End(err error) {
 		p.writtenAhead = append(p.writtenAhead, op)
 	case entry.ChangeType == state.OpUpdate:
 		for _, ahead := range p.writtenAhead {
-			// This update may have been stored in advance by Pending.WriteAhead or writePlanned.
-			// Their entries have no request.
+			// Pending.WriteAhead or writePlanned may have stored this update in pending.json before
+			// it began. The operations that they store are recognizable by a nil request.
 			if ahead.request == nil && keyOf(ahead.entry) == keyOf(*entry) {
 				ahead.inDoubt = inDoubt
 			}

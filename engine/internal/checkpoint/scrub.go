@@ -7,8 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// RewritePending replaces the entries of the pending file with those of clean, from which secrets
-// have been removed.
+// RewritePending replaces the entries of pending.json with those of clean, from which secrets have
+// been removed.
 func (s *Stack) RewritePending(ctx context.Context, clean *state.Pending) error {
 	file, err := s.Objects.OpenPending(ctx, true)
 	if err != nil {
@@ -33,8 +33,8 @@ func (s *Stack) RewriteLedger(ctx context.Context, record *state.Record, scrub f
 	return nil
 }
 
-// PurgeVersions deletes the noncurrent versions of the stack's objects, and the given custom
-// resource responses.
+// PurgeVersions deletes the noncurrent versions of the stack's objects in the state bucket, and the
+// given custom resource responses.
 func (s *Stack) PurgeVersions(ctx context.Context, responses state.Answers) error {
 	return errors.Join(s.Objects.PurgeVersions(ctx), s.Objects.RemoveAnswers(ctx, responses))
 }

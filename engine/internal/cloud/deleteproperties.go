@@ -33,7 +33,7 @@ func (c *Client) ref(logicalID, physicalID string) staterow.Ref {
 func (c *Client) DeleteProperties(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error) {
 	if driver := c.router.Driver(row.ResourceType); driver != nil && driver.Resource().Find != nil && restype.FoundByProperties(driver) && staterow.Begun(c.router, row) != nil {
 		// The create did not finish, so row.Properties has only the immutable properties. Finding
-		// the resource may also take updatable ones, such as a DNS record's type.
+		// the resource may also require updatable properties, such as a DNS record's type.
 		return row.Begun, nil
 	}
 	if !restype.IsCustom(row.ResourceType) {

@@ -55,7 +55,7 @@ func (g *Template) updateDependent(ctx context.Context, c *plan.Change) error {
 // has changed, as "ID" or "ID.Attribute". It returns "" if there is none.
 func (g *Template) staleReference(ctx context.Context, c *plan.Change) string {
 	if g.inv.Row(c.LogicalID) == nil || g.needsReplan(c) {
-		return "" // Template.visit has already handled this resource
+		return "" // Template.visit has already handled this resource during the deploy
 	}
 	evaluator := g.plan.Evaluator()
 	for _, ref := range g.plan.References(g.plan.Scope.Resource(c.LogicalID).Properties) {

@@ -40,7 +40,8 @@ func (d *deployer) findUnmonitored(ctx context.Context) (*state.Segment, error) 
 	}
 	for _, segment := range slices.Backward(journal.Segments) {
 		if slices.ContainsFunc(segment.Operations, func(op *state.Operation) bool { return op.ChangeType == state.OpDelete }) {
-			// A run that deleted a resource had reached its cleanup, which comes after monitoring.
+			// This earlier run deleted a resource, so it had already passed alarm monitoring, which
+			// comes before the deletes of the cleanup phase.
 			break
 		}
 		if len(segment.Operations) > 0 && (segment.Reason == state.Interrupted || segment.Reason == state.NoRollback) {

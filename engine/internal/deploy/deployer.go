@@ -251,8 +251,9 @@ func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 func (d *deployer) checkPlan(ctx context.Context) error {
 	s, p := d.stack, d.plan.Plan
 	s.report.Edit(func(res *result.Stack) { res.Plan = p })
-	// Resolving pending operations may have saved the state. Use the ETag from before that save, so
-	// that it is not mistaken for a change by another run since the approval.
+	// Determining the outcomes of earlier runs' pending operations may have saved the state. Use
+	// the ETag from before that save, so that the save is not mistaken for a change that another
+	// run made after the plan was approved.
 	etag := cmp.Or(s.settler.ETagBefore(), &d.before.ETag)
 	if err := d.job.approved.check(d.plan, *etag); err != nil {
 		return err

@@ -24,8 +24,8 @@ import (
 type outsideStack struct {
 	records move.Records // the state of the stack and its nested stacks
 	owner   run.Owner
-	// successor is the plan of the app's stack that receives this stack's resources, or creates new
-	// ones in their place.
+	// successor is the plan of the stack in the app that receives the outside stack's resources, or
+	// creates new ones in their place.
 	successor *proposal
 	stores    map[plan.Location]planner.OutsideStore // its data stores that the app stops using
 }

@@ -19,7 +19,7 @@ import (
 //
 // Until the deploy is complete, the earlier values stay listed, because a rollback or a replaced
 // resource may still use them. If a deployed stack has no list yet, the earlier values are unknown,
-// so only a complete deploy starts one.
+// so only a complete deploy creates the list.
 func (d *deployer) recordValuesRead(complete bool) (changed bool) {
 	inv := d.stack.checkpoint.Inventory
 	earlier := inv.Header().ValuesRead
@@ -59,7 +59,7 @@ func (d *deployer) keepsOldInstances() bool {
 // happens to equal one of the producer's values.
 type tracer struct {
 	producer  *deployer
-	rows      []*state.Resource // the producer's resources
+	rows      []*state.Resource // the state entries of the producer stack
 	consumers []*consumer
 	outputs   map[refgraph.Stack][]string // cached outputs of the stacks between the producer and a consumer
 }
@@ -70,8 +70,9 @@ func (t *tracer) uses(ctx context.Context, c *consumer, in *converge.Leaving, id
 	if !restype.IsCustom(in.Row.ResourceType) && slices.ContainsFunc(c.rows, in.Row.Is) {
 		return false
 	}
-	// Any match in a pending operation counts, because the consumer's run may have been killed
-	// before it saved where the value came from.
+	// An identifier that appears in one of the consumer's pending operations counts as a use,
+	// whatever its source, because the consumer's run may have been killed before it saved where
+	// the value came from.
 	return refersToAny(c.sent, identifiers) || c.hasInstances && t.received(ctx, c, t.producer.formerOwners([]*converge.Leaving{in}), identifiers, nil)
 }
 
@@ -79,9 +80,10 @@ func refersToAny(texts, identifiers []string) bool {
 	return slices.ContainsFunc(identifiers, func(id string) bool { return staterow.RefersTo(texts, id) })
 }
 
-// received reports whether c obtained one of the identifiers from the producer or from owners, the
-// stacks that the resource was moved from. If c's state does not record where its values came from,
-// any equal value counts. downstream lists the consumers already visited, to stop at cycles.
+// received reports whether the consumer stack c obtained one of a resource's identifiers from the
+// producer stack or from owners, the stacks that the resource was moved from. If c's state does not
+// record where its values came from, any equal value counts. downstream lists the consumers already
+// visited, to stop at cycles.
 func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.Stack, identifiers []string, downstream []*consumer) bool {
 	hasEqual := refersToAny(c.values, identifiers)
 	values, known := c.valuesRead()
@@ -102,8 +104,9 @@ func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.St
 		case i >= 0 && !slices.Contains(downstream, t.consumers[i]) && t.received(ctx, t.consumers[i], owners, identifiers, downstream):
 			return true
 		}
-		// If the source stack no longer outputs the value, it also no longer records where the
-		// value came from. Assume that it came from the producer.
+		// The consumer read the value from a third stack. If that stack no longer outputs the
+		// value, it also no longer records where the value came from, so assume that it came from
+		// the producer.
 		return !slices.Contains(t.outputsOf(ctx, source), v.Value)
 	})
 }

@@ -25,7 +25,9 @@ var errMissingProperties = errors.New("a resource lacks a declared property; run
 // assumes that AWS never returns it.
 func MissingProperties(router *provider.Router, row *state.Resource, actual *value.Object) (names []string) {
 	for _, name := range differences(router, staterow.New(row.ResourceType, row.PhysicalID, row.Properties), actual).Properties() {
-		if !actual.Has(name) && !staterow.HasSecret(row.Properties.Value(name)) { // properties with secrets may have been removed from actual
+		// A property that contains a secret may have been filtered out of actual, so its absence
+		// does not mean that AWS lacks it.
+		if !actual.Has(name) && !staterow.HasSecret(row.Properties.Value(name)) {
 			names = append(names, name)
 		}
 	}
@@ -73,8 +75,9 @@ func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actu
 	before := plan.WithoutDefaults(row.ResourceType, previous.Properties)
 	if row.ProvisionedBy == state.BySDK {
 		for path, removal := range catalog.Of(row.ResourceType).Removals.Between(previous.Properties, row.Properties) {
-			// This removed property needs no notice below, because the provider's update has either
-			// reset it or already warned that it keeps its value.
+			// This property was removed from the template, but needs no "unchanged in AWS" notice
+			// below. The provider's update has either reset it or already warned that it keeps its
+			// value.
 			if removal.Under(true).Stays() {
 				before = provider.Without(before, []string{path})
 			}
@@ -110,8 +113,8 @@ func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actu
 	return baseline, notices
 }
 
-// notReset returns the paths that were removed from the template and kept their values
-// in AWS. Some settings have no default to return to.
+// notReset returns the paths of the properties that were removed from the template but kept their
+// values in AWS, as can happen when a setting has no default to return to.
 func notReset(before, after, actual *value.Object) (paths []string) {
 	for name, v := range before.All() {
 		if members, ok := v.(*value.Object); ok {

@@ -52,8 +52,9 @@ type Instance struct {
 	Inherited bool
 	// Undone means that the resource was created by a replacement that has been rolled back.
 	Undone bool
-	// Void means that the stack's state was removed or exported after the resource was listed in
-	// pending.json, so being listed no longer proves that the stack owns it.
+	// Void means that the stack's state was removed or the stack was exported to CloudFormation
+	// after the resource was listed in pending.json, so being listed no longer proves that the
+	// stack owns it.
 	Void bool
 	// Malformed says why the resource's entry in pending.json is invalid, or is "".
 	Malformed string

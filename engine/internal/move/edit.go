@@ -19,8 +19,10 @@ type Edit struct {
 
 	region  string
 	started []plan.Move // the moves that this edit begins rather than resumes
-	absent  []Entry     // mapping entries for data stores with neither location in state
-	dirty   map[string]bool
+	// absent lists the mapping file's moves of data stores for which state has neither the source
+	// nor the destination.
+	absent []Entry
+	dirty  map[string]bool
 }
 
 // A Write saves one stack's state.

@@ -32,9 +32,9 @@ func (s *Snapshot) CheckUnmatched(ctx context.Context, read Reader) error {
 	return s.App.checkUnmatched(records)
 }
 
-// unmatched returns the last mapping entry that does not lead, directly or through further entries,
-// from a resource in state to a location that the app declares. It ignores entries that were
-// already applied or that concern other accounts and regions.
+// unmatched returns the last entry of the mapping file that does not lead, directly or through
+// further entries, from a resource in state to a location that the app declares. It ignores entries
+// that were already applied or that concern other accounts and regions.
 func (a App) unmatched(records Records) (_ Entry, found bool) {
 	for _, e := range slices.Backward(a.Mapping) {
 		chain := append([]plan.Location{e.From}, a.Mapping.chain(e.From)...)

@@ -22,8 +22,8 @@ import (
 
 // untilArrival returns how much longer an earlier run's create may take effect.
 func (f *Finder) untilArrival(ctx context.Context, entry state.Entry) time.Duration {
-	// Two runs sent this create, and FailedAt may be the end of the first run. Count from the end
-	// of the later run.
+	// Two earlier runs sent this create, and FailedAt may be the end of the first. Measure the wait
+	// from the end of the later run.
 	if entry.Repeated {
 		entry.FailedAt = max(entry.FailedAt, f.stack.Ledger.Abandoned(ctx).UnixMilli())
 	}
@@ -40,15 +40,16 @@ func mayDuplicate(driver *provider.Driver, entry state.Entry) bool {
 	switch res := driver.Resource(); {
 	case restype.ResendReason(res.Type) != "", driver.SendsToken(), hasUniqueName(driver):
 		return false
-	// The result of this create can only be picked from a list of candidates. Its properties are
-	// added to the create-token ledger when the request is sent, so an entry without properties
-	// counts as never sent.
+	// This type has no exact key, so the resource that a create produced can only be picked from a
+	// list of similar resources. The create's properties are added to the create-token ledger when
+	// the request is sent, so an entry without properties counts as never sent.
 	case res.Candidates != nil:
 		return entry.Properties != "" && res.Type != restype.RestDeployment
 	default:
-		// Types without tags are identified by their properties, which prevents a duplicate. A
-		// tagged type may have such a property too, such as a subnet's CIDR block, but the
-		// create-token ledger does not record it and the app may have changed it.
+		// A type without tags has identifying properties, which prevent a duplicate. A type that is
+		// tagged at creation may have an identifying property too, such as a subnet's CIDR block.
+		// It can still be duplicated, because the create-token ledger does not record that property
+		// and the app may have changed it.
 		return res.Tags.AtCreate
 	}
 }
@@ -88,7 +89,7 @@ func (f *Finder) lateCreateWindow(ctx context.Context, logicalID, typ string) ti
 
 // repeatsEarlierCreate reports whether a planned create is a second request for a resource that an
 // earlier request has produced or may still produce. That includes a create that adopts an existing
-// resource, because it is sent even though the resource exists.
+// resource, because its request is sent even though the resource exists.
 func (f *Finder) repeatsEarlierCreate(ctx context.Context, c *plan.Change) bool {
 	id := c.LogicalID
 	resentUpsert := f.stack.Inventory.EarlierCreate(id).Type() == c.Type && f.names.checkable(c) && !f.names.isFree(id)
@@ -96,8 +97,8 @@ func (f *Finder) repeatsEarlierCreate(ctx context.Context, c *plan.Change) bool 
 }
 
 // NoteCreated records the earliest time at which a resource that was just created may be deleted.
-// Until then, an earlier run's request for the same name could arrive and create it again; see
-// [Finder.AwaitDeletable].
+// Until then, an earlier run's delayed create request for the same name could reach AWS after the
+// delete and bring the resource back; see [Finder.AwaitDeletable].
 func (f *Finder) NoteCreated(ctx context.Context, req *provider.Request, physicalID string) {
 	if wait := f.lateCreateWindow(ctx, req.LogicalID, req.Type); wait > 0 && physicalID != "" {
 		f.peers.mu.Lock()
@@ -116,7 +117,7 @@ func (f *Finder) AwaitDeletable(ctx context.Context, logicalID string, row *stat
 }
 
 // AwaitRepeated waits until a create that two interrupted runs may have sent can no longer take
-// effect. Even if its resource has been found, the second request may still be on its way.
+// effect. Even if its resource has been found, the second request may still reach AWS.
 func (f *Finder) AwaitRepeated(ctx context.Context, key string, entry state.Entry) error {
 	if !entry.Repeated {
 		return nil

@@ -92,7 +92,9 @@ type ExchangeError struct {
 	to      []plan.Location
 	typ     string
 	verdict inventory.Verdict
-	user    string // the stack that uses the store, if the store is outside the assembly
+	// user is the app's stack that uses the data store. It is set only if the store belongs to a
+	// stack outside the cloud assembly.
+	user string
 }
 
 func (e *ExchangeError) Error() string {
@@ -122,8 +124,9 @@ func (e *ExchangeError) mapping() string {
 
 // Remedy returns the action that resolves the error.
 func (e *ExchangeError) Remedy() string {
-	// Do not suggest the mapping file's delete list here. Another app may still deploy the stack,
-	// and an entry in that list would fail its deploys.
+	// The data store belongs to a stack outside the cloud assembly, so do not suggest the mapping
+	// file's delete list. Another app may still deploy that stack, and an entry in the list would
+	// fail that app's deploys.
 	if e.user != "" {
 		return fmt.Sprintf("to switch and leave stack %s unchanged, set force-stateful-recreation: %s:%s; only if that stack was renamed or removed and no app deploys it any more, %s, with the other detected entries",
 			e.from.TopStack(), e.to[0].Stack, e.to[0].LogicalID, e.mapping())
@@ -161,8 +164,8 @@ type OutsideStore struct {
 }
 
 // emptySuccessors returns the destinations of a possible move that would be created empty, without
-// the data of the removed store in row. It returns nil if a destination has the store's name and
-// its create takes over the existing store.
+// the data of the removed data store whose state entry is row. It returns nil if a destination has
+// the store's name and its create takes over the existing store.
 func (r Pairing) emptySuccessors(m plan.PossibleMove, row *state.Resource) (empty []plan.Location) {
 	for _, l := range m.To {
 		p := r.Plans[l.Stack]
@@ -220,9 +223,9 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 	return refused
 }
 
-// decideSource decides whether the app may switch from the data store at from to an empty one. It
-// also returns the store's state entry, and the change in p that a refusal or warning belongs to. v
-// is zero if p has no such change.
+// decideSource decides whether the app may switch from the data store at the location "from" to an
+// empty one. It also returns the store's state entry, and the change in p that a refusal or warning
+// belongs to. v is zero if p has no such change.
 func (p *Plan) decideSource(r Pairing, m plan.PossibleMove, from plan.Location) (c *plan.Change, row *state.Resource, v inventory.Verdict) {
 	if from.Stack == p.target.Name {
 		if c, row = p.Plan.Change(from.LogicalID), p.compared.Row(from.LogicalID); c != nil && c.Gone() {
@@ -230,8 +233,8 @@ func (p *Plan) decideSource(r Pairing, m plan.PossibleMove, from plan.Location) 
 		}
 		return c, row, v
 	}
-	// The store may be in a stack outside the assembly. That stack keeps the store and has no plan,
-	// so the decision applies to the create of the new store instead.
+	// The old data store may be in a stack outside the assembly. That stack keeps the store and has
+	// no plan, so the decision applies to the create of the new store instead.
 	if row = r.Outside[from].Row; row == nil {
 		return nil, nil, v
 	}

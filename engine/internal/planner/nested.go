@@ -109,7 +109,7 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 	for _, c := range p.Plan.Changes {
 		// If a nested stack has creates whose result was never saved, deploy it even though it is
 		// unchanged, to look for those resources. A stack with secret parameters waits for its next
-		// change instead, because state has only their masks and they cannot be passed again.
+		// change instead, because state masks their values, which therefore cannot be passed again.
 		inside := func(stack string) bool { return isWithin(stack, p.target.Name+"~"+c.LogicalID) }
 		if c.Action == plan.NoChange && deployed(c) && slices.ContainsFunc(unfinished.unconfirmed, inside) && !staterow.HasMasks(record.Row(c.LogicalID)) {
 			p.Revisit = append(p.Revisit, c.LogicalID)

@@ -62,8 +62,9 @@ func (p *Plan) Nested() []*Plan {
 // Compared returns the state that the template was compared with, or nil.
 func (p *Plan) Compared() *state.Record { return p.compared }
 
-// Readopted reports whether planning re-imported or dropped resources that a rollback
-// retained. State must then be saved even if the plan has no changes.
+// Readopted reports whether planning took any resource off the state's list of resources that a
+// rollback retained, by re-importing it or dropping its entry. State must then be saved even if the
+// plan has no changes.
 func (p *Plan) Readopted() bool { return p.readopted }
 
 // MayDelete reports whether the plan may delete or replace a resource. Any change to a nested stack
@@ -121,8 +122,8 @@ func (p *Plan) compareRow(row *state.Resource, want plan.Resource, route plan.Ro
 }
 
 // CheckBound fails if the template of the stack or of a nested stack is certain to fail with the
-// given parameter values. An omitted NoEcho parameter counts as unknown: the deploy may still
-// receive it.
+// given parameter values. An omitted NoEcho parameter counts as unknown, because the deploy may
+// still receive it.
 func (p *Plan) CheckBound(ctx context.Context) error {
 	if p.Scope == nil {
 		return nil

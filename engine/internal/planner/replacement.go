@@ -26,7 +26,8 @@ type ReplacementError struct {
 	LogicalID, Type, PhysicalID string
 	Properties                  []string // the changes that require the replacement
 	Because, Next               string
-	Needs                       plan.Consent // the consent that would allow the replacement, or ""
+	// Needs is the confirmation from the user that would allow the replacement, or "".
+	Needs plan.Consent
 }
 
 func (e *ReplacementError) Error() string {
@@ -94,8 +95,8 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 		next += "; or list it in recreate to delete the old resource first"
 	case sameName, sameID:
 		next += "; or set replace to delete the old resource first"
-	// The resource is an attachment, whose unique key the user does not choose, so do not suggest
-	// changing the key.
+	// The resource attaches one resource to another. The user does not choose its unique key, so do
+	// not suggest changing the key.
 	default:
 		next = "set replace to delete the old resource first, which leaves a gap until the new one exists"
 	}
@@ -118,7 +119,8 @@ func declarableIdentifier(router *provider.Router, c *plan.Change) []string {
 func (p *Plan) decideReplaced(c *plan.Change, old *state.Resource) inventory.Verdict {
 	in := inventory.Depose(c.LogicalID, old, c.UpdateReplacePolicy)
 	// The nested stack will be deployed through CloudFormation from now on, which recreates all of
-	// its resources. Use the new type, which counts as a data store.
+	// its resources. Decide by its new resource type, which counts as a data store, so that the
+	// data-loss checks apply.
 	if old.ResourceType == restype.NestedStack && remote.Is(c.Type) {
 		in.Row.ResourceType = c.Type
 	}
@@ -161,9 +163,9 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 	return nil
 }
 
-// checkUnchangeable refuses to replace a resource for a property change that CloudFormation would
-// reject. UpdateReplacePolicy Retain does not lift the refusal, because the app would still switch
-// to an empty resource.
+// checkUnchangeable refuses to replace a resource if CloudFormation would reject the property
+// change instead of replacing the resource. UpdateReplacePolicy Retain does not lift the refusal,
+// because the app would still switch to an empty resource.
 func (p *Plan) checkUnchangeable(c *plan.Change, old *state.Resource) error {
 	names, always := c.Unchangeable()
 	enforced := p.target.Features.RejectUnchangeable
@@ -218,8 +220,8 @@ func (p *Plan) reusesName(c *plan.Change, name plan.Name, old *state.Resource) b
 }
 
 // deposedDependencyAdvice returns advice for a resource that still refers to a dependency which an
-// unfinished run has replaced but not yet deleted, or "". Continuing would create the dependency a
-// third time and delete the original, so the advice explains how to keep the original.
+// unfinished run has replaced but not yet deleted, or "". Continuing the deploy would create the
+// dependency a third time and delete the original, so the advice explains how to keep the original.
 func deposedDependencyAdvice(stack *checkpoint.Stack, logicalID string, row *state.Resource) string {
 	for _, in := range stack.Inventory.Inherited() {
 		current := stack.AsRead().Row(in.LogicalID)
@@ -262,7 +264,8 @@ func plannedProperties(router *provider.Router, c *plan.Change) *value.Object {
 }
 
 // withPlaceholders replaces each unresolved or secret property with a placeholder that cannot equal
-// any real name.
+// any real name, so that [Plan.CheckReplacement] does not report a name conflict for a value that
+// is not known yet.
 func withPlaceholders(properties *value.Object) *value.Object {
 	out := &value.Object{}
 	for name, v := range properties.All() {

@@ -33,11 +33,11 @@ func deletesInstance(c *plan.Change) bool {
 	return c.Action == plan.Delete || staterow.CertainReplacement(c) && !c.DeletesFirst && !plan.Keeps(c.UpdateReplacePolicy)
 }
 
-// stopsUsing reports whether the change of a function's setting removes a mention of the ID or ARN
-// of the resource in c.
+// stopsUsing reports whether a change to a Lambda function's property removes a mention of the ID
+// or ARN of the resource that c changes.
 func stopsUsing(setting plan.PropertyChange, c *plan.Change) bool {
-	// A published version has its own copy of the code and layers, so deleting their source does
-	// not affect it.
+	// A published Lambda version has its own copy of the code and layers, so deleting the resources
+	// that they came from does not affect the version.
 	if setting.Path == "Code" || setting.Path == "Layers" {
 		return false
 	}

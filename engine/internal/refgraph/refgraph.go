@@ -85,7 +85,8 @@ func (g Graph) Into(s Stack) Graph {
 	return g.Where(func(r Reference) bool { return s.Contains(r.Producer) && !s.Contains(r.Consumer) })
 }
 
-// Outside returns the references whose consumer is in none of the stacks.
+// Outside returns the references made by stacks other than the given stacks and their nested
+// stacks.
 func (g Graph) Outside(stacks []Stack) Graph {
 	return g.Where(func(r Reference) bool { return enclosing(stacks, r.Consumer) < 0 })
 }
@@ -114,7 +115,7 @@ func (g Graph) Consumers() (all []Consumer) {
 	return all
 }
 
-// Importers returns the consumers of exports.
+// Importers returns the stacks that import exports, each with the export names that it imports.
 func (g Graph) Importers() (all []state.Consumer) {
 	for _, c := range g.OfKind(assembly.Import).Consumers() {
 		all = append(all, state.Consumer{Stack: c.Name, Region: c.Region, Exports: c.Names})

@@ -33,7 +33,8 @@ type scope struct {
 
 func (s scope) excludes(logicalID string) bool { return slices.Contains(s.orphan, logicalID) }
 
-// within returns the scope for a nested stack.
+// within returns the rollback's scope for the nested stack logicalID. It keeps only the orphan
+// paths inside that stack, and makes them relative to it.
 func (s scope) within(logicalID string) scope {
 	paths := s.orphan
 	s.orphan = nil
@@ -67,7 +68,8 @@ type goal struct {
 	// unwanted holds the new resources to remove once the updates are undone. It is nil until
 	// Apply.
 	unwanted map[string]*unwanted
-	// leaving holds the newly created resources that the current batch of removals contains.
+	// leaving holds the resources that the failed deploy created and that the rollback is removing
+	// in its current batch.
 	leaving map[string]*state.Resource
 	// cascaded holds the resources that AWS deleted along with a parent, and that have no journaled
 	// operation whose undo would recreate them.
@@ -88,8 +90,8 @@ func (s *Stack) newGoal(in scope, parent *goal) *goal {
 }
 
 // undo rolls back completed operations, and returns those to keep in the journal if the rollback is
-// incomplete. It omits reverted nested stacks, whose own journals no longer list the run, and
-// resources that may belong to someone else.
+// incomplete. The result omits operations on reverted nested stacks, whose own journals no longer
+// list the run, and on resources that may belong to someone else.
 func (g *goal) undo(ctx context.Context, operations []*state.Operation) (remaining []*state.Operation) {
 	g.operations = operations
 	_ = g.owner.loop.Run(ctx, g) // a rollback reports its failures instead of returning them
@@ -110,7 +112,7 @@ func (g *goal) Apply(ctx context.Context) error {
 		}
 	}
 	// Revert partly applied updates before deleting the resources that they may refer to. Custom
-	// resources come after undoChanges, which restores their handlers.
+	// resources are reverted after undoChanges, which restores their handlers.
 	g.revertPartialUpdates(ctx, func(typ string) bool { return !restype.IsCustom(typ) })
 	g.undoChanges(ctx)
 	g.revertPartialUpdates(ctx, restype.IsCustom)

@@ -27,10 +27,12 @@ var errNeeded = errors.New("it is kept")
 // A user is a resource that is not rolled back, and so may still use resources that the deploy
 // created.
 type user struct {
-	logicalID    string
-	permanent    bool          // no later rollback would restore it
-	properties   *value.Object // searched for references; nil if dependencies is complete
-	dependencies []string      // logical IDs in the stack being rolled back
+	logicalID string
+	permanent bool // no later rollback would restore it
+	// properties is searched for references to resources that the deploy created. It is nil if
+	// dependencies already lists all of them.
+	properties   *value.Object
+	dependencies []string // logical IDs in the stack being rolled back
 }
 
 // addOrphan records a created resource that the orphan option keeps, so that the resources it uses
@@ -45,8 +47,8 @@ func (s *Stack) addOrphan(logicalID string, row *state.Resource) {
 	s.family.orphans = append(s.family.orphans, user{logicalID: logicalID, permanent: true, properties: properties})
 }
 
-// keepDependencies keeps a replacement's dependencies if the replacement itself must stay, because
-// it is used by a resource that can never be rolled back.
+// keepDependencies keeps the rollback from deleting the dependencies of a replacement resource that
+// must itself stay. A replacement must stay if a resource that can never be rolled back uses it.
 func (g *goal) keepDependencies(op *state.Operation, replacement *state.Resource) {
 	if isSkip(g.stillNeeded(op.LogicalID)) {
 		g.progress.keepResourcesUsedBy(op, true, replacement.Dependencies...)
@@ -75,8 +77,9 @@ func (g *goal) users() (users []user) {
 				u.dependencies = dependencies
 			} else if slices.Contains(dependencies, child) {
 				// This resource of a parent stack depends on the nested stack and was not rolled
-				// back. Keep only the nested stack's resources that its properties name. The rest
-				// are rolled back, because its own rollback may need them restored first.
+				// back. Keep only the nested stack's resources that this resource's properties
+				// name. The rest are rolled back, because a later rollback of this resource may
+				// need them restored first.
 				u.properties = row.Properties
 			}
 			users = append(users, u)
@@ -85,8 +88,8 @@ func (g *goal) users() (users []user) {
 	return append(users, g.owner.family.orphans...)
 }
 
-// stillNeeded returns why a new resource must stay, or nil. The error is a run.SkipError if no
-// later rollback could restore any of the resources that use it.
+// stillNeeded returns why the rollback must not delete a resource that the deploy created, or nil.
+// The error is a run.SkipError if no later rollback could restore any of the resources that use it.
 func (g *goal) stillNeeded(logicalID string) (why error) {
 	for _, u := range g.users() {
 		if !slices.Contains(u.dependencies, logicalID) && !g.inv.Serves(g.router, logicalID, u.properties) &&
@@ -141,9 +144,9 @@ func (g *goal) warnOfMismatches() {
 	}
 }
 
-// findInUse fills g.inUse with the new resources that must not be deleted, and their dependencies.
-// These include resources that an earlier run's unfinished update may refer to, and networks that
-// contain a resource from a create whose result was never saved.
+// findInUse fills g.inUse with the resources that the deploy created but the rollback must not
+// delete, and their dependencies. These include resources that an earlier run's unfinished update
+// may refer to, and networks that contain a resource from a create whose result was never saved.
 //
 // Only networks, such as VPCs, are searched for such contents. Deleting other types either deletes
 // their contents too or fails at once.
@@ -203,8 +206,8 @@ func (g *goal) findInUse(ctx context.Context) {
 }
 
 // usedByResumedCreate handles an update that completed an earlier run's unfinished create. Such an
-// update is not reverted, so the function returns the new resources that it refers to, which must
-// be kept. It returns nil if the create is being rolled back too.
+// update is not reverted, so the function returns the newly created resources that the updated
+// resource refers to, which must be kept. It returns nil if the create is being rolled back too.
 func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*state.Resource) []string {
 	row := g.inv.Row(op.LogicalID)
 	if row == nil || op.ChangeType != state.OpUpdate || op.Previous == nil || staterow.Replaced(op) || staterow.Begun(g.router, op.Previous) == nil {
@@ -221,8 +224,8 @@ func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*stat
 }
 
 // usedByKeptStore returns the new resources, such as a KMS key or subnet group, that are used by a
-// data store which an earlier run created. They must be kept, because the store has no operation to
-// undo and stays as it is.
+// data store which an earlier run created. They must be kept, because the rollback has no operation
+// to undo on the data store, and leaves it as it is.
 func (g *goal) usedByKeptStore(logicalID string) (used []string) {
 	store := g.inv.Row(logicalID)
 	if !plan.HoldsData(store.ResourceType) {

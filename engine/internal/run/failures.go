@@ -38,9 +38,9 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	defer r.mu.Unlock()
 	r.result.Failures = append(r.result.Failures, failure)
 	r.result.Counts.Failed++
-	// Remember the failure that stopped the stack. An interrupted retry is only a consequence of
-	// another resource's failure, so that failure replaces it. A nested stack can report its
-	// failure after the interruption.
+	// Remember the failure that stopped the stack. That is normally the first one reported, but an
+	// interrupted retry is only a consequence of another resource's failure. If that failure is
+	// reported later, as can happen with a nested stack, it replaces the interruption.
 	if r.firstFailure == nil || Is[*retry.InterruptedError](r.firstFailure) && !Is[*retry.InterruptedError](err) {
 		r.firstFailure = err
 	}

@@ -58,7 +58,8 @@ func (e *RemedyError) Unwrap() error { return e.Err }
 // Remedy returns the advice for the user.
 func (e *RemedyError) Remedy() string { return e.Next }
 
-// HistoryName returns the error's name in the stored history.
+// HistoryName returns the name under which the stack's event history stores this error's type. The
+// name is part of the stored format, so it need not match the Go type.
 func (*RemedyError) HistoryName() string { return "*engine.keptError" }
 
 // Aim completes the cdkd-action commands that text suggests, by adding the flags for the run's app

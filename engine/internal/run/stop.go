@@ -21,16 +21,18 @@ var ErrInterrupted = errors.New("interrupted by a signal before completion")
 // ErrLockLost reports that this run may no longer change the stack.
 var ErrLockLost = errors.New("the stack lock was lost; another process may hold it")
 
-// ErrNotStarted reports that an operation was never sent.
+// ErrNotStarted reports that a resource operation was never sent to AWS, because the run had
+// stopped starting new operations.
 var ErrNotStarted = errors.New("no new operations will start")
 
 // ErrAbandoned marks an operation that was not awaited because the run is ending.
 var ErrAbandoned = errors.New("stopped waiting: the run is ending")
 
-// ErrDeferred reports that other stacks of the run still import an export that this stack removes.
+// ErrDeferred reports that a stack's deploy is postponed, because other stacks of the run still
+// import an export that it removes.
 var ErrDeferred = errors.New("deferred until the importing stacks in this run are deployed")
 
-// ErrNotPlanned reports that a stack could not be planned. Its result has the cause.
+// ErrNotPlanned reports that a stack could not be planned. The cause is in the stack's result.
 var ErrNotPlanned = errors.New("the plan could not be computed")
 
 // Cancelled reports whether err results from stopping a call, wait or retry.

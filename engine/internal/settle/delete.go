@@ -26,7 +26,7 @@ const (
 	deleted                 // no resource has the ID any more
 	recreated               // someone else has since created a resource with the ID
 	unreadable              // no read could determine whether the resource exists
-	disputed                // the resource with the ID may belong to someone else
+	disputed                // a resource has the ID, but may belong to someone else
 )
 
 // A deleteResult describes the result of a delete that an earlier run left pending.
@@ -137,13 +137,13 @@ func (r *resolver) inspectDeleted(ctx context.Context, op state.OpenOperation, r
 		return deleteResult{}, err
 	}
 	// For a type without its own Read function, the read can miss a resource that a lookup by name
-	// finds. "Not found" is therefore final only if there is no such lookup.
+	// finds. "Not found" therefore proves the deletion only if the type has no such lookup.
 	if driver := r.cloud.Router().Driver(op.ResourceType); read.gone() && (driver == nil || driver.Resource().Lookup == nil) {
 		return read, nil
 	}
 	lastSeen := op.StartedAt
-	// The run that last wrote state may have recreated the resource, so a creation time before that
-	// write does not indicate another owner.
+	// The run that last wrote this stack's state may itself have recreated the resource. A creation
+	// time before that write therefore does not show that someone else created it.
 	if row.OwnerTag == "" && row.Is(r.stack.Inventory.Row(op.LogicalID)) {
 		lastSeen = max(lastSeen, r.stack.AsRead().LastModified)
 	}

@@ -62,8 +62,8 @@ func (m *team) forgetUnreferenced() {
 
 func (m *team) maySwitchStore(c *contents, s store, a action, p *process) bool {
 	stack := topStack(c.location())
-	// If a store changes stacks and the stacks are deployed separately, no run sees both the
-	// removal and the create, so the engine cannot detect the move.
+	// If a data store moves to another stack and the stacks are deployed separately, no run sees
+	// both the removal and the create, so the engine cannot detect the move.
 	if m.consents(c) || a.option("only") != "" && stack != topStack(s.location) {
 		return true
 	}

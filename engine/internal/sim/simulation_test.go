@@ -68,8 +68,8 @@ func explore(t *testing.T, count int, generate func(seed int) scenario) {
 			}
 		case knownFailure(w.violation) != "":
 			verdict = "known failure " + knownFailure(w.violation)
-		// Minimize before deciding whether the violation is tolerable, because that depends on how
-		// many of the faults are needed to cause it.
+		// Minimize the scenario before deciding whether the violation is tolerable, because that
+		// depends on how many of the faults are needed to cause it.
 		case *shrink:
 			s, w = minimize(t, dir, s, w)
 		}

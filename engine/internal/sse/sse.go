@@ -44,8 +44,10 @@ func Default(ctx context.Context, client *s3.Client, bucket, owner *string) *typ
 }
 
 type retrier struct {
-	options  s3.Options
-	required sync.Map // bucket name to *types.ServerSideEncryptionByDefault
+	options s3.Options
+	// required maps the name of each bucket that needs encryption headers to its
+	// *types.ServerSideEncryptionByDefault.
+	required sync.Map
 }
 
 func (r *retrier) handle(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {

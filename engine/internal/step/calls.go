@@ -40,7 +40,8 @@ func (x *Executor) checkLock(ctx context.Context) (permit, error) {
 func (c permit) create(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Created, error) {
 	if req.Declared {
 		req.Owns = func(ctx context.Context, held *provider.Holder) bool {
-			// After an error, ours is false and the provider reports the name conflict.
+			// The error can be ignored. If the ownership check fails, ours is false and the
+			// provider reports the name conflict.
 			ours, _ := c.prover.MayAdopt(ctx, req, held)
 			return ours
 		}

@@ -77,15 +77,16 @@ func (s Recreate) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 }
 
 // writeAhead records the create in the create-token ledger. If an earlier, interrupted rollback
-// already created the resource, it returns the physical ID, and otherwise "".
+// already created the resource, writeAhead returns that resource's physical ID, and otherwise "".
 func (s Recreate) writeAhead(ctx context.Context, x *Executor, current *state.Resource) (found string, err error) {
 	req, ledger := s.Request, x.stack.Ledger
 	if s.Decision.Direct {
 		req.Token = run.NewToken()
 		return "", nil
 	}
-	// The result of the replacement's create is not in state. Move its create-token ledger entry to
-	// a separate key, so that this create does not overwrite it.
+	// The deploy may have created a replacement that was never saved in state. Move that create's
+	// entry in the create-token ledger to a separate key, so that the entry for recreating the old
+	// resource does not overwrite it.
 	if ledger.ReplacementUnconfirmed(ctx, req.LogicalID) {
 		if err := ledger.SetAside(ctx, req.LogicalID); err != nil {
 			return "", err
@@ -109,8 +110,8 @@ func (s Recreate) writeAhead(ctx context.Context, x *Executor, current *state.Re
 		return attachment.PhysicalID, err
 	}
 	if err != nil || earlier == nil || !bySDK {
-		// Only an SDK create needs a search for an earlier result. Cloud Control returns that
-		// result when it gets the same token.
+		// Only a create through the SDK needs a search for a resource that an earlier rollback
+		// created. Cloud Control returns that resource when it gets the same client token.
 		return "", err
 	}
 	if found, err = x.prover.Finder.BeforeResend(ctx, req, *earlier); err != nil {

@@ -225,10 +225,13 @@ type importer struct {
 	locked bool
 
 	// The remaining fields are set only for a migration from CloudFormation.
-	migration  *migration
-	live       *cloudformation.Live
-	attributes map[string][]string // by custom resource, the attributes that the template reads
-	resumed    bool                // keep the existing state instead of saving next
+	migration *migration
+	live      *cloudformation.Live
+	// attributes maps each custom resource to the names of its attributes that the template reads.
+	attributes map[string][]string
+	// resumed means that the stack's existing state is kept, and the state in the field next is not
+	// saved.
+	resumed bool
 }
 
 func newImporter(r *run.Run, t *app.Target, parent components, opt ImportOptions) *importer {

@@ -52,7 +52,8 @@ func TestVPCEndpointIsCreatedUpdatedAndDeleted(t *testing.T) {
 	}.run(t, s)
 }
 
-// An update sends only changes, and no settings of other endpoint types.
+// An update sends only the changed settings, and none that apply only to other types of VPC
+// endpoint.
 func TestVPCEndpointUpdateSendsOnlyChanges(t *testing.T) {
 	for name, test := range map[string]struct {
 		old, new string
@@ -243,8 +244,8 @@ func TestEC2InstanceIsReadBackAsDeclared(t *testing.T) {
 	}.run(t, s)
 }
 
-// If EC2 launches an instance before its profile has propagated, the profile is associated
-// afterwards.
+// If EC2 launches an instance before its IAM instance profile has propagated, the profile is
+// associated afterwards.
 func TestMissingInstanceProfileIsAssociatedAfterLaunch(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.23.0.0/16")

@@ -53,8 +53,9 @@ func nextSecretValue(ctx context.Context, r *provider.Request, d provider.Diff) 
 }
 
 // sameGenerator reports whether GenerateSecretString only appears to have changed. If
-// SecretStringTemplate contains a NoEcho value, state masks it, so it always differs from the
-// template. sameGenerator compares its fields with the deployed secret instead.
+// SecretStringTemplate contains a NoEcho value, state masks it, so the stored property always
+// differs from the declared one. sameGenerator compares the JSON fields of SecretStringTemplate
+// with the deployed secret instead.
 func sameGenerator(ctx context.Context, r *provider.Request) (bool, error) {
 	const template = "SecretStringTemplate"
 	old, wanted := r.Previous.Object("GenerateSecretString"), r.Properties.Object("GenerateSecretString")

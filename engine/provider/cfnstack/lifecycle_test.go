@@ -103,7 +103,8 @@ func (a *app) contains(text, want string) {
 	}
 }
 
-// wantStacks checks the number of stacks, and a part of each one's template.
+// wantStacks checks that there is one CloudFormation stack per argument, and that each stack's
+// template contains the corresponding argument.
 func (a *app) wantStacks(parts ...string) {
 	a.Helper()
 	stacks := a.aws.CloudFormation.Simulated()

@@ -206,9 +206,9 @@ func publish(ctx context.Context, r *provider.Request, topic string, body []byte
 	return newUndelivered(r, err)
 }
 
-// budget shortens the wait for an uploaded response if the function has crashed or returned a
-// result. That result is only a fallback. An uploaded response takes precedence, because
-// CloudFormation reads only the upload.
+// budget shortens the wait for the response that a custom resource's handler uploads to S3, if its
+// Lambda function has crashed or returned a result. The function's result is only a fallback. An
+// uploaded response takes precedence, because CloudFormation reads only the upload.
 func (i *invocation) budget(r *provider.Request, b budget) budget {
 	if i.functionError != "" {
 		payload, _ := secret.Shorten(maskSignature(string(i.payload)), 2000)
@@ -236,7 +236,8 @@ var (
 	deniedLogs    = []string{"an error occurred (403)", "accessdenied", "access denied"}
 )
 
-// denied returns the phrase that indicates a possibly temporary access denial, or "".
+// denied searches a custom resource's failure reason, and then its function's log, for a phrase
+// that indicates a possibly temporary access denial. It returns the phrase, or "".
 func denied(reason string, i *invocation) (signal string, inLog bool) {
 	if s := contains(reason, deniedReasons...); s != "" {
 		return s, false

@@ -158,7 +158,8 @@ func (c call) tags(k *Stack) map[string]string {
 	return tags
 }
 
-// nestedTemplate reads the object at a path-style TemplateURL.
+// nestedTemplate reads a nested stack's template from S3. The TemplateURL property must be a
+// path-style URL.
 func (c call) nestedTemplate(properties *value.Object) (string, error) {
 	u, _ := url.Parse(properties.String("TemplateURL"))
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(cmp.Or(u, &url.URL{}).Path, "/"), "/")

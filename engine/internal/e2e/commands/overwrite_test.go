@@ -124,8 +124,8 @@ func TestBucketPolicyLeftByAKilledDeployIsOverwritten(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 }
 
-// The stack that owns each existing resource keeps its state under another prefix, so the deploy
-// cannot see that state.
+// In each case, the resource that the deploy would overwrite belongs to another stack. That stack
+// keeps its state under another prefix, so the deploy cannot see that state.
 func TestOverwritingPolicyOrFilterOfAnotherOwnerFailsOrWarns(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	const (

@@ -191,7 +191,8 @@ func TestDeployAfterAKillAdoptsOnlyTheRouteThatTheRunCreated(t *testing.T) {
 	for name, tt := range map[string]struct {
 		planned  string
 		recorded bool // another stack's state lists the resource
-		// createdAfterKill means that the route looks like the killed run's own result.
+		// createdAfterKill means that the test creates the route after the kill, so that the killed
+		// run appears to have created it.
 		createdAfterKill bool
 	}{
 		"it was planned with another key": {planned: "GET /other"},

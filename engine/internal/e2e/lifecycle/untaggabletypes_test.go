@@ -31,7 +31,8 @@ func hourlySchedule(more string) string {
 		"Target": {"Arn": "arn:aws:sqs:us-east-1:123456789012:q", "RoleArn": "arn:aws:iam::123456789012:role/r"}}}`
 }
 
-// attributeConsumer is a resource that needs an attribute of R.
+// attributeConsumer declares an SSM parameter whose value is an attribute of the resource with the
+// logical ID R.
 func attributeConsumer(attribute string) string {
 	return `"Using": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["R", "` + attribute + `"]}}}`
 }

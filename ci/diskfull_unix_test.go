@@ -14,7 +14,7 @@ import (
 
 // A full disk must not leave a partial entry in the GITHUB_OUTPUT file, because the runner would
 // then fail the step.
-func TestFullDiskLeavesNoPartialEntry(t *testing.T) {
+func TestFullDiskLeavesNoPartialEntryInGitHubOutputFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "output")
 	s := New([]string{"GITHUB_OUTPUT=" + path}, io.Discard, io.Discard)
 	if err := s.SetOutput("first", "kept"); err != nil {

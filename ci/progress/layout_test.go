@@ -144,10 +144,10 @@ func TestColumnsKeepTheirWidthWhenAnOperationEnds(t *testing.T) {
 	before := table.frame(80, 24, begin).lines[1]
 	table.End(shop("AVeryLongLogicalID"), false)
 	if after := table.frame(80, 24, begin).lines[0]; after != before {
-		t.Errorf("got %q became %q; want unchanged columns", before, after)
+		t.Errorf("line changed from %q to %q; want unchanged columns", before, after)
 	}
 	if got, want := table.frame(48, 24, begin).lines[0], "  Shop  Queue       AWS::SQS::Queue  create  0s"; got != want {
-		t.Errorf("got %q, want %q: nothing is cut to keep a column where it was", got, want)
+		t.Errorf("got %q, want %q; columns must move before text is truncated", got, want)
 	}
 }
 

@@ -104,7 +104,7 @@ func unescapedMarkdown(t *testing.T, markdown string) string {
 					t.Fatalf("a code span does not end: %q", line)
 				}
 				if strings.Contains(strings.ReplaceAll(rest[:end], `\|`, ""), "|") {
-					t.Errorf("a bar ends the cell inside of a code span: %q", rest[:end])
+					t.Errorf("a pipe inside a code span ends the table cell: %q", rest[:end])
 				}
 				line = rest[end+len(ticks):]
 			default:
@@ -115,7 +115,7 @@ func unescapedMarkdown(t *testing.T, markdown string) string {
 		out.WriteString(line + "\n")
 	}
 	if fence != "" {
-		t.Error("a fence does not end")
+		t.Error("a fenced code block is not closed")
 	}
 	return out.String()
 }
@@ -232,7 +232,7 @@ func TestReportsLeakNoSecrets(t *testing.T) {
 		for sink, text := range all {
 			for _, part := range strings.Split(secret, "\n") {
 				if strings.Contains(text, part) {
-					t.Errorf("%s has %q:\n%s", sink, part, text)
+					t.Errorf("the %s report reveals the secret %q:\n%s", sink, part, text)
 				}
 			}
 		}
@@ -258,7 +258,7 @@ func TestTruncationClosesOpenMarkdownBlocks(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			for more := range 3 {
 				if got := Fit(page, len(tt.want)+more, "See there."); got != tt.want {
-					t.Errorf("%d bytes more: want %q, got %q", more, tt.want, got)
+					t.Errorf("with the limit raised by %d bytes: want %q, got %q", more, tt.want, got)
 				}
 			}
 		})

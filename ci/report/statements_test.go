@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-func TestOnlyChangedStatementsAreShown(t *testing.T) {
+func TestIAMPolicyDiffShowsOnlyChangedStatements(t *testing.T) {
 	const (
 		old = `{"Effect": "Allow", "Action": ["same:A", "same:B"]}, {"Effect": "Deny", "Action": "same:C"}, {"Effect": "Allow", "Action": "s3:Get", "Resource": "photos"}`
 		new = `{"Effect": "Allow", "Action": "s3:Put", "Resource": "photos"}, {"Effect": "Deny", "Action": "same:C"}, {"Effect": "Allow", "Action": ["same:B", "same:A"]}`

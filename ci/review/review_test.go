@@ -33,7 +33,7 @@ func of(t *testing.T, r *result.Run, scope string) []Plan {
 	return plans
 }
 
-func TestDigestIsBoundToThePullRequest(t *testing.T) {
+func TestSamePlanHasADifferentDigestInEachPullRequest(t *testing.T) {
 	a, b := of(t, run(queue("2")), "acme/shop#7"), of(t, run(queue("2")), "acme/shop#8")
 	if a[0].Digest == b[0].Digest {
 		t.Error("two pull requests have the same digest")

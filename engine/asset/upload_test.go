@@ -86,7 +86,7 @@ func (l *uploadFixture) wantCalls(t *testing.T, want map[string]int) {
 	defer l.mu.Unlock()
 	for operation, n := range want {
 		if l.calls[operation] != n {
-			t.Errorf("want %d of %s, got %v", n, operation, l.calls)
+			t.Errorf("want %d calls of %s, got %v", n, operation, l.calls)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestUploadSucceedsIfEncryptionIsRequiredOrMultipartIsDenied(t *testing.T) {
 func TestDeniedUploadFailsIfBucketEncryptionIsUnreadable(t *testing.T) {
 	l := newUploadFixture(t, 100, func(op string, h http.Header) bool { return op == "GetBucketEncryption" || denyUnencrypted(op, h) })
 	if err := l.Publish(t.Context(), l.file); err == nil || !strings.Contains(err.Error(), "s3:GetEncryptionConfiguration") {
-		t.Errorf("got %v, want the missing permission", err)
+		t.Errorf("got %v, want an error that names the missing permission", err)
 	}
 	l.wantCalls(t, map[string]int{"PutObject": 1})
 }
@@ -154,7 +154,7 @@ func TestCancelledUploadWarnsIfAbortingItIsDenied(t *testing.T) {
 
 // If a truncated archive were uploaded, later runs would find an object under the asset's hash and
 // never replace it.
-func TestAFailedArchiveIsNotPublished(t *testing.T) {
+func TestAssetIsNotPublishedIfZippingFailsPartway(t *testing.T) {
 	for size, aborts := range map[int]int{1 << 20: 0, twoParts: 1} {
 		l := newUploadFixture(t, size, denyNothing)
 		// Add enough files that the upload starts before zipping reaches the invalid symlink.

@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestNonASCIITextIsRestoredFromTheApp(t *testing.T) {
+func TestNonASCIITextThatGetTemplateLosesIsRestoredFromTheAppTemplate(t *testing.T) {
 	l := &Live{Template: value.NewObject("A", []any{"??", "??", "?"}, "gr?n", "cron(0 ? *)", "B", "older ?")}
 	l.RecoverText(value.NewObject("A", []any{"東京", "大阪"}, "grün", "cron(0 ? *)", "B", "newer ü"))
 	want := value.NewObject("A", []any{"東京", "大阪", "?"}, "grün", "cron(0 ? *)", "B", "older ?")

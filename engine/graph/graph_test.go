@@ -64,17 +64,17 @@ func TestCircularDependencyErrorNamesItsPath(t *testing.T) {
 		t.Fatalf("want a *CycleError, got %v", err)
 	}
 	if got, want := err.Error(), "circular dependency: A -> B -> C -> A"; got != want {
-		t.Errorf("a cycle is named with its path\nwant %s\ngot  %s", want, got)
+		t.Errorf("the error must list the path of the cycle\nwant %s\ngot  %s", want, got)
 	}
 }
 
-func TestDependsOnARouteIsHonoredWhenRequested(t *testing.T) {
+func TestDeclaredOrderOptionKeepsADependencyOnAVPCRoute(t *testing.T) {
 	waits, _, err := Creation([]Resource{{LogicalID: "Route", Type: "AWS::EC2::Route"}, {LogicalID: "Role", Type: "AWS::IAM::Role", DependsOn: []string{"Route"}}}, true)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(Edges{"Role": {"Route"}}, waits); d != "" {
-		t.Errorf("no declared order is relaxed when that is not wanted: %s", d)
+		t.Errorf("with declared order, the role must wait for the route: %s", d)
 	}
 }
 
@@ -131,10 +131,10 @@ func TestCreatesWaitOnlyForRequiredDependencies(t *testing.T) {
 				t.Fatal(err)
 			}
 			if d := cmp.Diff(tt.waits, waits); d != "" {
-				t.Errorf("waits: %s", d)
+				t.Errorf("unexpected dependencies to wait for: %s", d)
 			}
 			if d := cmp.Diff(tt.recorded, recorded); d != "" {
-				t.Errorf("recorded: %s", d)
+				t.Errorf("unexpected dependencies to record in state: %s", d)
 			}
 		})
 	}
@@ -259,7 +259,7 @@ func TestRunLimitsEachAPISeparately(t *testing.T) {
 		start := time.Now()
 		Run(t.Context(), tasks, nil, Options{Share: NewShare(7, 4)})
 		if peak["sqs"] != 4 || peak["s3"] < 3 || peak["s3"] > 4 || all != 7 {
-			t.Errorf("at once %v, want 4 of each at most, and in all %d, want 7", peak, all)
+			t.Errorf("peak concurrency per API is %v, want at most 4; overall it is %d, want 7", peak, all)
 		}
 		if took := time.Since(start); took != 4*time.Second {
 			t.Errorf("took %s: an API that is busy held up the other", took)
@@ -366,7 +366,7 @@ func TestLongestFindsTheCriticalPath(t *testing.T) {
 	}
 }
 
-func TestCustomResourceWaitsForItsHandlersRoutes(t *testing.T) {
+func TestCustomResourceWaitsForVPCRoutesThatItsLambdaFunctionDependsOn(t *testing.T) {
 	waits, _, err := Creation([]Resource{
 		{LogicalID: "Route", Type: "AWS::EC2::Route"},
 		{LogicalID: "Handler", Type: "AWS::Lambda::Function", DependsOn: []string{"Route"}},
@@ -391,7 +391,7 @@ func TestLongestTaskChainHasPriorityAcrossConcurrentRuns(t *testing.T) {
 		synctest.Wait()
 		Run(t.Context(), tasks, chain, opt)
 		if wg.Wait(); time.Since(start) != 9*time.Second {
-			t.Errorf("took %v, want the chain and one turn before it", time.Since(start))
+			t.Errorf("took %v, want 9s: the longest chain plus one earlier round of tasks", time.Since(start))
 		}
 	})
 }

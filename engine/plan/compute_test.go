@@ -51,13 +51,13 @@ func TestPlanAssignsAnActionToEachResource(t *testing.T) {
 	}
 	retyped := []PropertyChange{{Path: "Type", Old: "AWS::SNS::Topic", New: "AWS::SQS::Queue", HasOld: true, HasNew: true, Replaces: true}}
 	if d := cmp.Diff(retyped, p.Change("Retyped").Properties); d != "" {
-		t.Errorf("another type (-want +got)\n%s", d)
+		t.Errorf("property changes for a changed resource type (-want +got)\n%s", d)
 	}
 	if !p.Change("Policy").MetadataOnly() || p.Change("Retyped").MetadataOnly() {
 		t.Error("want MetadataOnly for the policy change only")
 	}
 	if d := cmp.Diff(object(t, `{"FifoTopic":true}`), p.Change("New").Desired, same); d != "" {
-		t.Errorf("NoValue stays in what is wanted (-want +got)\n%s", d)
+		t.Errorf("the desired properties must omit AWS::NoValue (-want +got)\n%s", d)
 	}
 	counts := Counts{Create: 1, Update: 2, Replace: 1, Delete: 1, Retain: 2, NoChange: 1}
 	if d := cmp.Diff(counts, p.Counts()); d != "" {
@@ -81,7 +81,7 @@ func TestDiffListsStoredPropertiesBeforeNewOnes(t *testing.T) {
 		got = append(got, c.Path)
 	}
 	if d := cmp.Diff([]string{"VisibilityTimeout", "DelaySeconds", "KmsMasterKeyId"}, got); d != "" {
-		t.Errorf("recorded ones first, then new ones (-want +got)\n%s", d)
+		t.Errorf("properties in state must precede new properties (-want +got)\n%s", d)
 	}
 }
 
@@ -302,7 +302,7 @@ func TestInPlaceUpdatePropagatesOnlyThroughChangedAttributes(t *testing.T) {
 	}
 }
 
-func TestComputeJoinsAllErrors(t *testing.T) {
+func TestComputeReportsTheErrorsOfAllResourcesTogether(t *testing.T) {
 	no := errors.New("no layer can provision it")
 	_, err := Compute(Input{
 		Stack:   "S",

@@ -130,13 +130,13 @@ func TestRouterChoosesProviderByTypePropertiesAndState(t *testing.T) {
 				t.Errorf("log: want %q, got %q", c.log, log)
 			}
 			if direct := c.to == "custom" || c.to == "nested" || c.to == "handle" || c.to == "none"; d.Direct != direct {
-				t.Errorf("never wrapped by retries: want %t, got %t", direct, d.Direct)
+				t.Errorf("Direct (bypasses retries): want %t, got %t", direct, d.Direct)
 			}
 		})
 	}
 }
 
-func TestPreflightReportsAllErrors(t *testing.T) {
+func TestPreflightListsEveryResourceThatCannotBeProvisioned(t *testing.T) {
 	wants := []Want{
 		{LogicalID: "Fine", Type: "AWS::SQS::Queue", Properties: object(t, `{}`)},
 		{LogicalID: "Odd", Type: "Acme::Odd::Type", Properties: object(t, `{}`)},
@@ -226,7 +226,7 @@ func (a checkingProvider) Read(ctx context.Context, r *Request) (*value.Object, 
 	return a.live.Read(ctx, r)
 }
 
-func TestMoveFromCloudControlToSDKDiffsAgainstLiveProperties(t *testing.T) {
+func TestUpdateThatSwitchesFromCloudControlToSDKIsBasedOnLiveProperties(t *testing.T) {
 	s := &service{}
 	res := s.boxResource()
 	res.Wait = nil

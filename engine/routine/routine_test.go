@@ -41,7 +41,7 @@ func TestTryReturnsAPanicAsAnError(t *testing.T) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 			if p, ok := errors.AsType[*PanicError](err); ok && !strings.Contains(string(p.Stack), "routine_test.go") {
-				t.Errorf("the stack does not say where it happened:\n%s", p.Stack)
+				t.Errorf("the stack trace does not show where the panic happened:\n%s", p.Stack)
 			}
 		})
 	}

@@ -34,7 +34,7 @@ func TestTruncationNeverRevealsPartOfASecret(t *testing.T) {
 	}
 }
 
-func TestOrdinaryTextAtATruncationIsKept(t *testing.T) {
+func TestTruncatedTextThatContainsNoSecretIsNotMasked(t *testing.T) {
 	var set secret.Set
 	set.AddNoEcho("waiting-room")
 	if text, omitted := secret.Shorten("waiting for täble Orders", 17); set.Mask(text) != "waiting for täble…" || omitted != 7 {

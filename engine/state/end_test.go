@@ -76,7 +76,7 @@ func TestEndStopsRetryingUnfinishedS3Writes(t *testing.T) {
 }
 
 // After Leave, the lock is neither renewed nor removed.
-func TestLeaveStopsLockRenewal(t *testing.T) {
+func TestLeaveStopsRenewingTheLockWithoutDeletingIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		l, err := k.Lock(t.Context(), LockOptions{Operation: "deploy", Owner: "me"})

@@ -42,7 +42,7 @@ func keysOf(c *cloud, bucket string) (keys []string) {
 	return keys
 }
 
-func TestMigrateCopiesEverything(t *testing.T) {
+func TestMigrateCopiesEveryObjectToTheNewStateBucket(t *testing.T) {
 	c, migrate := setUpMigration(t)
 	got, err := migrate()
 	if err != nil {
@@ -108,7 +108,7 @@ func TestMigrateFailsOnALockAConflictOrABucketOfAnotherAccount(t *testing.T) {
 			t.Fatal("want an error for the concurrently created object")
 		}
 		if o, _ := c.Object(bucket, oldKeys[3]); string(o.Body) != "newer" || !slices.Contains(c.Buckets(), oldBucket) {
-			t.Errorf("got %s has %q; buckets %q; want the newer object and the old bucket kept", oldKeys[3], o.Body, c.Buckets())
+			t.Errorf("object %s contains %q; buckets %q; want the newer object and the old bucket kept", oldKeys[3], o.Body, c.Buckets())
 		}
 	})
 	t.Run("to remove a bucket that was changed while it was copied", func(t *testing.T) {
@@ -133,7 +133,7 @@ func TestMigrateFailsOnALockAConflictOrABucketOfAnotherAccount(t *testing.T) {
 // The migration runs twice, and state changes in between. A deploy or destroy in the new bucket
 // does not block the second run, and is not undone by it. Newer data in the old bucket is never
 // discarded.
-func TestRepeatedMigrationNeverDiscardsNewerStateInEitherBucket(t *testing.T) {
+func TestRunningMigrateAgainNeverDiscardsNewerStateInEitherBucket(t *testing.T) {
 	const shop, journal = "cdkd/Shop/eu-west-1/", "cdkd/Shop/eu-west-1/rollback-journal.json"
 	for name, tt := range map[string]struct {
 		change     func(c *cloud, s *Store)

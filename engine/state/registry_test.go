@@ -170,7 +170,7 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 				}
 			}
 			if after != tt.after {
-				t.Errorf("the marker names %q, want %q", after, tt.after)
+				t.Errorf("the registry entry has prefix %q, want %q", after, tt.after)
 			}
 		})
 	}
@@ -285,7 +285,7 @@ func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 		}
 		c.wantRequests(t, want...)
 		if c.has(markerKey) != there {
-			t.Errorf("marker there: %v, want %v", !there, there)
+			t.Errorf("registry entry exists: %v, want %v", !there, there)
 		}
 	}
 	t.Run("a destroy: one read and one delete", func(t *testing.T) {
@@ -355,13 +355,13 @@ func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 				c.PutObject(bucket, key, []byte(body))
 			}
 			if err := g.ReleaseUnused(t.Context()); err != nil || c.has(markerKey) != (name != "") {
-				t.Errorf("%q left: %v, marker there: %v; want the marker only if something is left", name, err, c.has(markerKey))
+				t.Errorf("with %q remaining: error %v, registry entry exists: %v; want the entry only if an object remains", name, err, c.has(markerKey))
 			}
 		}
 		c, g := setup(t, "cdkd")
 		c.on("GetObject", journalName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		if err := g.ReleaseUnused(t.Context()); err == nil || !c.has(markerKey) {
-			t.Errorf("a failing read: %v, marker there: %v; want an error and the marker kept", err, c.has(markerKey))
+			t.Errorf("after a failed read: error %v, registry entry exists: %v; want an error and the entry kept", err, c.has(markerKey))
 		}
 	})
 }

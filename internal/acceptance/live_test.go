@@ -149,7 +149,7 @@ func (r *reader) restAPIs() {
 		for _, s := range call(t, c.GetStages, &apigateway.GetStagesInput{RestApiId: api.Id}).Item {
 			served := call(t, c.GetDeployment, &apigateway.GetDeploymentInput{RestApiId: api.Id, DeploymentId: s.DeploymentId, Embed: []string{"apisummary"}}).ApiSummary
 			if len(served) == 0 {
-				t.Fatalf("stage %s serves nothing", *s.StageName)
+				t.Fatalf("the deployment of API stage %s has no methods", *s.StageName)
 			}
 			stages[*s.StageName] = parts{"Stage": s, "Serves": served}
 		}

@@ -105,7 +105,7 @@ func (u *user) release(c commit, routine bool) bool {
 		if !amended && code == 0 {
 			break
 		} else if !amended || attempt == 8 {
-			u.t.Fatal("the advice is a dead end")
+			u.t.Fatal("following the printed advice did not lead to a clean diff")
 		}
 	}
 	if c.reject {

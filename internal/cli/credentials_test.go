@@ -32,7 +32,7 @@ import (
 
 // A job without credentials assumes its role with its OIDC token, which never appears in the
 // output.
-func TestAssumeRoleWithOIDCToken(t *testing.T) {
+func TestJobWithoutAWSCredentialsAssumesRoleWithItsOIDCToken(t *testing.T) {
 	const token = "head.payload.signature"
 	for name, tt := range map[string]struct {
 		status  int
@@ -107,7 +107,7 @@ func TestAssumeRoleWithOIDCToken(t *testing.T) {
 }
 
 // A session of the role is renewed five minutes before it ends, and not sooner.
-func TestRoleSessionIsRenewed(t *testing.T) {
+func TestRoleSessionIsRenewedFiveMinutesBeforeItExpires(t *testing.T) {
 	given := 0
 	github := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		given++
@@ -154,7 +154,7 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 					time.Sleep(at.after)
 					got, err := cfg.Credentials.Retrieve(t.Context())
 					if err != nil || got.AccessKeyID != at.want {
-						t.Fatalf("%v later it is %s (%v), want %s", at.after, got.AccessKeyID, err, at.want)
+						t.Fatalf("%v later the access key is %s (%v), want %s", at.after, got.AccessKeyID, err, at.want)
 					}
 				}
 				// Renew starts a fresh session and reports its real expiry time. Presigned response
@@ -163,7 +163,7 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 				for range 2 {
 					cfg.Credentials.(*session).Renew(t.Context())
 					if got, err := cfg.Credentials.Retrieve(t.Context()); err != nil || got.AccessKeyID != "S4" || time.Until(got.Expires) != time.Hour {
-						t.Fatalf("it is %s for %v (%v), want S4 for an hour", got.AccessKeyID, time.Until(got.Expires), err)
+						t.Fatalf("got access key %s, valid for %v (%v), want S4 for an hour", got.AccessKeyID, time.Until(got.Expires), err)
 					}
 				}
 			})
@@ -267,7 +267,7 @@ func TestLongDeployNeverUsesExpiredCredentials(t *testing.T) {
 				t.Fatalf("deploy failed: %v\n%s", err, out)
 			}
 			if len(used) < 3 {
-				t.Errorf("%d sessions are used, want one after the other", len(used))
+				t.Errorf("the deploy used %d role sessions, want at least 3", len(used))
 			}
 			if byToken && given != len(began) {
 				t.Errorf("got %d token requests; want %d, one per session", given, len(began))
@@ -283,7 +283,7 @@ func (a answers) Do(r *http.Request) (*http.Response, error) {
 }
 
 // If renewal fails or hangs, the session is used until it expires.
-func TestSessionSurvivesFailedRenewal(t *testing.T) {
+func TestRoleSessionIsUsedUntilItExpiresIfRenewalFails(t *testing.T) {
 	for _, takes := range []time.Duration{0, time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -329,7 +329,7 @@ func TestHungSessionRenewalDoesNotBlockTheNextRenewal(t *testing.T) {
 			used += c.AccessKeyID
 		}
 		if used != "113" {
-			t.Errorf("sessions used: %s, want 113", used)
+			t.Errorf("sequence of session numbers is %s, want 113", used)
 		}
 	})
 }

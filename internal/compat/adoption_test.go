@@ -17,7 +17,7 @@ var adopted = scenario{name: "adopted", since: fourthRelease, marker: "state.jso
 	a.wantExit(0, "deploy --app named")
 }}
 
-func TestAdoptedResourceStaysInState(t *testing.T) {
+func TestQueueThatAnEarlierReleaseAdoptedStaysInState(t *testing.T) {
 	adopted.forEachBucket(t, func(a *account) {
 		a.wantExit(0, "diff --app named --fail")
 		a.wantExit(0, "deploy --app named")

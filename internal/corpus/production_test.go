@@ -53,7 +53,7 @@ func checkLimitations(t *testing.T, name string, warnings []string) {
 		t.Logf("%s: %s", name, w)
 	}
 	if len(found) != limitations[name] {
-		t.Errorf("%d warnings about CloudFormation's absence, want %d", len(found), limitations[name])
+		t.Errorf("%d warnings about features that need CloudFormation, want %d", len(found), limitations[name])
 	}
 }
 

@@ -23,7 +23,7 @@ type profileRow struct {
 	Time, Bound time.Duration
 }
 
-func TestProfiledAppsWaitForSimulatedProvisioning(t *testing.T) {
+func TestProfiledAppsDeployNoFasterThanSimulatedProvisioningAllows(t *testing.T) {
 	tier.Require(t, tier.Full)
 	rows := []profileRow{profile(t, "wide", wide)}
 	for _, app := range []shape{"serverless", "webapp", "ecs", "ec2", "cloudfront"} {
@@ -32,7 +32,7 @@ func TestProfiledAppsWaitForSimulatedProvisioning(t *testing.T) {
 	publishProfile(t, "chart", chart(rows))
 }
 
-func TestProfiledProductionStacksWaitForSimulatedProvisioning(t *testing.T) {
+func TestProfiledProductionStacksDeployNoFasterThanSimulatedProvisioningAllows(t *testing.T) {
 	tier.Require(t, tier.Full)
 	var rows []profileRow
 	for _, p := range productionPreviews(t) {

@@ -59,7 +59,7 @@ func TestImageNameIsLowercaseRepositoryName(t *testing.T) {
 }
 
 // The released action.yml differs only in its image line, and the runner can parse it.
-func TestPinnedActionChangesOnlyImage(t *testing.T) {
+func TestPinningTheImageChangesNothingElseInActionYAML(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "action.yml"))
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func TestPinnedActionChangesOnlyImage(t *testing.T) {
 		}
 	}
 	if _, err := pinned(got, image); err == nil {
-		t.Error("an action.yml that is pinned already is pinned again")
+		t.Error("want an error for an action.yml that is already pinned")
 	}
 }
 
@@ -164,7 +164,7 @@ func TestReleaseTagsPinnedCommitAndAdvancesMajorTag(t *testing.T) {
 		t.Errorf("main was moved to %s", got)
 	}
 	if parent := must(t, b, "rev-parse", "v1.2.0^"); parent != main || at("v1") != at("v1.2.0") {
-		t.Errorf("v1.2.0 is made of %s, want %s; v1 is %s, want %s", parent, main, at("v1"), at("v1.2.0"))
+		t.Errorf("the parent commit of v1.2.0 is %s, want %s; v1 is %s, want %s", parent, main, at("v1"), at("v1.2.0"))
 	}
 	for name, want := range map[string]string{
 		"action.yml":          "  image: docker://" + image + "@" + digest + "\n",
@@ -199,15 +199,15 @@ func TestReleaseTagsPinnedCommitAndAdvancesMajorTag(t *testing.T) {
 	t.Run("the major tag goes forward and never back", func(t *testing.T) {
 		release(version{1, 10, 0})
 		if at("v1") != at("v1.10.0") {
-			t.Error("v1 is not the newest")
+			t.Error("tag v1 does not point to the newest release")
 		}
 		release(version{1, 9, 1}) // older than 1.10.0, although it sorts higher as text
 		if at("v1") != at("v1.10.0") {
-			t.Error("v1 went back")
+			t.Error("tag v1 moved to an older release")
 		}
 		release(version{2, 0, 0})
 		if at("v1") != at("v1.10.0") || at("v2") != at("v2.0.0") {
-			t.Error("v1 or v2 is of another version")
+			t.Error("want tag v1 at v1.10.0 and tag v2 at v2.0.0")
 		}
 	})
 	t.Run("the major tag cannot move to an unreleased version", func(t *testing.T) {

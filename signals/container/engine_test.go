@@ -51,7 +51,7 @@ func serve(t *testing.T, handler http.HandlerFunc) *Engine {
 	return e
 }
 
-func TestStateReportsExit(t *testing.T) {
+func TestStateReportsWhetherAndWhenTheContainerExited(t *testing.T) {
 	for name, tt := range map[string]struct {
 		status  int
 		body    string
@@ -104,7 +104,7 @@ func TestStateReportsExit(t *testing.T) {
 	}
 }
 
-func TestMissingSocketFails(t *testing.T) {
+func TestRequestFailsIfDockerSocketDoesNotExist(t *testing.T) {
 	e := Dial(filepath.Join(t.TempDir(), "none.sock"))
 	if _, err := e.State(t.Context(), "abc"); err == nil {
 		t.Error("want an error for a missing socket")
@@ -115,7 +115,7 @@ func TestMissingSocketFails(t *testing.T) {
 }
 
 // A request to an unresponsive socket times out.
-func TestHungSocketTimesOut(t *testing.T) {
+func TestRequestToUnresponsiveDockerSocketTimesOut(t *testing.T) {
 	e := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	e.timeout = time.Millisecond
 	if _, err := e.State(t.Context(), "abc"); !errors.Is(err, context.DeadlineExceeded) {
@@ -156,7 +156,7 @@ func frame(stream byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{stream, 0, 0, 0}, uint32(len(text))), text...)
 }
 
-func TestFollowCopiesLog(t *testing.T) {
+func TestFollowStreamsTheContainerLogToAWriter(t *testing.T) {
 	e := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
 		if r.URL.Path != "/containers/abc/logs" || q.Get("follow") != "1" || q.Get("since") != "1700000000.500000000" {

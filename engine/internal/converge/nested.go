@@ -53,8 +53,8 @@ func (g *Template) Dependencies(logicalID string) []string {
 	return declared
 }
 
-// RecordDeferred adds a pending operation for each nested stack that still has resources to delete,
-// so that the next run finishes those deletes.
+// RecordDeferred adds a pending operation to this stack for each nested stack whose postponed
+// cleanup left work, such as deletes, for the next run.
 func (g *Template) RecordDeferred() { g.cleanup.recordDeferred() }
 
 func (c *cleanup) recordDeferred() {

@@ -18,7 +18,7 @@ func withVPC(transitions ...Transition) *Inventory {
 	return v
 }
 
-func TestOverwritingOrRemovingTheWrongStateEntryIsDetected(t *testing.T) {
+func TestVerifyFailsAfterOverwritingOrRemovingAnEntryWithAnotherPhysicalID(t *testing.T) {
 	for name, tc := range map[string]struct {
 		transition Transition
 		valid      bool
@@ -96,7 +96,7 @@ func TestOldAndNewResourcesAreTrackedThroughAReplacement(t *testing.T) {
 		}
 	}
 	if v.Completed()[0].OldRetained {
-		t.Error("the journal would still offer the deleted instance to a rollback")
+		t.Error("the rollback journal says that the deleted resource still exists")
 	}
 }
 

@@ -64,7 +64,7 @@ func wantGranted(f *enginetest.Migration) []string {
 func wantOnlyOriginalPolicy(f *enginetest.Migration) {
 	f.T.Helper()
 	if names := wantGranted(f); !slices.Equal(names, []string{"grant"}) {
-		f.T.Fatalf("the role has %q", names)
+		f.T.Fatalf("the role has the policies %q; want only the original policy", names)
 	}
 }
 
@@ -212,6 +212,6 @@ func TestTrailIsImportedByItsARN(t *testing.T) {
 	f.Deploy()
 	f.MustExport()
 	if id := mustValue(f.Import())(t).Mapping()["Trail"]; !strings.HasSuffix(id, ":trail/audit") {
-		t.Errorf("imported as %s", id)
+		t.Errorf("the trail was imported as %s; want its ARN", id)
 	}
 }

@@ -28,7 +28,7 @@ func TestImportWarnsAboutFeaturesThatNeedCloudFormation(t *testing.T) {
 			o.DryRun, o.Parameters = dryRun, map[string]string{"Key": "made-up-key"}
 		}))(t)
 		if strings.Count(warnings, "needs a CloudFormation stack") != 1 || strings.Count(warnings, "output Out is withheld") != 1 {
-			t.Errorf("dry run %t: %s", dryRun, warnings)
+			t.Errorf("dry run %t: got %s; want one warning about CloudFormation and one about the withheld output", dryRun, warnings)
 		}
 	}
 }

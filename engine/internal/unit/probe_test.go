@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestEveryTypeWithALookupHasAUniqueProperty(t *testing.T) {
+func TestEveryTypeThatCanBeLookedUpByNameHasAPropertyToCheckForConflicts(t *testing.T) {
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, awssdk.Resources())
 	for _, res := range awssdk.Resources() {
 		k, _ := probe.KeyOf(router, res.Type, state.BySDK, nil)
@@ -31,7 +31,7 @@ func TestEveryTypeWithALookupHasAUniqueProperty(t *testing.T) {
 	}
 }
 
-func TestCloudControlConflictCheckUsesOnlyTheResourcesOwnName(t *testing.T) {
+func TestNameConflictCheckIgnoresCloudControlIdentifiersThatNameAParent(t *testing.T) {
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, nil)
 	for typ, want := range map[string]string{
 		"AWS::Athena::WorkGroup":       "Name",

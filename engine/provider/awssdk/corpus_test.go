@@ -60,7 +60,7 @@ func TestSampleAppResourcesProduceValidSDKRequests(t *testing.T) {
 		}
 	}
 	if count < 100 {
-		t.Errorf("found only %d resources of described types", count)
+		t.Errorf("found only %d resources whose type has an SDK provider", count)
 	}
 }
 

@@ -257,6 +257,6 @@ func TestRollbackRestoresDefaultEgressOnlyWithoutStandaloneRules(t *testing.T) {
 	r.PhysicalID, r.Previous, r.Properties = createPrerequisite(t, s, r.Type, "", strings.Replace(narrow, "{", `{"GroupName": "narrow", `, 1)), object(t, narrow), object(t, closed)
 	_, err := provider.Drive(resourceDefinition(t, r.Type), nil).Update(t.Context(), r)
 	if got, _ := n.rulesSeen(t.Context(), r.PhysicalID); err != nil || fmt.Sprint(got) != "[out -1 -1 0.0.0.0/0 ]" {
-		t.Errorf("it has %v: %v; want only the default egress rule", got, err)
+		t.Errorf("the group has rules %v, error %v; want only the default egress rule", got, err)
 	}
 }

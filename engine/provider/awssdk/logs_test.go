@@ -63,13 +63,13 @@ func TestExistingLogGroupIsReused(t *testing.T) {
 		Properties: object(t, `{"RetentionInDays": 3, "Tags": [{"Key": "a", "Value": "1"}]}`)}
 	h, err := d.Lookup(t.Context(), r)
 	if err != nil || h == nil || time.Since(h.Created) > time.Hour {
-		t.Errorf("holder is %+v, %v, want it with its time", h, err)
+		t.Errorf("Lookup = %+v, %v; want the log group with its creation time", h, err)
 	}
 	if _, err := d.Create(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
 	if h, err = d.Lookup(t.Context(), r); err != nil || h.Tags["a"] != "1" {
-		t.Errorf("holder is %+v, %v, want it with the template's tags", h, err)
+		t.Errorf("Lookup = %+v, %v; want the log group with the template's tags", h, err)
 	}
 	// This name is only a prefix of the existing log groups' names, so it must not match them.
 	r.Name = "/aws/lambda/Shop-Tak"

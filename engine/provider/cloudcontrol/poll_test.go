@@ -128,7 +128,7 @@ func TestPollingToleratesAnOutageForTwoMinutes(t *testing.T) {
 	}
 }
 
-func TestShutdownAbandonsWaitAndNextRunResumesIt(t *testing.T) {
+func TestPollingStopsAtShutdownAndResumesInTheNextRun(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 10*time.Minute)
 		draining := make(chan struct{})
@@ -225,7 +225,7 @@ func TestOperationIsCancelledAfterTheTimeoutForItsResourceType(t *testing.T) {
 	}
 }
 
-func TestTimeoutOptionExtendsAResumedRequest(t *testing.T) {
+func TestConfiguredTimeoutAppliesToARequestResumedFromAnEarlierRun(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 25*time.Minute)
 		r, open := startCreate(t, w)
@@ -242,7 +242,7 @@ func TestRequestFromAnotherCallerIsNotCancelledOnTimeout(t *testing.T) {
 		r, _ := startCreate(t, w)
 		_, err := New(Options{}).AwaitCreates(t.Context(), r)
 		if cancels := w.times("CancelResourceRequest"); !errors.As(err, new(*TimeoutError)) || cancels != nil {
-			t.Errorf("got %v and cancellations at %v; want a timeout and none", err, cancels)
+			t.Errorf("got %v and cancellations at %v; want a timeout and no cancellations", err, cancels)
 		}
 	})
 }

@@ -20,7 +20,7 @@ import (
 
 const success = `{"Status":"SUCCESS","PhysicalResourceId":"made-1","Data":{"Url":"u","Nested":{"A":1}}}`
 
-func TestRequestMatchesCloudFormation(t *testing.T) {
+func TestCustomResourceRequestHasTheSameFormatAsInCloudFormation(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.handle = func(e *value.Object) reply { w.put(e, 0, success); return reply{payload: "null"} }
 		r := w.request(`{"ServiceToken":"` + token + `","Count":1,"On":true,"List":[1,{"x":false}],"Null":null}`)
@@ -31,7 +31,7 @@ func TestRequestMatchesCloudFormation(t *testing.T) {
 			w.t.Fatal(err)
 		}
 		if out.PhysicalID != "made-1" || value.JSON(out.Attributes) != `{"Url":"u","Nested":{"A":1}}` {
-			w.t.Errorf("want the new id and the data as they came, got %q, %s", out.PhysicalID, value.JSON(out.Attributes))
+			w.t.Errorf("want the new id and the handler's unmodified data, got %q, %s", out.PhysicalID, value.JSON(out.Attributes))
 		}
 		e := w.events[0]
 		for _, random := range []string{"RequestId", "ResponseURL"} {
@@ -51,7 +51,7 @@ func TestRequestMatchesCloudFormation(t *testing.T) {
 	})
 }
 
-func TestResponseURLAcceptsHandlerUploads(t *testing.T) {
+func TestPresignedResponseURLDoesNotRestrictBodyLengthOrChecksum(t *testing.T) {
 	bubble(t, func(w *world) {
 		for lifetime, want := range map[time.Duration]string{2 * time.Hour: "7200", 30 * 24 * time.Hour: "604800"} {
 			b := w.provider(0).Responses
@@ -75,7 +75,7 @@ func TestResponseURLAcceptsHandlerUploads(t *testing.T) {
 				}
 			}
 			if q.Get("X-Amz-Expires") != want || !strings.HasSuffix(u.Path, "/custom-resource-responses/1.json") {
-				w.t.Errorf("want it valid for %ss: %s", want, u.Redacted())
+				w.t.Errorf("want the response URL valid for %ss: %s", want, u.Redacted())
 			}
 			if seconds := time.Until(until).Seconds(); fmt.Sprint(seconds) != want {
 				w.t.Errorf("until: want %ss, got %gs", want, seconds)
@@ -107,7 +107,7 @@ func TestCredentialsAreRenewedBeforeSigningResponseURL(t *testing.T) {
 	})
 }
 
-func TestCredentialExpiryIn40MinutesIsReportedOnlyIfHandlerTimesOut(t *testing.T) {
+func TestTimeoutErrorNamesExpiredResponseURLWithoutAnEarlierWarning(t *testing.T) {
 	bubble(t, func(w *world) {
 		end := time.Now().Add(40 * time.Minute)
 		w.session.Config.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
@@ -121,7 +121,7 @@ func TestCredentialExpiryIn40MinutesIsReportedOnlyIfHandlerTimesOut(t *testing.T
 	})
 }
 
-func TestResponseDeadlineIsCredentialExpiry(t *testing.T) {
+func TestCustomResourceMustRespondBeforeTheDeployCredentialsExpire(t *testing.T) {
 	bubble(t, func(w *world) {
 		end := time.Now().Add(10 * time.Minute)
 		w.session.Config.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
@@ -143,7 +143,7 @@ func TestResponseDeadlineIsCredentialExpiry(t *testing.T) {
 	})
 }
 
-func TestDeleteIsReportedAsSkippedIfHandlerFails(t *testing.T) {
+func TestCustomResourceDeleteIsReportedAsSkippedIfItsHandlerFails(t *testing.T) {
 	for _, c := range []struct {
 		rule, props string
 		states      []string
@@ -187,7 +187,7 @@ func TestDeleteIsReportedAsSkippedIfHandlerFails(t *testing.T) {
 	}
 }
 
-func TestNextRunReadsResponseAfterInterruption(t *testing.T) {
+func TestNextRunReadsCustomResourceResponseThatInterruptedRunMissed(t *testing.T) {
 	bubble(t, func(w *world) {
 		draining := make(chan struct{})
 		w.handle = func(e *value.Object) reply {
@@ -204,7 +204,7 @@ func TestNextRunReadsResponseAfterInterruption(t *testing.T) {
 			w.t.Fatalf("want an OpenError that is ErrDraining, got %v", err)
 		}
 		if w.objects() != 1 || open.Sent != w.sent[0] {
-			w.t.Errorf("want the object kept and the request told as announced: %d objects, %+v, %+v", w.objects(), open.Sent, w.sent)
+			w.t.Errorf("want the response object kept and the sent request in the error; got %d objects, %+v, %+v", w.objects(), open.Sent, w.sent)
 		}
 		// The next run reads the response that the handler sends after the interruption.
 		r.Draining = nil
@@ -239,12 +239,12 @@ func TestUnreadableResponseReportsS3ErrorInsteadOfTimeout(t *testing.T) {
 		p.Responses = unreadableBucket{p.Responses.(Bucket)}
 		_, err := p.Create(w.t.Context(), w.request(`{"ServiceToken":"`+token+`"}`))
 		if !errors.As(err, new(*OpenError)) || !strings.Contains(err.Error(), "NoSuchBucket") || time.Since(w.start) > 2*time.Minute {
-			t.Errorf("want the read's own error soon after a minute, got %v after %s", err, time.Since(w.start))
+			t.Errorf("want the S3 read error within two minutes, got %v after %s", err, time.Since(w.start))
 		}
 	})
 }
 
-func TestHandlerIsNotInvokedWithoutAResponseBucket(t *testing.T) {
+func TestCustomResourceHandlerIsNotInvokedWithoutAResponseBucket(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(0)
 		p.Responses = nil
@@ -256,7 +256,7 @@ func TestHandlerIsNotInvokedWithoutAResponseBucket(t *testing.T) {
 }
 
 // A response over CloudFormation's size limit is accepted with a notice.
-func TestOversizedResponseIsAcceptedWithNotice(t *testing.T) {
+func TestResponseOverCloudFormationSizeLimitIsAcceptedWithANotice(t *testing.T) {
 	bubble(t, func(w *world) {
 		long := strings.Repeat("x", 5000)
 		w.handle = func(e *value.Object) reply {

@@ -382,7 +382,7 @@ func copyOutput(ts *testscript.TestScript, _ bool, args []string) {
 
 // A test script that runs an external program, such as docker or git, must either run only with the
 // integration tests or skip itself if the program is missing.
-func TestScriptsDeclareRequiredTools(t *testing.T) {
+func TestScriptsThatNeedAnExternalProgramHaveASkipCondition(t *testing.T) {
 	scripts, err := filepath.Glob("testdata/script/*.txt")
 	if err != nil || len(scripts) == 0 {
 		t.Fatalf("got %d scripts, %v; want at least one", len(scripts), err)

@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestCreateDetectsIdenticalRouteOrLambdaVersionOfAnotherOwner(t *testing.T) {
+func TestDeployDetectsThatAnIdenticalRouteOrLambdaVersionAlreadyExists(t *testing.T) {
 	t.Parallel()
 	account := newSharedAccount(t)
 	owner := account.stack(t, "Owner")
@@ -50,7 +50,7 @@ func TestCreateDetectsIdenticalRouteOrLambdaVersionOfAnotherOwner(t *testing.T) 
 			retained := strings.Replace(resource, `"Type"`, `"DeletionPolicy": "Retain", "Type"`, 1)
 			run := s.deploy(retained + `, "Topic": {"Type": "AWS::SNS::Topic"}`)
 			if s.want(run, result.Failed); id != "LambdaVersion" && s.writes != nil {
-				t.Errorf("the refusal followed %q", s.writes)
+				t.Errorf("the deploy sent %q before it failed; want no writes", s.writes)
 			}
 			failure := run.Stacks[0].Failures[0]
 			if !strings.Contains(failure.Message, theirs.PhysicalID) || !strings.Contains(failure.Remedy, "import it") {

@@ -31,7 +31,7 @@ func (r *refactoring) deployAfterConcurrentRun(opt engine.DeployOptions, other f
 	return <-done
 }
 
-func TestConcurrentPerStackJobsCanApplyTheSameMove(t *testing.T) {
+func TestSourceAndDestinationStacksOfAResourceMoveCanDeployConcurrently(t *testing.T) {
 	for name, c := range map[string]struct {
 		approve       bool
 		first, second string

@@ -43,11 +43,11 @@ func TestEveryPlannedChangeEmitsAFinalProgressEvent(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff(planned, over); diff != "" {
-		t.Errorf("planned and over (-planned +over):\n%s", diff)
+		t.Errorf("planned changes and ResourceOver events differ (-planned +events):\n%s", diff)
 	}
 	whole := []engine.EventKind{engine.ResourceStarted, engine.ResourceSucceeded, engine.ResourceOver}
 	want := map[string][]engine.EventKind{"Q": whole, "N": whole, "T": {engine.ResourceOver}, "L": whole, "B": whole, "E": whole, "A": whole}
 	if diff := cmp.Diff(want, eventKinds); diff != "" {
-		t.Errorf("told (-want +got):\n%s", diff)
+		t.Errorf("events by resource (-want +got):\n%s", diff)
 	}
 }

@@ -121,7 +121,7 @@ func TestNewTableIsNotMistakenForAMoveFromAnotherApp(t *testing.T) {
 	}
 }
 
-func TestRenamedProducerNeedsAMappingEvenWhenDeployedAlone(t *testing.T) {
+func TestRenamedStackThatOthersUseNeedsAMoveMappingEvenWhenDeployedAlone(t *testing.T) {
 	t.Parallel()
 	for name, reference := range tableReferences {
 		t.Run(name, func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestRenamedProducerNeedsAMappingEvenWhenDeployedAlone(t *testing.T) {
 	}
 }
 
-func TestExportImportedByARenamedStackAdvisesDestroyingItsOldState(t *testing.T) {
+func TestExportInUseErrorAdvisesDestroyingTheOldStateOfARenamedImporter(t *testing.T) {
 	r := newRefactoring(t, tableAndUser("Data", "Api", tableReferences["import"]))
 	r.deployNewest(tableAndUser("Data", "Web", tableReferences["import"]), mapping{"Api.U": "Web.U"}, 0)
 	unrelated, refuse := revision{"Data": declare("T"), "Web": declare("S")}, func(o *engine.DeployOptions) { o.GiveUpExports = false }

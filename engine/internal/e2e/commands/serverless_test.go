@@ -43,10 +43,10 @@ func TestDeployFailsIfNewLambdaFunctionEntersFailedState(t *testing.T) {
 		return s
 	}
 	if st := start("Active", "").Process().Deploy(); st.Outcome != result.Success || len(st.Unawaited) != 0 {
-		t.Errorf("active: %+v", st)
+		t.Errorf("Active function: got %+v; want success with no resource reported as not ready", st)
 	}
 	if st := start("Pending", `, "VpcConfig": {"SubnetIds": ["s"]}`).Process().Deploy(); st.Outcome != result.Success || len(st.Unawaited) != 1 {
-		t.Errorf("pending in a VPC: %+v", st)
+		t.Errorf("Pending function in a VPC: got %+v; want success with the function reported as not ready", st)
 	}
 	s := start("Failed", "")
 	if st := s.Process().Deploy(); len(st.Failures) != 1 || !strings.Contains(st.Failures[0].Message, "no image") || strings.Contains(s.Object("state.json"), `"F"`) {
@@ -58,7 +58,7 @@ func TestDeployFailsIfNewLambdaFunctionEntersFailedState(t *testing.T) {
 	}
 }
 
-func TestInvalidUpdateFailsBeforeAnyChange(t *testing.T) {
+func TestRenamingTableTTLAttributeFailsBeforeAnyResourceIsChanged(t *testing.T) {
 	t.Parallel()
 	s := startScripted(t, map[string]string{
 		"CreateTable": `{"TableDescription": {"TableName": "t"}}`, "DescribeTable": `{"Table": {"TableName": "t", "TableStatus": "ACTIVE"}}`,

@@ -69,7 +69,7 @@ func TestConflictingReplacementAdvisesDeleteFirst(t *testing.T) {
 
 // The new name belongs to an unrelated IAM user, so the replacement cannot be created. The deploy
 // must fail before it deletes the old user.
-func TestDeleteFirstChecksNewNameBeforeDeleting(t *testing.T) {
+func TestDeleteFirstReplacementKeepsOldResourceIfNewNameIsTaken(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	enginetest.Must(iam.NewFromConfig(s.Config()).CreateUser(t.Context(), &iam.CreateUserInput{UserName: new("theirs")}))
@@ -81,7 +81,7 @@ func TestDeleteFirstChecksNewNameBeforeDeleting(t *testing.T) {
 	}
 }
 
-func TestSubnetKeepsCIDRInReplacedVPC(t *testing.T) {
+func TestReplacementSubnetCanReuseCIDRBlockIfTheVPCIsAlsoReplaced(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(enginetest.VPC, enginetest.Subnet)
@@ -174,7 +174,7 @@ func TestRouteTableIsNotAssociatedTwiceIfVPCReplacementIsKilled(t *testing.T) {
 	s.WantVPCs(1)
 }
 
-func TestTopicIsStillDeletedOnRemovalAfterItsRecreationFailed(t *testing.T) {
+func TestTopicRemovedFromTemplateIsDeletedEvenIfRecreatingItFailedEarlier(t *testing.T) {
 	t.Parallel()
 	const topic, queue = `"Topic": {"Type": "AWS::SNS::Topic"}`, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Topic"}`
 	for name, before := range map[string]func(*enginetest.Stack){

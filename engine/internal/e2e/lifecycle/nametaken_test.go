@@ -45,7 +45,7 @@ func diffRefusals(v *enginetest.MultiStack, only ...string) (refused []string) {
 // A create fails if any stack in the state bucket manages a resource with that name, even a stack
 // of another app. A diff predicts the failure. If the owning stack is not part of the app, the
 // error suggests a mapping entry that moves the resource.
-func TestNameOwnedByUnselectedStackIsRejected(t *testing.T) {
+func TestCreateFailsIfAStackOutsideTheDeployHasAResourceWithThatName(t *testing.T) {
 	t.Parallel()
 	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
 	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")
@@ -98,7 +98,7 @@ func TestNameOwnedByUnselectedStackIsRejected(t *testing.T) {
 			opt := enginetest.DeployAll(t, v.Dir)
 			opt.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {` + entry[1] + `}}]}`)))
 			if run := enginetest.Must(v.Engine().Deploy(t.Context(), opt)); run.Outcome != result.Success {
-				t.Errorf("as advised: %s; want success", enginetest.Failures(run))
+				t.Errorf("after following the advice: %s; want success", enginetest.Failures(run))
 			}
 		})
 	}

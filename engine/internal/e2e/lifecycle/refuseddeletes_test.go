@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-func TestReplicatedFunctionIsDeletedByALaterDeploy(t *testing.T) {
+func TestLambdaEdgeFunctionThatStillHasReplicasIsDeletedByALaterDeploy(t *testing.T) {
 	t.Parallel()
 	const edge = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Statement": []}}},
 "Edge": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "nodejs22.x", "Handler": "index.h", "Code": {"ZipFile": "0"}}}`
@@ -55,7 +55,7 @@ func TestRDSProxyTargetsAreDeregisteredIfCloudControlDeleteFails(t *testing.T) {
 	s.WantOnce("DeregisterDBProxyTargets")
 }
 
-func TestTerminateIsRetriedOnlyJustAfterProtectionWasDisabled(t *testing.T) {
+func TestEC2TerminationIsRetriedOnlyIfDestroyDisabledTerminationProtection(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"Host": {"Type": "AWS::EC2::Instance", "Properties": {"ImageId": "ami-12c6146b", "DisableApiTermination": true}}`)
@@ -78,6 +78,6 @@ func TestLambdaCapacityProviderGetsAGeneratedNameThatUpdatesKeep(t *testing.T) {
 	s.AddFault(sandbox.Fault{Action: "UpdateResource", Mentions: "/CapacityProviderName", Status: 400, Code: "NotUpdatableException"})
 	s.Want(s.Process().Deploy(), result.Success)
 	if id := *s.IDOf("It"); !strings.HasPrefix(id, "Slow-It") {
-		t.Errorf("got ID %s", id)
+		t.Errorf("got ID %s; want the prefix Slow-It", id)
 	}
 }

@@ -24,7 +24,7 @@ import (
 // A custom resource's NoEcho response is passed to the resources that use it during the run. It
 // never appears in the log, result or state, even if the handler repeats it in Reason. A later run
 // that needs the value fails.
-func TestNoEchoResponseIsNeverShownOrStored(t *testing.T) {
+func TestNoEchoCustomResourceResponseIsNeverShownOrStored(t *testing.T) {
 	t.Parallel()
 	const given, made = "given-secret-value", "made-secret-value"
 	_, cloud := enginetest.NewEngine(t)
@@ -152,7 +152,7 @@ func TestSecretInCreateOnlyPropertyDoesNotBlockUpdate(t *testing.T) {
 	}
 }
 
-func TestScrubDeletesHandlerResponseLeftByAKilledRun(t *testing.T) {
+func TestScrubDeletesCustomResourceResponseLeftByAKilledRun(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	var stackID any

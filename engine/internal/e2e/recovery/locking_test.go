@@ -195,7 +195,7 @@ func TestOnlyMutatingCommandsLock(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", tt.command, diff)
 		}
 		if tt.want == nil && len(w.writes) > 0 {
-			t.Errorf("got %s wrote %q; want no writes", tt.command, w.writes)
+			t.Errorf("%s wrote %q; want no writes", tt.command, w.writes)
 		}
 		if _, left := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"lock.json"); left {
 			t.Errorf("%s left its lock", tt.command)

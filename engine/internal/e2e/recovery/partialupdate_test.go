@@ -129,7 +129,7 @@ func TestLaterRunRevertsPartialUpdateThatWasNotRolledBack(t *testing.T) {
 // A rollback restores a queue's timeout but fails to restore its tag, so the queue matches neither
 // template. If a deploy follows, it must apply both new settings. If a rollback follows, it must
 // restore both old ones.
-func TestNextRunRepairsPartialRollback(t *testing.T) {
+func TestDeployOrRollbackRepairsAQueueThatWasOnlyPartlyRolledBack(t *testing.T) {
 	t.Parallel()
 	for want, then := range map[string]func(*enginetest.Stack){
 		"5 second": func(s *enginetest.Stack) {
@@ -149,12 +149,12 @@ func TestNextRunRepairsPartialRollback(t *testing.T) {
 			s.AddFault(sandbox.Fault{Action: "TagQueue", Mentions: "first", Status: 403, Code: "AccessDenied", ID: "tag"})
 			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
 			if got := s.QueueSettings(); got != "300 second" {
-				t.Fatalf("the queue is %s, want 300 second", got)
+				t.Fatalf("the queue's timeout and tag are %s, want 300 second", got)
 			}
 			s.RemoveFault("tag")
 			then(s)
 			if got := s.QueueSettings(); got != want {
-				t.Errorf("the queue is %s\n%s", got, s.Output.String())
+				t.Errorf("unexpected queue timeout and tag: %s\n%s", got, s.Output.String())
 			}
 			s.WantSettled()
 		})
@@ -174,7 +174,7 @@ func TestDeployResendsPropertiesLeftUncertainByTwoUnfinishedUpdates(t *testing.T
 	s.Want(s.CancelAfter("SetQueueAttributes"), result.Cancelled)
 	s.Want(s.Process().Deploy(), result.Success)
 	if got := s.QueueSettings(); got != "300 second" {
-		t.Errorf("the queue is %s; want 300 second\n%s", got, s.Output.String())
+		t.Errorf("the queue's timeout and tag are %s; want 300 second\n%s", got, s.Output.String())
 	}
 	s.WantSettled()
 }
@@ -205,7 +205,7 @@ func TestDeployOfOldTemplateRestoresTagRemovedByCancelledUpdate(t *testing.T) {
 	s.WantOnce("TagQueue")
 }
 
-func TestRecordSetChangeSurvivesLostResponse(t *testing.T) {
+func TestDNSRecordUpdateAndDeleteSucceedDespiteADroppedConnection(t *testing.T) {
 	t.Parallel()
 	for _, arrived := range []bool{false, true} {
 		s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

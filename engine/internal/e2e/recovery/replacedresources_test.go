@@ -33,7 +33,7 @@ func TestRollbackDeletesReplacementAfterItsDependents(t *testing.T) {
 	}
 }
 
-func TestKilledRollbackKeepsTrackOfReplacement(t *testing.T) {
+func TestDestroyAfterKilledRollbackDeletesOriginalAndReplacementTopics(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
 	// Delay the delete, so that the rollback has time to save state before it is killed.
@@ -80,7 +80,7 @@ func TestDestroyDeletesReplacedResourceBeforeItsDependency(t *testing.T) {
 	s.WantOnce("DeleteParameter")
 }
 
-func TestRollbackRetriesDeleteOfReplacement(t *testing.T) {
+func TestSecondRollbackDeletesNewTopicThatFirstRollbackFailedToDelete(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
 	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter", Count: 1})
@@ -174,7 +174,7 @@ func TestReplacementReusesNameOfResourceAwaitingDeletion(t *testing.T) {
 // A log group is renamed and then renamed back before the original has been deleted, so the stack
 // gets the original again. The retention period that the template no longer sets must be removed
 // from it, and a destroy must delete both log groups.
-func TestRenamingBackReusesAndUpdatesLogGroupThatAwaitsDeletion(t *testing.T) {
+func TestRevertingALogGroupRenameReusesTheOriginalIfNotYetDeleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::Logs::LogGroup", "UpdateReplacePolicy": "Delete", "Properties": {"LogGroupName": "old", "RetentionInDays": 1}},
 		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "R"}}}}}`)
@@ -189,11 +189,11 @@ func TestRenamingBackReusesAndUpdatesLogGroupThatAwaitsDeletion(t *testing.T) {
 	s.WantOnce("DeleteRetentionPolicy")
 	s.Want(s.Process().Destroy(), result.Success)
 	if n := s.CountRequests("DeleteLogGroup"); n != 2 {
-		t.Errorf("%d of two were deleted\n%s", n, s.Output.String())
+		t.Errorf("%d log groups were deleted, want 2\n%s", n, s.Output.String())
 	}
 }
 
-func TestKilledRecreateIsFinishedBySameCommand(t *testing.T) {
+func TestRerunFinishesRecreatingAResourceAfterTheDeployWasKilled(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		how    engine.Replacements
@@ -353,11 +353,11 @@ func TestRollbackReportsReplacementThatIsMissingFromJournal(t *testing.T) {
 	s.Declare(enginetest.ThenQueue(topic, enginetest.UserOf(`"x"`))...)
 	s.FailDeploy()
 	if s.Want(s.Rollback(), result.Success); !strings.Contains(s.Output.String(), "are not rolled back (It)") {
-		t.Errorf("want It reported as not rolled back\n%s", &s.Output)
+		t.Errorf("want the resource named It reported as not rolled back\n%s", &s.Output)
 	}
 }
 
-func TestTokenIsNotReusedAfterKilledRollback(t *testing.T) {
+func TestDeployAfterKilledRollbackDoesNotReuseIdempotencyToken(t *testing.T) {
 	t.Parallel()
 	group := func(name, description string) string {
 		return `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "` + name + `", "Description": "` + description + `"}}`

@@ -19,14 +19,15 @@ func (s *Surface) Annotate(run *result.Run) {
 	s.AnnotateErrors(run)
 	for _, st := range run.Stacks {
 		page := ""
-		// If the stack has an error message, st.Page documents that error and does not apply to the
-		// warnings below.
+		// If the stack has an error message, st.Page is the help page for that error, so the
+		// warnings below must not link to it.
 		if st.Message == "" {
 			page = st.Page
 		}
 		for _, u := range st.Unaddressed {
 			title, message := st.Name+" in "+st.Place()+" needs attention", u.Reason
-			// An entry without a logical ID is about the whole stack, and keeps the stack's title.
+			// A problem without a logical ID concerns the whole stack, so its title names only the
+			// stack.
 			if u.LogicalID != "" {
 				title = fmt.Sprintf("%s: %s needs attention", st.Name, u.PathIn(st.Name))
 			}

@@ -20,7 +20,8 @@ func (e *Engine) CheckStacks(ctx context.Context, selection Selection) error {
 	return deploy.CheckStacks(ctx, e.env, selection)
 }
 
-// Status reads the status of a stack in the caller's account.
+// Status reads which repository deployed a stack in the caller's account, and whether the stack's
+// state file is missing.
 func (e *Engine) Status(ctx context.Context, ref state.Ref) StackStatus {
 	store, err := e.env.Store(ctx)
 	if err != nil {

@@ -52,8 +52,8 @@ func title(run *result.Run, name func(string) string) string {
 		return capital(subject) + " drifted"
 	case result.Failed:
 		if planned(run) && run.Command == "diff" && !failed(run) {
-			// There was no error: the input fail or fail-on rejected the changes. Use the plan's
-			// normal title.
+			// The diff itself had no error. It failed only because the "fail" or "fail-on" input
+			// rejects its changes, so use the normal title of a plan.
 			break
 		}
 		switch some := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return s.Outcome != result.Failed || s.NotStarted }); {
@@ -113,7 +113,7 @@ func attentionSuffix(run *result.Run) string {
 			}
 		}
 	}
-	left := "issues" // used if all problems concern whole stacks
+	left := "issues" // the wording if no problem concerns a specific resource
 	if n > 0 {
 		left = amount.Of(n, "resource")
 	}
@@ -208,7 +208,8 @@ func wouldDo(n plan.Counts, moves int) string {
 	return strings.Join(parts[:last], ", ") + " and " + parts[last]
 }
 
-// refused reports whether every stack was rejected as a whole, so that nothing changed.
+// refused reports whether the command was rejected for every stack as a whole, rather than for
+// individual resources, so that nothing changed.
 func refused(run *result.Run) bool {
 	return !slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool {
 		return s.Changed || s.Outcome != result.Partial || slices.ContainsFunc(s.Unaddressed, func(u result.Unaddressed) bool { return u.LogicalID != "" })
@@ -263,7 +264,8 @@ func rolledBack(run *result.Run) string {
 	return fmt.Sprintf("; %s rolled back", amount.Of(n, "stack"))
 }
 
-// capital capitalizes a leading "the", and leaves stack names unchanged.
+// capital capitalizes text that starts with "the", such as "the app". Other text, such as a stack
+// name, is returned unchanged.
 func capital(text string) string {
 	if strings.HasPrefix(text, "the ") {
 		return "T" + text[1:]

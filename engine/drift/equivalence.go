@@ -208,8 +208,8 @@ func (c *comparer) zeroIsSet(at place) bool {
 		return true
 	}
 	// Zero also differs from an absent value if the property's default is true or non-zero. This
-	// applies only if the baseline was read from AWS, because it is otherwise unknown whether AWS
-	// returns the property at all.
+	// applies only if the expected values (the drift baseline) were read from AWS, because it is
+	// otherwise unknown whether AWS returns the property at all.
 	byDefault := entry.Removals[dotted].Default.Value()
 	_, isNumber := byDefault.(json.Number)
 	return c.observed && (byDefault == true || isNumber && !meansUnset(byDefault))

@@ -42,8 +42,8 @@ type Resource struct {
 	DeletionPolicy, UpdateReplacePolicy string // "" if not declared
 
 	Recreate Recreation // "" unless the user requested a replacement
-	// Restores is the value for [Change.Restores]. If it is set, any change to the resource is
-	// planned as a replacement.
+	// Restores is the physical ID of a previously replaced resource to put back into use; see
+	// [Change.Restores]. If it is set, any change to the resource is planned as a replacement.
 	Restores string
 	// ChildChanged is set if a nested stack has changes, whether or not its own properties do.
 	ChildChanged bool

@@ -74,8 +74,8 @@ func (d *Driver) withLivePrevious(ctx context.Context, r *Request) *Request {
 }
 
 // bestDeclaredMatch returns the template value that matches the live value (read), or nil. If
-// several match, it returns the largest, because a smaller one hides live fields that the update
-// may have to remove.
+// several match, it returns the largest. The result is used as an update's previous value, and a
+// smaller match would omit live fields that the update may have to remove.
 func bestDeclaredMatch(read any, declared ...any) (largest any) {
 	for _, v := range declared {
 		if v != nil && containsDeclared(read, v) && (largest == nil || len(value.JSON(v)) > len(value.JSON(largest))) {
@@ -97,8 +97,9 @@ func containsDeclared(read, declared any) bool {
 	return isText && a == b || value.Equal(read, declared)
 }
 
-// busy matches the statuses in which a service rejects changes, and which end by themselves. It
-// excludes statuses such as "stopped", because a wait for those to end might never finish.
+// busy matches the temporary resource statuses during which a service rejects changes. It excludes
+// statuses that do not end by themselves, such as "stopped", because a wait for them to end might
+// never finish.
 var busy = regexp.MustCompile(`(?i)^(creating|modifying|updating|upgrading|backing-up|configuring|rebooting|resetting|renaming|snapshotting|provisioning|starting|pending$)`)
 
 // busyCode matches the error codes for a busy resource, such as InvalidDBInstanceState.

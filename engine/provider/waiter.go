@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// Invisible is the state of a resource that reads do not return yet because of eventual
+// Invisible is the state of a resource that AWS's read calls do not return yet, because of eventual
 // consistency.
 const Invisible = "not visible yet"
 
@@ -42,7 +42,8 @@ type Waiter struct {
 	// in this state does not count toward the timeout, and Request.StallTimeout, if set, replaces
 	// Timeout.
 	Progressing string
-	// Abortable makes the wait fail once Request.Aborted is true.
+	// Abortable makes the wait fail once Request.Aborted reports that a CloudWatch alarm has
+	// stopped the deploy.
 	Abortable bool
 
 	First, Cap time.Duration // first and longest delay between reads; default 1 s and 10 s
@@ -108,8 +109,8 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 	}
 	growth := or(w.Growth, 1.5)
 	start := time.Now()
-	// answered is the time of the last successful read. missed is the time since which every read
-	// has returned Invisible.
+	// answered is the time of the last successful read. missed is the time of the last read that
+	// did not return the state Invisible.
 	answered, missed := start, start
 	beat := Heartbeat{Of: r.LogicalID, What: "waiting for " + w.What}
 	for left, counted := limit, start; ; {
@@ -159,8 +160,8 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 }
 
 // extendedToDeadline returns the waiter with its timeout extended to just before the context's
-// deadline. A waiter whose timeout is only a warning keeps its own timeout, unless it runs only in
-// WaitFull mode, where the user has asked to wait.
+// deadline. If timing out causes only a warning, the timeout is not extended, except for a waiter
+// that runs only in WaitFull mode, where the user has asked to wait.
 func (w *Waiter) extendedToDeadline(ctx context.Context) *Waiter {
 	deadline, ok := ctx.Deadline()
 	if !ok || w.TimeoutWarns && w.From != WaitFull {
@@ -173,8 +174,8 @@ func (w *Waiter) extendedToDeadline(ctx context.Context) *Waiter {
 	return &longer
 }
 
-// Sleep waits for d, or until the context ends or draining closes: then it
-// returns the context's error or ErrDraining.
+// Sleep waits for d. It returns early with the context's error if ctx ends, or with ErrDraining if
+// draining is closed because the run is shutting down.
 func Sleep(ctx context.Context, draining <-chan struct{}, d time.Duration) error {
 	t := time.NewTimer(timescale.Pause(ctx, d))
 	defer t.Stop()

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// A wait repeats one part of an operation while AWS rejects it for a temporary
-// reason. It is limited by time, not by a number of attempts.
+// A wait describes how to retry one part of an operation while AWS rejects that part for a
+// temporary reason. The retries are limited by time, not by a number of attempts.
 type wait struct {
 	reason  string
 	backoff Schedule
-	limit   time.Duration // 0 means until the operation's deadline
+	limit   time.Duration // how long to retry; 0 means until the operation's deadline
 }
 
 var (
@@ -120,7 +120,8 @@ func repeat(ctx context.Context, waitFor func(error) *wait, op func(context.Cont
 	}
 }
 
-// exhausted reports whether an inner loop has given up or was interrupted.
+// exhausted reports whether err comes from an inner retry loop that has given up or was
+// interrupted.
 func exhausted(err error) bool {
 	return errors.As(err, new(*exhaustedError)) || errors.As(err, new(*InterruptedError))
 }

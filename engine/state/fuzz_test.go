@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/internal/stateshape"
 )
 
-// Reading any body gives a result or a typed error that names the key. An unreadable object is
-// never overwritten.
+// Whatever an object in the state bucket contains, reading it gives a result or a typed error that
+// names its key. An unreadable object is never overwritten.
 func FuzzObjects(f *testing.F) {
 	for i := range fuzzed {
 		f.Add(i, []byte(`null`))

@@ -48,7 +48,7 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, lockETag
 	nonce := ""
 	if ledger, _, err := k.readLedger(ctx); err == nil && ledger != nil {
 		nonce = ledger.nonce
-	} // without a nonce, Pending.Live ties the entries to the stack by the state's LastModified
+	} // if nonce stays "", Pending.Live validates the pending operations by the state's LastModified
 	open := file.Current()
 	if !open.Live(nonce, record) {
 		open.Avoid()
@@ -70,8 +70,8 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, lockETag
 	}
 	if lockETag != Absent {
 		if _, etag, err := k.peek(ctx); err != nil || etag != lockETag {
-			// Another run may have taken over the lock and saved the state that was read above, so
-			// record nothing.
+			// The lock has changed or cannot be read. Another run may have taken it over and saved
+			// the state that was read above, so record no pending deletes.
 			return err
 		}
 	}

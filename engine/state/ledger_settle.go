@@ -99,7 +99,9 @@ type Settlement struct {
 // Show its error to the user, but do not fail the run.
 func (l *Ledger) Settle(ctx context.Context, s Settlement) error {
 	if l.unusable != nil {
-		return nil // any create that needed the ledger has already failed with this error
+		// The ledger could not be read. Any create that needed it has already failed with that
+		// error, so do not report it again.
+		return nil
 	}
 	now := time.Now()
 	var err error
@@ -123,8 +125,8 @@ func (l *Ledger) Settle(ctx context.Context, s Settlement) error {
 		"may require a manual import: %w", l.stack.Name, l.stack.Region, err)
 }
 
-// Settles reports whether every recorded create has a known outcome, so that Settle would leave the
-// ledger empty. It writes nothing.
+// Settles reports whether every create in the ledger has a known outcome, so that Settle would
+// leave the ledger empty. It writes nothing.
 func (l *Ledger) Settles(s Settlement) bool {
 	if l.unusable != nil {
 		return false
@@ -161,16 +163,17 @@ func (l *Ledger) Unanswered(s Settlement) (logicalIDs []string, err error) {
 	return logicalIDs, nil
 }
 
-// wasInState reports whether the resource of a recorded create was already in state when the ledger
-// was opened.
+// wasInState reports whether the resource that the ledger entry e describes was already in state
+// when the ledger was opened.
 func (l *Ledger) wasInState(logicalID string, e Entry) bool {
 	open, ok := l.earlierRuns.Load().sent[logicalID]
 	return !ok || open.Token != e.Token
 }
 
-// settle removes the entries of creates whose outcome is known, and records when this run's other
-// creates failed or the run stopped waiting for them. An earlier run's create counts as known if
-// its resource is in state, or was in state and has since been removed.
+// settle removes from the ledger the creates whose outcome is known. For this run's other creates,
+// it records the time at which they failed or the run stopped waiting for them. The outcome of an
+// earlier run's create counts as known if its resource is in state, or was in state and has since
+// been removed.
 func (d *ledgerDoc) settle(s Settlement, wasInState func(string, Entry) bool, now time.Time) (changed bool) {
 	before := d.clone()
 	maps.DeleteFunc(d.sent, func(id string, e Entry) bool {
@@ -198,8 +201,8 @@ func (d *ledgerDoc) settle(s Settlement, wasInState func(string, Entry) bool, no
 	return d.recorded != before.recorded || d.abandonedAt != before.abandonedAt || !maps.Equal(d.sent, before.sent)
 }
 
-// end records the end time of the run that left the entries, unless a later time is already
-// recorded.
+// end records the end time of the run whose unfinished creates are in the ledger, unless a later
+// time is already recorded.
 func (d *ledgerDoc) end(at time.Time) (changed bool) {
 	if ms := at.UnixMilli(); ms > d.abandonedAt {
 		d.abandonedAt = ms
@@ -219,8 +222,8 @@ func (k *Stack) recordLockHolderEnd(ctx context.Context, lock *LockRecord) error
 	return k.recordRunEnd(ctx, at)
 }
 
-// recordRunEnd records in the create-token ledger that the previous run created nothing after at, so
-// that a newer resource is not mistaken for one of that run's.
+// recordRunEnd records in the create-token ledger that the previous run created nothing after the
+// given time, so that a newer resource is not mistaken for one that the run created.
 //
 // If the Token of any entry is a physical name, the time is stored once for the whole ledger.
 // Otherwise it is stored in each entry's FailedAt.
@@ -236,9 +239,9 @@ func (k *Stack) recordRunEnd(ctx context.Context, at time.Time) error {
 		changed = adopts && d.end(at)
 		for id, e := range d.sent {
 			if adopts && (e.ByName() || e.FailedAt == 0) {
-				// The time stored for the whole ledger applies to this entry. Entries that have an
-				// idempotency token and their own FailedAt are updated below, because the run may
-				// have sent those creates again.
+				// Skip this entry, because the run's end time that is stored for the whole ledger
+				// applies to it. Entries that have an idempotency token and their own FailedAt are
+				// updated below, because the run may have sent those creates again.
 				continue
 			}
 			if e.FirstSentAt <= at.UnixMilli() && e.FailedAt < at.UnixMilli() {

@@ -362,7 +362,9 @@ func TestLockTakeoverKeepsOldObjectVersions(t *testing.T) {
 		}
 		defer l.Release(t.Context())
 		c.wantRequests(t, "PutObject "+lockKey, "GetObject "+lockKey,
-			"GetObject "+recordKey, "GetObject "+"cdkd/Shop/state.json", // the expired lock was a destroy's, so state is read to record pending deletes
+			// The expired lock belonged to a destroy, so the takeover reads state in order to
+			// record that destroy's deletes as pending.
+			"GetObject "+recordKey, "GetObject "+"cdkd/Shop/state.json",
 			"DeleteObject "+lockKey, "PutObject "+lockKey, "GetObject "+ledgerKey)
 	})
 }
@@ -577,7 +579,8 @@ func TestLockIsLostByTakeoverOrRemovalButNotByFailedRenewals(t *testing.T) {
 	}
 }
 
-// A lock that expired while it could not be renewed is verified before any change.
+// If a lock expired because its renewals failed, the run checks that it still holds the lock before
+// it changes anything.
 func TestExpiredLockIsVerifiedBeforeAChange(t *testing.T) {
 	for _, tt := range []struct {
 		name     string

@@ -20,14 +20,15 @@ import (
 type ETag string
 
 const (
-	// Absent means that the object does not exist. A write with it creates the object.
+	// Absent means that the object does not exist. A write that is given this ETag creates the
+	// object.
 	Absent ETag = ""
 	// Legacy marks state that was read from the old-format key, which has no region. The first save
 	// moves the state to the current key.
 	Legacy ETag = "legacy"
 
-	// unseen means that the object was not read. A write with it creates the object and never
-	// overwrites one.
+	// unseen means that the object was not read. A write that is given this ETag creates the object
+	// and never overwrites one.
 	unseen ETag = "unseen"
 )
 
@@ -66,7 +67,8 @@ func (s *Store) get(ctx context.Context, key string) ([]byte, ETag, error) {
 	return body, etag, err
 }
 
-// getUnless reads the object unless it still has the ETag known.
+// getUnless reads an object, unless its ETag still equals known. In that case, same is true and no
+// body is returned.
 func (s *Store) getUnless(ctx context.Context, key string, known ETag) (body []byte, etag ETag, same bool, err error) {
 	in := &s3.GetObjectInput{Bucket: &s.bucket, Key: &key}
 	if known != Absent {
@@ -118,9 +120,9 @@ func (s *Store) put(ctx context.Context, key string, body []byte, contentType st
 	return etag, err
 }
 
-// write is like put for a body that is unique to its writer. On a conflict it reads the object, and
-// succeeds if an earlier attempt wrote it but lost the response. If the read fails, it returns that
-// error instead of a conflict.
+// write is like [Store.put], for a body that no other writer would produce. On a conflict it reads
+// the object. If the object has this body, write succeeds, because an earlier attempt stored it but
+// lost the response. If the read fails, write returns the read's error instead of a conflict.
 func (s *Store) write(ctx context.Context, key string, body []byte, contentType string, c condition) (ETag, error) {
 	etag, err := s.put(ctx, key, body, contentType, c)
 	if !isConflict(err) {
@@ -200,7 +202,7 @@ func (s *Store) remove(ctx context.Context, key string) error {
 // even if S3 reports a conflict, as happens when a delete is retried after a lost response.
 func (s *Store) removeIf(ctx context.Context, key string, e ETag) error {
 	if e == Absent {
-		return &RequestError{s.bucket, key, "delete", errUnsupported} // no ETag to match
+		return &RequestError{s.bucket, key, "delete", errUnsupported} // a conditional delete needs an ETag
 	}
 	err := s.delete(ctx, &s3.DeleteObjectInput{Bucket: &s.bucket, Key: &key, IfMatch: aws.String(string(e))})
 	if isConflict(err) {
@@ -227,8 +229,8 @@ func (s *Store) list(ctx context.Context, prefix, delimiter string, each func(ke
 	return s.listObjects(ctx, prefix, delimiter, func(key string, _ int64, _ ETag) bool { return each(key) })
 }
 
-// listObjects is like list, but also passes each object's size in bytes and ETag. A common prefix
-// has neither.
+// listObjects is like [Store.list], but also passes the callback each object's size in bytes and
+// its ETag. A folder (an S3 common prefix) has neither.
 func (s *Store) listObjects(ctx context.Context, prefix, delimiter string, each func(key string, size int64, etag ETag) bool) error {
 	in := &s3.ListObjectsV2Input{Bucket: &s.bucket, Prefix: &prefix}
 	if delimiter != "" {

@@ -15,13 +15,13 @@ import (
 
 // A Retention selects the run histories to keep. The zero value keeps the default number.
 type Retention struct {
-	Nothing   bool          // keep none
+	Nothing   bool          // keep no run histories
 	Newest    int           // keep this many of the newest runs; 0 disables this rule
 	OlderThan time.Duration // keep runs newer than this; 0 disables this rule
 }
 
 // runsToDelete returns the IDs whose histories should be deleted. ids may be in any order. An
-// invalid run ID is deleted only with Nothing.
+// invalid run ID is included only if r.Nothing is set.
 func (r Retention) runsToDelete(ids []string, now time.Time) []string {
 	if r.Nothing {
 		return ids
@@ -49,12 +49,13 @@ func RunBegan(id string) time.Time {
 	return t
 }
 
-// Prunable returns the run IDs in ids that keep does not retain.
+// Prunable returns the run IDs in ids whose histories can be deleted under the retention policy
+// keep.
 func (k *Stack) Prunable(ids []string, keep Retention) []string {
 	return keep.runsToDelete(ids, time.Now())
 }
 
-// PruneRuns removes runs from the index, then deletes their histories.
+// PruneRuns removes runs from the stack's index of runs, then deletes their event histories.
 func (k *Stack) PruneRuns(ctx context.Context, ids []string) error {
 	keys := make([]string, len(ids))
 	for i, id := range ids {
@@ -71,8 +72,8 @@ func (k *Stack) PruneRuns(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// removeFromIndex removes runs from the index. It retries on a conflict, so that a run that finishes
-// concurrently is not lost.
+// removeFromIndex removes runs from the stack's index of runs. It retries on a write conflict, so
+// that the entry of a run that finishes concurrently is not lost.
 func (k *Stack) removeFromIndex(ctx context.Context, ids []string) error {
 	key := k.key(eventsFolder + eventIndexName)
 	for tries := 1; ; tries++ {

@@ -88,7 +88,8 @@ func (g *Registry) warnScanDenied(err error) {
 	g.stack.store.warnOnce("registry scan", fmt.Sprintf("could not check other state prefixes for stack %s in %s (requires s3:ListBucket): %v", g.stack.Name, g.stack.Region, err))
 }
 
-// ownsIfListed is like owns, but starts with one listing, because most prefixes do not have the stack.
+// ownsIfListed is like [Stack.owns], but first lists the stack's objects, and reads them only if
+// any exist. That saves requests, because most state prefixes do not contain the stack.
 func (k *Stack) ownsIfListed(ctx context.Context) (key string, err error) {
 	there := false
 	marks := []string{k.key(recordName), k.key(journalName), k.key(pendingName), k.legacyKey(recordName)}
@@ -152,7 +153,8 @@ func mostSevereError(errs []error) (denied error) {
 	return denied
 }
 
-// owns reports whether rolling back the journal could affect a resource.
+// owns reports whether the journal shows that the stack may own resources, which is the case if
+// rolling it back could affect a resource.
 func (j *Journal) owns() bool {
 	if j == nil {
 		return false

@@ -100,8 +100,8 @@ func (s *Store) Sharing(ctx context.Context, cfg aws.Config, account string, a A
 	return found, nil
 }
 
-// hasMarkerFor reports whether the state bucket is configured to use the asset bucket of a in any
-// region, or the container repository of a in a's region.
+// hasMarkerFor reports whether the state bucket is configured to use a.AssetBucket in any region,
+// or a.ContainerRepo in a.Region.
 func (s *Store) hasMarkerFor(ctx context.Context, a AssetStorage) (bool, error) {
 	all, err := s.AssetStorages(ctx)
 	return slices.ContainsFunc(all, func(o AssetStorage) bool {

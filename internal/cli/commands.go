@@ -235,9 +235,9 @@ func (s *step) finish(run *result.Run) error {
 		s.environment.end(run, end)
 	}
 	s.deactivateEnvironments(run)
-	// Unless the run is marked as reported, the Action's post step tries again to post the comment.
-	// The post step always describes the run as cancelled, so allow that retry only if the run
-	// really was cancelled.
+	// Unless the run is marked as reported, the Action's post step tries again to post the pull
+	// request comment. The post step always describes the run as cancelled, so allow that retry
+	// only if the run really was cancelled.
 	if s.comment(run) || run.Outcome != result.Cancelled {
 		s.postWriter.keep(keptReported, "true")
 	}

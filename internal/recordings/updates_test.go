@@ -19,9 +19,9 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// Each recorded resource must be updatable, even though its live properties include values that AWS
-// added. The test then makes AWS reject every update. After a failed deploy, with or without a
-// rollback, deploying the previous template must still succeed.
+// Each resource in the recordings of real AWS responses must be updatable, even though its live
+// properties include values that AWS added. The test then makes AWS reject every update. After a
+// failed deploy, with or without a rollback, deploying the previous template must still succeed.
 func TestRevertedAppDeploysAfterFailedUpdate(t *testing.T) {
 	tier.Require(t, tier.Full)
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, awssdk.Resources())

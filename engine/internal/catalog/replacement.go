@@ -40,7 +40,7 @@ func (r Replacement) Replaces(property string) bool {
 
 // Unchangeable lists properties that the schema calls updatable but that the service cannot change.
 // The type's [Replacement] makes a change to such a property replace the resource. CloudFormation
-// does not replace it, so a plan may refuse the change.
+// would not replace the resource, so a plan may refuse the change instead.
 type Unchangeable struct {
 	Properties []string
 	// Always refuses the change even if the deploy has data protection (ProtectData) turned off.

@@ -59,7 +59,8 @@ func (l *Lock) Announce(ctx context.Context, operation string) error {
 	return nil
 }
 
-// Announced reports whether Announce has succeeded.
+// Announced reports whether [Lock.Announce] has succeeded in changing the operation that other runs
+// see in the lock.
 func (l *Lock) Announced() bool { return l.announced.Load() }
 
 // lost returns a channel that closes when another run takes the lock.
@@ -71,7 +72,8 @@ func (l *Lock) lost() <-chan struct{} {
 }
 
 // release releases the lock, unless S3 has not responded to the last state save. That save may
-// still take effect, so the next run could plan from state that is about to change.
+// still take effect, so a run that acquired the lock now could plan from state that is about to
+// change.
 func (l *Lock) release(last saveOutcome) {
 	held := l.held.Load()
 	defer l.env.UntrackLock(held)

@@ -28,17 +28,19 @@ func (p *Pending) Load(ctx context.Context) (*state.Pending, error) {
 // the pending file must change.
 type Resolution struct {
 	Op         state.OpenOperation
-	Unresolved bool                // the outcome is still unknown, so the entry is unchanged
-	Stage      string              // the entry's new stage; "" removes the entry
-	Answered   bool                // the response arrived, so the request tokens are cleared
+	Unresolved bool   // the outcome is still unknown, so the entry is unchanged
+	Stage      string // the entry's new stage; "" removes the entry
+	// Answered means that the operation's response has arrived, so the request tokens are removed
+	// from its entry.
+	Answered   bool
 	PhysicalID string              // the resource that the operation produced, if any
 	Deposed    *inventory.Instance // a resource to add to those that await deletion
 	Deleted    *inventory.Instance // a resource to remove from those that await deletion
 }
 
 // Resolve writes the outcomes of earlier runs' operations to the pending file, and drops the
-// replaced resources listed in gone. The other replaced resources with valid entries are added to
-// the inventory for this run to delete.
+// replaced resources listed in gone. The remaining replaced resources are added to the inventory
+// for this run to delete, unless their entries are malformed or no longer prove ownership.
 func (p *Pending) Resolve(ctx context.Context, resolutions []Resolution, gone []inventory.Instance) error {
 	err := p.change(ctx, func(doc *state.Pending) {
 		if p.void {

@@ -90,9 +90,9 @@ func (op *Operation) WriteAhead(ctx context.Context, planned func() []state.Open
 	}
 }
 
-// writePlanned stores the run's first update and all other planned updates in one write. Later
-// calls do nothing. It skips resources that have an earlier run's pending operation, because that
-// entry must stay until the new update is actually sent.
+// writePlanned stores the run's first resource update and all other planned updates in the pending
+// file, in one write. Later calls do nothing. It skips resources that have an earlier run's pending
+// operation, because the earlier run's entry must stay until the new update is actually sent.
 func (p *Pending) writePlanned(ctx context.Context, first state.OpenOperation, planned func() []state.OpenOperation) {
 	p.planning.Lock()
 	defer p.planning.Unlock()
@@ -132,7 +132,8 @@ func (p *Pending) Sending(ctx context.Context, r *provider.Request, requestType 
 	p.mu.Lock()
 	op := p.running[operationKey{r.LogicalID, changeType}]
 	if op == nil {
-		// The Delete request that cleans up after a failed Create was not registered with Begin.
+		// [Pending.Begin] is not called for the Delete request that cleans up after a custom
+		// resource's failed Create, so create its Operation here.
 		op = &Operation{pending: p, request: r, entry: p.startedNow(state.OpenOperation{
 			LogicalID: r.LogicalID, ResourceType: r.Type, ChangeType: changeType, PhysicalID: r.PhysicalID, ProvisionedBy: state.BySDK,
 		})}

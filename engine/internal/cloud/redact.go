@@ -35,8 +35,9 @@ func (c *Client) Storable(found, recorded *value.Object) *value.Object {
 	return out
 }
 
-// secretsInPlace reports whether read was fully redacted: wherever recorded has a dynamic reference
-// or a mask, read has the same text or no value.
+// secretsInPlace reports whether a value read from AWS (read) was fully redacted. Wherever the
+// value in state (recorded) has a dynamic reference or a mask, read must have the same text or no
+// value.
 func secretsInPlace(read, recorded any) bool {
 	switch recorded := recorded.(type) {
 	case string:

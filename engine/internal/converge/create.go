@@ -25,15 +25,17 @@ func (g *Template) createNew(ctx context.Context, def step.Definition) error {
 		return g.report.Fail(c, "", err)
 	}
 	err := g.create(ctx, def, nil)
-	if err == nil && g.inv.Concluded(c.LogicalID) == state.OpDelete { // an earlier run deleted the resource but did not see the delete finish
+	// An earlier run deleted this resource but did not see the delete finish. Report any resources
+	// of other stacks that AWS removed along with it.
+	if err == nil && g.inv.Concluded(c.LogicalID) == state.OpDelete {
 		repairer.ReportOtherStacks(ctx, c.LogicalID, g.inv.Row(c.LogicalID))
 	}
 	return err
 }
 
 // recreateCascaded recreates a resource that AWS deleted along with another, such as an alias with
-// its function. Its entry in the create-token ledger is rewritten first, because the old resource
-// and any similar ones that existed at planning time are now gone.
+// its function. It first rewrites the resource's entry in the create-token ledger. That entry was
+// written at planning time, when the old resource and any similar resources still existed.
 func (g *Template) recreateCascaded(ctx context.Context, c plan.Change, resolved template.Resolved) error {
 	c.Action = plan.Replace
 	if err := g.loop.prover.Intents.Rewrite(ctx, &c); err != nil {
@@ -127,9 +129,9 @@ func (g *Template) removeConflicts(ctx context.Context, s *step.Create, attachme
 	return l.remnants.deleteBeforeCreate(ctx, s.Definition)
 }
 
-// freeName deletes a resource that has the physical name which a create needs, if it is a
-// replacement that an interrupted rollback was about to delete. Such a resource is not adopted,
-// because it may be partly deleted.
+// freeName frees the physical name that a create needs, by deleting the resource that has the name.
+// It does so only if that resource is a replacement that an interrupted rollback was about to
+// delete. Such a resource is not adopted, because it may be partly deleted.
 //
 // It is left alone if it may hold data, if it is still referenced, or if the create call reuses an
 // existing resource anyway. It is also left alone if its delete was already sent, because someone

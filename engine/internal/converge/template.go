@@ -96,7 +96,8 @@ func (g *Template) Apply(ctx context.Context) error {
 	return l.stack.State.FlushOrFail()
 }
 
-// Unwanted implements Goal. A nested stack yields nothing: see DeferCleanup.
+// Unwanted implements Goal. For a nested stack it yields no resources, because
+// [Template.DeferCleanup] postpones their deletion until the parent's cleanup phase.
 func (g *Template) Unwanted(ctx context.Context) iter.Seq2[Batch, error] {
 	if g.parent != nil {
 		return func(func(Batch, error) bool) {}
@@ -160,9 +161,9 @@ func (g *Template) visit(ctx context.Context, c *plan.Change) error {
 	return nil
 }
 
-// revisit deploys an unchanged nested stack, so that it looks for the resources of earlier creates
-// whose results were never saved. There may be none, so the nested stack itself is not counted as
-// updated.
+// revisit deploys an unchanged nested stack, so that the nested deploy looks for resources that
+// earlier runs created but never saved in state. There may be no such resources, so the nested
+// stack itself is not counted as updated.
 func (g *Template) revisit(ctx context.Context, c plan.Change) error {
 	c.Action, c.ChildChanged = plan.Update, true
 	err := g.applyChange(ctx, &c)

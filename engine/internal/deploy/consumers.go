@@ -71,8 +71,9 @@ func (c *consumer) addRecord(record *state.Record) {
 	if record.ParentStack == "" {
 		c.states = append(c.states, record)
 	}
-	// Outputs count because they may pass a producer's value on to further stacks. If the consumer
-	// refers to no other stack, such a value in its outputs is merely outdated.
+	// Collect the consumer's outputs too, because they may pass a value of the producer stack on to
+	// further stacks. If the consumer refers to no other stack, any such value in its outputs is
+	// outdated, so the outputs are skipped.
 	if len(c.references) > 0 {
 		c.addValues(record.Outputs, nil)
 	}
@@ -103,8 +104,8 @@ func (c *consumer) addUnfinished(ctx context.Context, objects *state.Stack) erro
 	return err
 }
 
-// read collects the values in the consumer's state. direct lists the stacks that use the producer
-// directly. For those stacks, read also collects the values of unfinished deploys.
+// read collects the values in the consumer stack's state. direct lists the stacks that directly use
+// the stack being deployed. For those stacks, read also collects the values of unfinished deploys.
 func (c *consumer) read(ctx context.Context, env *run.Env, direct []refgraph.Stack, earlier *earlierStates) error {
 	seen := map[*state.Record]bool{}
 	for _, r := range c.references {

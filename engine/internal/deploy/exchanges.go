@@ -15,8 +15,9 @@ import (
 )
 
 // checkData runs the data-loss checks that span stacks, such as for a table that one stack removes
-// and another creates empty. It checks the proposals for which selected is true, and returns the
-// refused ones. pending means that the moves in the mapping file have not been saved to state yet.
+// and another creates empty. It checks the stack plans (proposals) for which selected is true, and
+// returns the refused ones. pending means that the moves in the mapping file have not been saved to
+// state yet.
 func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*proposal, pending bool, selected func(*proposal) bool) (refused []*proposal) {
 	for _, a := range advisers(stacks, proposals, pending) {
 		var pairing *planner.Pairing
@@ -56,9 +57,9 @@ func (p *proposal) creates(match func(typ string) bool) bool {
 	})
 }
 
-// mayRefuseNewStore reports whether the plan creates a data store and RefuseExchanges is set. Such a
-// plan is refused if the new, empty store takes the place of a store in a stack outside the
-// assembly. Without RefuseExchanges, [advise] only warns about that stack.
+// mayRefuseNewStore reports whether the plan creates a data store and RefuseExchanges is set. That
+// option refuses the plan if the new, empty store takes the place of an existing store in a stack
+// that is not in the cloud assembly. Without RefuseExchanges, [advise] only warns about that stack.
 func (p *proposal) mayRefuseNewStore() bool {
 	return p.stack.target.Replacements.RefuseExchanges && p.createsStore()
 }
@@ -106,9 +107,9 @@ func (v *preview) awaitsOthers(t *app.Target) bool {
 	return v.failOnRefusal && t.Replacements.RefuseExchanges && p != nil && (p.removesStore() || p.createsStore())
 }
 
-// checkData runs the data-loss checks that span stacks, after all stacks are planned. With
-// failOnRefusal, a refusal changes the outcome in res. It then reports the results of the stacks
-// that waited for these checks.
+// checkData runs the data-loss checks that span stacks, after all stacks are planned. If
+// failOnRefusal is set, a failed check changes the run's outcome in res. checkData then reports the
+// results of the stacks that waited for these checks.
 func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run.Locked, res *result.Run) {
 	for _, p := range checkData(ctx, stacks, v.proposals, true, everyProposal) {
 		if v.failOnRefusal {
@@ -126,8 +127,8 @@ func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run
 	}
 }
 
-// checkData runs the data-loss checks that span stacks on the plan of a locked stack, using the
-// latest plans of the other stacks.
+// checkData runs the cross-stack data-loss checks on p, the plan of a stack that this run has
+// locked. It compares p with the latest plans of the other stacks.
 func (g *gate) checkData(ctx context.Context, p *proposal) error {
 	g.planningLock <- struct{}{}
 	defer func() { <-g.planningLock }()

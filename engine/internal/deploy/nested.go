@@ -29,8 +29,8 @@ type nestedProvider struct {
 // Create implements provider.Provider.
 func (n *nestedProvider) Create(ctx context.Context, r *provider.Request) (provider.Created, error) {
 	id := restype.NestedID(r.Stack.Region, r.Stack.AccountID, r.Stack.Name, r.LogicalID)
-	// Record the nested stack in its parent's state before it creates any resource, so that a later
-	// run can find those resources.
+	// Record the nested stack in its parent's state before any of the nested stack's resources is
+	// created, so that a later run can find those resources.
 	if r.Made != nil {
 		r.Made(provider.Created{PhysicalID: id})
 	}
@@ -96,7 +96,8 @@ func (n *nestedProvider) Delete(ctx context.Context, r *provider.Request) (provi
 		return provider.Deleted{}, &run.NestedError{Stack: child.target.Name, Err: err}
 	case remains:
 		return provider.Deleted{Skipped: fmt.Sprintf("nested stack %s still has resources", child.target.Name)}, nil
-	// The nested stack is gone, so the parent no longer has pending operations in it.
+	// The nested stack is gone, so stop recording in the parent that the nested stack has pending
+	// operations.
 	case deleted:
 		parent.Pending.SetNested(r.LogicalID, false)
 		parent.Inventory.Apply(inventory.Finished{LogicalID: r.LogicalID, ChangeType: state.OpCreate})

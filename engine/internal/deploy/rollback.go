@@ -89,7 +89,8 @@ func rollbackTarget(ctx context.Context, store *state.Store, opt RollbackOptions
 	if opt.Stack != "" {
 		refs = slices.DeleteFunc(refs, func(r state.Ref) bool { return r.Stack != opt.Stack })
 	} else {
-		// A nested stack is rolled back with its top-level stack.
+		// Do not offer a nested stack if its top-level stack is also a candidate, because the two
+		// are rolled back together.
 		all := slices.Clone(refs)
 		refs = slices.DeleteFunc(refs, func(r state.Ref) bool {
 			root, _, nested := strings.Cut(r.Stack, "~")

@@ -27,14 +27,16 @@ type resource struct {
 	typ, physicalID string
 	properties      *value.Object
 	outside         bool
-	data            bool           // the resource is a data store
-	opaque          bool           // its properties do not show its content, as with a Lambda version
-	base, hash      string         // the logical ID without its content hash, and that hash
-	stem, lastWord  string         // the logical ID without any hash, and its last word
-	attributes      map[string]any // caches detector.attribute
-	path            string         // the construct path; set only for a created resource
-	derived         *regexp.Regexp // caches derivedText
-	partner         *resource
+	data            bool // the resource is a data store
+	// opaque is set if the resource's properties do not show its content. For example, those of a
+	// Lambda version do not show its code.
+	opaque         bool
+	base, hash     string         // the logical ID without its content hash, and that hash
+	stem, lastWord string         // the logical ID without any hash, and its last word
+	attributes     map[string]any // caches detector.attribute
+	path           string         // the construct path; set only for a created resource
+	derived        *regexp.Regexp // caches derivedText
+	partner        *resource
 }
 
 func newResource(l plan.Location, typ, physicalID string) *resource {
@@ -52,8 +54,9 @@ type detector struct {
 	cancelled        func() bool
 	creates          map[plan.Location]*resource
 	// matches caches, for each created resource, the removed resources with matching properties.
-	matches   map[*resource]map[*resource]bool
-	renamings map[renaming]bool // how the locations changed in the pairs found so far
+	matches map[*resource]map[*resource]bool
+	// renamings holds how the stack and logical ID changed in each move that was detected so far.
+	renamings map[renaming]bool
 	// guessing is set once the reliable rules find no more pairs. Every later pair is marked as a
 	// guess, because it may build on one.
 	guessing bool
@@ -138,8 +141,8 @@ func (d *detector) pair(from, to *resource) {
 	})
 }
 
-// candidates maps each unpaired resource, removed or created, to the resources on the other side
-// with which it passes all tests.
+// candidates returns the possible partners of each resource that is not yet paired as a move. A
+// removed and a created resource are possible partners if they pass all tests.
 func (d *detector) candidates(tests ...test) map[*resource][]*resource {
 	links := map[*resource][]*resource{}
 	for _, to := range d.created {
@@ -155,7 +158,8 @@ func (d *detector) candidates(tests ...test) map[*resource][]*resource {
 	return links
 }
 
-// pairUnique pairs the resources that are each other's only candidate.
+// pairUnique pairs a removed resource with a created resource, as a move, if each is the other's
+// only candidate.
 func (d *detector) pairUnique(tests []test) (paired bool) {
 	links := d.candidates(tests...)
 	for _, to := range d.created {
@@ -219,8 +223,8 @@ func (d *detector) sameRevision(from, to *resource) bool {
 // suggests that both pairs belong to one renamed construct.
 func (d *detector) sameConstruct(from, to *resource) bool { return d.renamings[renamingOf(from, to)] }
 
-// involvesNoData reports whether a pair involves no data: the resource is not a data store, and it
-// refers to no created data store that is still unpaired.
+// involvesNoData reports whether a possible move involves no data: the resource is not a data
+// store, and every created data store that it refers to is already paired with a removed one.
 func (d *detector) involvesNoData(from, to *resource) bool {
 	return !holdsData(from, to) && !slices.ContainsFunc(graph.Mentioned(to.properties), func(id string) bool {
 		r := d.createdInSameStack(to, id)

@@ -50,8 +50,8 @@ func (d *detector) supersedes(from, to *resource, origins func(expression any) [
 	case from.LogicalID == to.LogicalID, to.hash != "" && from.hash == to.hash:
 		return false
 	case to.opaque:
-		// The properties do not show whether the content changed. Accept a move only if a resource
-		// that this one refers to, such as a version's function, was renamed in the same way.
+		// The properties do not show whether the content changed. Treat the change as a move only
+		// if a referenced resource, such as a version's function, was renamed in the same way.
 		return from.hash != to.hash || !slices.Contains(origins(to.properties), renamingOf(from, to))
 	case to.hash == "":
 		return false
@@ -66,9 +66,9 @@ func (d *detector) supersedes(from, to *resource, origins func(expression any) [
 	return !d.matcher(to, desired)(from.properties.Value(name)) || onlyHashDiffers(from, to) && sameStack(from, to) && origins(desired) == nil
 }
 
-// supersedes reports whether a mapping entry points from the resource in row to a new revision of
-// it, such as the next Lambda version. That revision may already have been superseded in turn, so
-// the app need not declare it. entries are the other entries of the mapping.
+// supersedes reports whether the mapping file entry e maps the resource in row to a new revision of
+// that resource, such as the next Lambda version. The app need not declare the new revision,
+// because an even newer one may have replaced it. entries holds the mapping file's other entries.
 func (a App) supersedes(e Entry, row *state.Resource, entries []Entry) bool {
 	from, to := newResource(e.From, row.ResourceType, ""), newResource(e.To, row.ResourceType, "")
 	declared := a.Declared[e.To]
@@ -88,9 +88,9 @@ func (a App) supersedes(e Entry, row *state.Resource, entries []Entry) bool {
 	})
 }
 
-// betweenRevisions reports whether the entry's two logical IDs end in different content hashes. The
-// hash changes again with the app's next release, so it is not a sign of a typo if such an entry
-// matches no resource.
+// betweenRevisions reports whether the old and new logical IDs of a mapping file entry end in
+// different content hashes. The hash changes again with the app's next release, so it is not a sign
+// of a typo if such an entry matches no resource.
 func (e Entry) betweenRevisions() bool {
 	_, from := splitHash(e.From.LogicalID)
 	_, to := splitHash(e.To.LogicalID)
@@ -109,8 +109,9 @@ func (e *Edit) warnIfStale(app App, entry Entry) {
 }
 
 // moveOldRevisions adds a move for each outdated Lambda version or API deployment whose function or
-// API moves to another stack. The revision keeps its logical ID. It has to move because it can be
-// deleted only after its successor is in use, and the new stack deploys that successor.
+// API moves to another stack. The outdated resource keeps its logical ID. It has to move because it
+// can be deleted only after the next version or deployment is in use, and the destination stack
+// deploys that one.
 func (e *Edit) moveOldRevisions(app App) {
 	for _, source := range e.started {
 		if source.From.Stack == source.To.Stack {

@@ -36,9 +36,9 @@ func MigrationAdvice(stack string) string {
 }
 
 // RefuseCloudFormationStack is called on a stack's first deploy, and returns a *FormedError if
-// CloudFormation has a stack with the same name. It only warns if the RejectDuplicates feature is
-// off and the template declares no name that could collide. If CloudFormation cannot be asked, the
-// deploy continues.
+// CloudFormation has a stack with the same name. It warns instead of failing if the
+// RejectDuplicates feature is off and the template declares no name that could collide. If
+// CloudFormation cannot be asked, the deploy continues.
 func (p *Prover) RefuseCloudFormationStack(ctx context.Context) error {
 	t := p.Stack.Target
 	if p.Stack.Parent != nil {
@@ -67,7 +67,7 @@ func DuplicateWarning(stack string) string {
 // RefuseDuplicates fails a deploy of several stacks before any of them starts, if a stack without
 // state has the name of a CloudFormation stack and the RejectDuplicates feature is on.
 // [Prover.RefuseCloudFormationStack] checks each stack again later, so a failed request is ignored
-// here and a single stack is skipped.
+// here and a deploy of a single stack is not checked.
 func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 	if all := stacks.Targets(); len(all) < 2 || !all[0].Features.RejectDuplicates {
 		return nil
@@ -118,8 +118,8 @@ func DeclaresNames(router *provider.Router, t *app.Target) bool {
 		switch driver := router.Driver(r.Type); {
 		case restype.IsPart(r.Type), named && !r.Properties.Has(rule.Property):
 		case !named:
-			// Only a literal identifier counts, because a computed one may be just a reference to
-			// the parent resource.
+			// Count the resource's identifier property as a fixed name only if its value is a
+			// literal. A computed value may be just a reference to the parent resource.
 			if _, literal := r.Properties.Value(restype.Identifier(r.Type)).(string); literal {
 				return true
 			}

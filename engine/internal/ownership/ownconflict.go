@@ -26,9 +26,10 @@ func isRejection(err error) bool {
 	return run.Is[smithy.APIError](err) && !provider.Outage(err) && !provider.Ambiguous(err) && !provider.AccessDenied(err) && !run.Is[*provider.PartialError](err)
 }
 
-// mayBlock reports whether the stack's existing resource row could be the reason why a create
-// failed with err. A resource with the same unique key always could. If err is a name conflict, a
-// resource for which [Names.MayCollide] is true also could, unless its primary identifier differs.
+// mayBlock reports whether an existing resource of the stack, with the state entry row, could have
+// made the create req fail with err. That is always possible if both have the same values for the
+// properties that must be unique. If err is a name conflict, it is also possible if
+// [Names.MayCollide] is true, unless the two primary identifiers differ.
 func (p *Prover) mayBlock(req *provider.Request, logicalID string, row *state.Resource, err error) bool {
 	if row == nil || row.ResourceType != req.Type {
 		return false
@@ -69,8 +70,8 @@ func (p *Prover) replacedConflictRemedy(req *provider.Request, err error) string
 // run removes, or "". If several could be the cause, it names those that share the most property
 // values with the new resource.
 func (p *Prover) removedConflictRemedy(req *provider.Request, err error) string {
-	// The advice is to move the old resource to this logical ID, which is impossible if the logical
-	// ID is already in state.
+	// This function advises moving the removed resource to the new resource's logical ID. That is
+	// impossible if the new logical ID is already in state.
 	if storedID(p.Stack, req.LogicalID) != "" {
 		return ""
 	}

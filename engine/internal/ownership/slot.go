@@ -23,8 +23,9 @@ type slot struct {
 	// key holds the properties that identify the place. A list of targets, such as a policy's
 	// Roles, is reduced to the one in host.
 	key *value.Object
-	// occupant is the ID of the existing resource. It is used instead of key for types whose create
-	// returns an identical existing resource ([catalog.Identical]).
+	// occupant is the physical ID of the resource that is already in the slot. It identifies the
+	// slot, instead of key, for types whose create returns an identical existing resource
+	// ([catalog.Identical]).
 	occupant string
 }
 
@@ -37,8 +38,8 @@ func slotsOf(driver *provider.Driver, properties *value.Object) (slots []slot) {
 		if v, ok := properties.Get(name); ok {
 			key.Set(name, v)
 		} else if slices.Contains(facts.ID, name) {
-			// The template declares no name. It will be generated, so nobody else's resource can
-			// have it.
+			// The template declares no name, so one will be generated. Nobody else's resource can
+			// have a generated name, so there is nothing to overwrite.
 			return nil
 		}
 	}
@@ -105,7 +106,9 @@ func (s slot) heldBy(row *state.Resource) bool {
 	if row.ResourceType != s.typ || s.occupant != "" && row.PhysicalID != s.occupant {
 		return false
 	}
-	if row.PhysicalID == s.id() && s.key.List(s.hostProperty) == nil { // match by ID, because a generated name is not among the properties
+	// Equal physical IDs are enough. Comparing properties would miss a generated name, which is not
+	// among the properties.
+	if row.PhysicalID == s.id() && s.key.List(s.hostProperty) == nil {
 		return true
 	}
 	for name, v := range s.key.All() {

@@ -8,7 +8,8 @@ import (
 )
 
 // emptyStores returns the data stores that a new top-level stack creates without data. A stack
-// is new as long as it has only the resources that this run moves into it.
+// counts as new if it has no existing resources other than those that this run moves into it from
+// other stacks.
 func (p *Plan) emptyStores() (stores []plan.Location) {
 	if p.parent != nil {
 		return nil

@@ -25,8 +25,8 @@ func (p *Plan) refuse(c *plan.Change, r refusal) {
 	p.refusals[c.LogicalID], c.Refused, c.Needs = r, r.reason(), ""
 }
 
-// findRefusals marks the changes that are known to fail. A replacement that may prove
-// unnecessary, or whose name is unknown, is checked when it is applied.
+// findRefusals marks the changes that are known to fail. A replacement that may prove unnecessary,
+// or whose physical name is not known yet, is checked later, when the deploy applies it.
 func (p *Plan) findRefusals() {
 	p.refusals, p.dataLossWarnings = map[string]error{}, nil
 	omitted := omittedSecrets(p.target).deployed(p.Desired, p.compared)
@@ -39,8 +39,9 @@ func (p *Plan) findRefusals() {
 		} else if c.Action == plan.Update {
 			p.checkUpdate(c, row)
 		} else if c.Restores != "" {
-			// A previously replaced resource goes back into use. Show the policy that then applies
-			// to the current resource. Replan resets the field to the template's policy.
+			// This change puts a previously replaced resource back into use instead of the current
+			// resource. Make the plan show the UpdateReplacePolicy that then applies to the current
+			// resource. Replan later resets the field to the template's policy.
 			c.UpdateReplacePolicy = p.DisplacedPolicy(c, row)
 		} else if staterow.CertainReplacement(c) && !p.usesRestored(c, row) {
 			p.checkPlannedReplacement(c, row)

@@ -54,7 +54,8 @@ func (p *Plan) refuseUnmappedMoves() {
 
 // findCreateWithSameName looks for a resource that the run may create before row's resource is
 // deleted, and that has the same physical name. earlier lists the locations that row's resource was
-// moved from. A name generated at one of those locations gets a suffix, so it does not collide.
+// moved from. If a new resource at one of those locations has a generated name, that name gets a
+// suffix and so does not collide.
 func (p *Plan) findCreateWithSameName(row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
 	typ, stacks := row.ResourceType, p.options.Stacks
 	collides := func(l plan.Location, properties *value.Object) bool {

@@ -41,7 +41,9 @@ func staleSettingsOf(r *Repairer, s step.Create) staleSettings {
 	settings := needingReset(earlier.Withdrawn(r.prover.Intents.Settings(s.Change)), s.Request.Properties)
 	dropped := ownership.DroppedSince(earlier, s.Request.Properties)
 	for _, name := range run.SortedKeys(dropped) {
-		if dropped.Any(name) { // a parameter or stack tag can change a list without changing the template
+		// The earlier create sent list elements that this create omits. That can happen even with
+		// an unchanged template, if a parameter or stack tag has changed.
+		if dropped.Any(name) {
 			settings = slices.DeleteFunc(settings, func(setting string) bool { return setting == name })
 			settings = run.AppendUnique(settings, name+ownership.ListMark)
 		}
@@ -64,8 +66,8 @@ func resumedCreate(p *ownership.Prover, c *plan.Change) state.Entry {
 }
 
 // needingReset returns the settings of an earlier create that a separate update must remove. It
-// omits immutable properties. It also omits properties that the app still declares, because the
-// resumed create overwrites them, unless they are lists.
+// omits immutable properties. It also omits non-list properties that the app still declares,
+// because sending the create again overwrites them.
 func needingReset(settings []string, properties *value.Object) []string {
 	return slices.DeleteFunc(settings, func(name string) bool { return properties.Has(name) || strings.HasSuffix(name, ownership.FixedMark) })
 }
@@ -107,7 +109,7 @@ func (r *Repairer) ResetHolder(ctx context.Context, s step.Create) error {
 }
 
 // row returns a state entry that identifies the created resource. The entry has no properties, so
-// that a read returns all of the resource's properties.
+// that reading it from AWS returns all of the resource's properties.
 func (w staleSettings) row(resource provider.Created) *state.Resource {
 	return &state.Resource{ResourceType: w.create.Change.Type, PhysicalID: resource.PhysicalID, Attributes: resource.Attributes, ProvisionedBy: w.create.ProvisionedBy()}
 }
@@ -176,8 +178,9 @@ func (w staleSettings) reset(ctx context.Context, resource provider.Created) err
 // removes them. It returns the names of the settings that will be removed and of those that may
 // remain.
 //
-// Someone else may have added tags, or added to a list of a resource with a known name. Such lists
-// lose only the members that the create-token ledger attributes to the earlier create.
+// Someone else may have added tags to the resource or, if it has a known name, elements to its
+// other lists. From such lists, the update removes only the elements that the earlier create sent,
+// according to the create-token ledger.
 func (w staleSettings) addTo(previous, live *value.Object) (removed, kept []string) {
 	named := restype.IDHoldsName(w.r.router, w.create.Change.Type, w.create.Request.NameProperty)
 	for _, setting := range w.settings {
@@ -186,8 +189,9 @@ func (w staleSettings) addTo(previous, live *value.Object) (removed, kept []stri
 		case live.Has(name) && !(isList && named) && !strings.HasSuffix(name, "Tags"):
 			previous.Set(name, live.Value(name))
 		case !isList && w.create.ProvisionedBy() == state.BySDK:
-			// A read may omit the property, so use a placeholder. Most SDK providers remove a
-			// property without looking at its old value.
+			// The update removes a property only if previous has it, but AWS may not have returned
+			// the property's value. Use true as a dummy old value, because most SDK providers
+			// remove a property without looking at that value.
 			previous.Set(name, true)
 		default:
 			if !w.dropped.Complete(name) || w.dropped.Any(name) && !live.Has(name) {

@@ -38,12 +38,13 @@ type progress struct {
 	failed    int
 	skipped   int
 	stopped   bool     // the rollback stopped before it had tried every operation
-	permanent []string // resources that no later rollback would restore either
+	permanent []string // resources that neither this nor a later rollback will restore
 	// disowned lists the resources that may belong to someone else. They are removed from the
 	// journal, so that no later rollback deletes them.
 	disowned []string
-	// unrecordedUsers lists failed operations and undeleted replacements. They may still use new resources,
-	// although state does not show that.
+	// unrecordedUsers lists resources whose operation failed, and replacement resources that were
+	// not deleted. They may still use resources that the deploy created, although state does not
+	// show that.
 	unrecordedUsers []user
 }
 
@@ -93,9 +94,9 @@ func (p *progress) hasUsers() bool {
 	return len(p.copyUnrecordedUsers()) > 0 || slices.ContainsFunc(p.permanentIDs(), func(id string) bool { return p.owner.inv.Row(id) != nil })
 }
 
-// inherit applies when several runs are rolled back in turn. It copies the resources that could not
-// be rolled back for the newer run, because they may also use resources that the run in segment
-// created.
+// inherit is for a rollback that undoes several deploys, newest first. It copies into p the lists
+// of resources that could not be rolled back for the newer deploy. Those resources may also use
+// resources that the older deploy, recorded in segment, created.
 func (p *progress) inherit(journal *state.Journal, segment *state.Segment) {
 	family, name := p.owner.family, p.owner.stack.Target.Name
 	family.mu.Lock()

@@ -121,8 +121,8 @@ func NonNil(errs ...error) (some []error) {
 	return some
 }
 
-// RootCause reduces errs to one error if that explains them all, such as a
-// missing bucket or rejected credentials.
+// RootCause returns just one of errs if that error explains all the others, as a missing bucket or
+// rejected credentials do. Otherwise it returns errs.
 func RootCause(errs []error) []error {
 	for _, err := range errs {
 		if missing, ok := errors.AsType[*state.NoBucketError](err); ok {

@@ -68,7 +68,7 @@ func (e *Env) EndRun(res *result.Run, err error) error {
 		return nil
 	}
 	if errors.Is(err, ErrNotPlanned) {
-		return err // each stack's result has the cause
+		return err // each stack's result already has the cause of the error
 	}
 	if e.Config.Window.Interrupted() && Cancelled(err) {
 		err = &InterruptedError{}

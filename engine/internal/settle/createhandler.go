@@ -13,8 +13,9 @@ import (
 )
 
 // resolveRecordedHandlerCreate determines the outcome of a pending create of a custom resource that
-// is already in state. If the handler responded with a different physical ID, another tool wrote
-// the state entry, and this create's resource is marked for deletion.
+// is already in state. If the handler responded with a physical ID other than the one in state,
+// then another tool wrote the state entry. The resource that the pending create produced is then
+// marked for deletion.
 func (r *resolver) resolveRecordedHandlerCreate(ctx context.Context, op state.OpenOperation, row *state.Resource) outcome {
 	if sent := handlerRequest(op); sent != nil {
 		req := r.request(op.LogicalID, op.ResourceType)

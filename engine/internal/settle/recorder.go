@@ -63,14 +63,15 @@ func (w recorder) record(outcomes []outcome, gone []inventory.Instance) (history
 }
 
 // writeAhead saves the rollback journal and the list of replaced resources, which must both be
-// written before state. It passes on the result of amendJournal.
+// written before state. It returns the outcomes of the deletes that were part of a rollback.
 func (w recorder) writeAhead(outcomes []outcome) (rollbackDeletes []outcome, _ error) {
 	ctx, cancel := w.stack.Run.Env.Config.Window.Cleanup(run.CleanupTimeout)
 	defer cancel()
 	rollbackDeletes, err := w.amendJournal(ctx, outcomes)
 	if err != nil && w.stack.Cause() == checkpoint.Rollback {
-		// A rollback must not continue with an outdated journal. It would not undo these
-		// operations, but would delete resources that their results depend on.
+		// A rollback must stop if the outcomes could not be added to its journal. If it continued,
+		// it would not undo those operations, but would delete resources that their results depend
+		// on.
 		return nil, err
 	} else if err != nil {
 		w.stack.Report.Warn("%v", err)
@@ -126,8 +127,8 @@ func (w recorder) dropTokens(ctx context.Context, outcomes, rollbackDeletes []ou
 }
 
 // deletedResultOfToken reports whether o is a completed Cloud Control delete, by any command, of a
-// resource whose create is still in the create-token ledger. It matches the two by ownership tag.
-// That create's token must not be sent again.
+// resource whose create is still in the create-token ledger. It matches the deleted resource to the
+// create by ownership tag. That create's idempotency token must not be sent again.
 func (w recorder) deletedResultOfToken(ctx context.Context, o outcome) bool {
 	if o.op.ChangeType != state.OpDelete || o.completed == nil || o.op.ProvisionedBy != state.ByCloudControl {
 		return false
@@ -137,8 +138,8 @@ func (w recorder) deletedResultOfToken(ctx context.Context, o outcome) bool {
 }
 
 // tokenSpent reports whether a rollback deleted a resource but was killed before it removed the
-// resource's create from the create-token ledger. If that token were sent again, Cloud Control
-// would reject it or return the deleted resource.
+// resource's create from the create-token ledger. If that create's idempotency token were sent
+// again, Cloud Control would reject it or return the deleted resource.
 func (w recorder) tokenSpent(ctx context.Context, o outcome) bool {
 	if !o.closed() || o.op.ProvisionedBy != state.ByCloudControl {
 		return false

@@ -22,9 +22,9 @@ import (
 )
 
 // The entries in pending.json become void when any tool destroys or exports the stack, or removes
-// its state. A void entry no longer proves ownership, so nothing is adopted, deleted, sent or
-// awaited because of it. This file only looks up the entry's resource, to report it if it exists
-// and to drop the entry if it does not.
+// its state. A void entry no longer proves that the stack owns its resource, so nothing is adopted,
+// deleted, sent or awaited because of it. This file only looks up the entry's resource, to report
+// it if it exists and to drop the entry if it does not.
 
 func (r *resolver) resolveVoidCreate(ctx context.Context, op state.OpenOperation, row *state.Resource) outcome {
 	req, err := r.originalRequest(ctx, op)
@@ -75,7 +75,8 @@ func (r *resolver) voidResult(ctx context.Context, op state.OpenOperation, req *
 		return "", nil
 	}
 	if created.PhysicalID != "" {
-		// Allow waiting again, because a single read cannot prove that the resource is gone.
+		// The caller disabled waiting for this request. Enable it again, because a single read
+		// cannot prove that the resource is gone.
 		req.Draining = r.stack.Run.Env.Config.Window.Draining()
 		if exists, err := r.cloud.CloudControl().Remains(ctx, req, created.PhysicalID, op.ClientToken); err == nil && !exists {
 			return "", nil

@@ -12,8 +12,8 @@ import (
 
 const (
 	nestedStackName = stackName + "~" + nestedID
-	// otherStackName is a second top-level stack, which only a [history] and the tests of moves
-	// use.
+	// otherStackName is a second top-level stack, used only by the data-loss tests (see [history])
+	// and the tests that move resources.
 	otherStackName = "Data"
 
 	stateFile   = "state.json"

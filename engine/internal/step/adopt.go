@@ -35,8 +35,8 @@ func (x *Executor) PrepareAdopt(s Create, physicalID string, earlier bool) Adopt
 		found.Attributes, found.OwnerTag = driver.Known(s.Request), driver.Marked(s.Request)
 	}
 	if earlier {
-		// The existing resource is the result of the earlier run's create, so it must not be
-		// recorded as having existed before.
+		// An earlier run of this stack created the resource, so do not record it as a resource that
+		// existed before the create.
 		s.Existing = nil
 	}
 	return Adopt{Create: s, Found: found, Row: x.IncompleteRow(s.Definition, found), Earlier: earlier}
@@ -63,7 +63,9 @@ func (s Adopt) update(ctx context.Context, x *Executor) (provider.Created, error
 	req := *s.Request
 	req.PhysicalID, req.Attributes = id, s.Row.Attributes
 	req.Previous = staterow.Merge(s.Surplus, x.cloud.PreviousProperties(s.Row, s.Resolved, nil))
-	req.Unsure = true // the app may have changed since the create
+	// The resource's actual properties are uncertain, because the app may have changed since the
+	// create was sent.
+	req.Unsure = true
 	if s.ProvisionedBy() == state.ByCloudControl {
 		req.Token = run.NewToken()
 	}
@@ -88,7 +90,9 @@ func (s Adopt) update(ctx context.Context, x *Executor) (provider.Created, error
 // req.Attributes.
 func (x *Executor) stabilizeFound(ctx context.Context, call permit, decision provider.Decision, req *provider.Request, found provider.Created) (provider.Created, error) {
 	if decision.Route.ProvisionedBy != state.BySDK {
-		return found, nil // Cloud Control responds only when the resource is stable
+		// No wait is needed, because Cloud Control reports a create's result only once the resource
+		// is stable.
+		return found, nil
 	}
 	var deferred []string
 	if driver := x.router.Driver(req.Type); driver.Resource().Wait != nil {

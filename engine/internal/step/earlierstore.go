@@ -14,15 +14,16 @@ import (
 // earlier run created may have been in use since. A deploy that adopts such a store therefore saves
 // it to state without adding it to the rollback journal.
 
-// journalCreate adds a create to the rollback journal, unless it returned a resource from an
-// earlier run that may be in use, such as a data store. If the resource being replaced is already
-// deleted, the create is always journaled, because a rollback needs the entry to recreate that
-// resource.
+// journalCreate adds a create to the rollback journal, unless the create returned an earlier run's
+// resource that may be in use, such as a data store. If the create replaces a resource that is
+// already deleted, the create is always journaled, because a rollback needs the entry to recreate
+// that resource.
 func (x *Executor) journalCreate(op *state.Operation, earlier bool) {
 	row := x.inventory.Row(op.LogicalID)
 	recorded := row != nil && row.PhysicalID == op.PhysicalID
-	// The second condition covers a create that repeats an earlier run's and finds an existing
-	// resource. That resource may be older than both runs, so a rollback must not delete it.
+	// The condition after || is true if an earlier run had already sent this create, and this run
+	// found an existing resource. That resource may be older than both runs, so a rollback must not
+	// delete it.
 	mayBeInService := earlier && plan.HoldsData(op.ResourceType) || staterow.Existing(op) != nil && x.inventory.HasEarlierCreate(op.LogicalID)
 	if mayBeInService && recorded && x.inventory.DeletedFirst(op.LogicalID) == nil {
 		x.inventory.Apply(inventory.Confirmed{LogicalID: op.LogicalID, Row: row})
@@ -41,15 +42,16 @@ func (s Create) mayReturnEarlierStore(ctx context.Context, x *Executor) bool {
 	switch driver := x.router.Driver(typ); {
 	case x.prover.Names.Checked(id):
 		return x.prover.Names.Reclaims(id)
-	// The create reuses the earlier run's idempotency token, so it returns that run's result.
+	// The create reuses the earlier run's idempotency token, so AWS returns the resource that the
+	// earlier run created.
 	case driver == nil || s.ProvisionedBy() != state.BySDK:
 		return true
 	case driver.Resource().Lookup != nil:
 		held, err := driver.Lookup(ctx, s.Request)
 		return err != nil || held != nil
 	default:
-		// If the type is safe to resend, no search precedes the create, so the create itself may
-		// return the earlier store.
+		// If the type's create is safe to send twice, the engine does not first search for the
+		// earlier run's data store, so the create call itself may return that store.
 		return restype.ResendReason(typ) != "" && driver.Resource().Candidates == nil
 	}
 }

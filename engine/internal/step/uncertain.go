@@ -32,8 +32,8 @@ func (s Update) allowForUnknownValues(req *provider.Request, begun *value.Object
 	if earlier != nil && req.Type != restype.NestedStack {
 		mayHave(earlier.Properties, s.Uncertain)
 	} else if s.Uncertain != nil && begun == nil {
-		// There is no interrupted operation. The values are unknown because a rollback retained the
-		// resource and this deploy adopts it again.
+		// No operation was interrupted in this case. The resource's property values are unknown
+		// because a rollback left it in AWS and this deploy adopts it again.
 		mayHave(nil, s.Uncertain)
 	}
 }
@@ -115,8 +115,8 @@ func mergePrevious(a, b, want any) any {
 			}
 		}
 		return out
-	// Only one scalar can be returned. Prefer b, because a provider may be able to derive a, the
-	// recorded value, from the physical ID.
+	// a and b are scalars, which cannot be merged. Prefer b, because a is the value in state, which
+	// a provider may also be able to derive from the physical ID.
 	case b != nil:
 		return b
 	}

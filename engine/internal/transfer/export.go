@@ -175,7 +175,7 @@ type exporter struct {
 	existing     *cloudformation.Stack // the existing CloudFormation stack, if any
 	stateRemoved bool                  // an earlier run removed the state
 	parent       *exporter
-	omitted      map[string]bool // logical IDs omitted from the import
+	omitted      map[string]bool // logical IDs that are left out of CloudFormation's import
 	identifier   map[string]map[string]string
 	handovers    map[string]catalog.Handover // by logical ID, how CloudFormation takes over each resource that it cannot import
 	children     map[string]*exporter

@@ -40,8 +40,8 @@ func (x *exporter) plan(ctx context.Context) (err error) {
 	if err := x.checkNoEcho(); err != nil {
 		return err
 	}
-	// A nested stack inherits stack tags from its parent's plan. parent is nil for a top-level
-	// stack.
+	// The planner needs the parent stack's plan, because a nested stack inherits its stack tags
+	// from it. parent is nil for a top-level stack.
 	parent := cmp.Or(x.parent, &exporter{}).compared
 	p, err := planner.New(x.settler.Repairer(), parent, planner.Options{}).Compare(ctx, x.before.Record)
 	if err != nil {

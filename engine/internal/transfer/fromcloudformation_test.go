@@ -30,7 +30,8 @@ func exportedStack(t *testing.T) *enginetest.Migration {
 	return f
 }
 
-// After the failure, either CloudFormation or state has the whole stack. No resource is modified.
+// Each CloudFormation call of an import fails in turn. After each failure, the whole stack must be
+// either in CloudFormation or in state, and a second import must succeed. No resource is modified.
 func TestImportResumesAfterAnyFailedCall(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -219,8 +220,9 @@ func TestImportRecordsDeployedValues(t *testing.T) {
 	}
 }
 
-// An import updates the CloudFormation stack to set Retain, which would also apply an SSM
-// parameter's new value. The import is therefore rejected until the deployed value is restored.
+// An import updates the CloudFormation stack to set Retain on its resources. If an SSM parameter
+// that the template reads has changed, that update would also apply the new value. The import is
+// therefore rejected until the deployed value is restored.
 func TestImportRejectsChangedSSMParameter(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)

@@ -56,8 +56,8 @@ func (i *importer) findAll(ctx context.Context) error {
 	}
 	limit := drifts.ReadConcurrency
 	if len(i.stack.Target.Nested) > 0 {
-		// Remove the limit, so that tasks which only wait for a nested stack's import do not delay
-		// the lookup of other resources.
+		// Remove the concurrency limit, so that tasks which only wait for a nested stack's import
+		// do not delay the lookup of other resources.
 		limit = 0
 	}
 	outcomes := graph.Run(ctx, tasks, i.waits, graph.Options{Limit: limit, KeepGoing: true, Stop: i.stack.Run.Env.Config.Window.Draining()})
@@ -105,7 +105,8 @@ func (i *importer) trimBaseline(row *state.Resource) (differs, untold []string) 
 	}
 	row.Observed = provider.Without(row.Observed, c.Properties())
 	if missing != nil {
-		// Without a baseline, drift detection compares every declared property with the template.
+		// Discard the whole drift baseline, so that drift detection compares every declared
+		// property with the template.
 		row.Observed, row.BaselineFailed = nil, time.Now().UnixMilli()
 	}
 	return run.AppendUnique(c.Properties(), missing...), untold
@@ -168,7 +169,9 @@ func (i *importer) rowFor(ctx context.Context, r *template.Resource) (row *state
 	req.Properties = clear
 	seen, err := i.locate(ctx, r, req, decision)
 	provisional := i.live != nil && i.opt.DryRun && len(unresolved) > 0
-	if err != nil && provisional { // the lookup may have failed only because a property is still unresolved
+	// In this dry run, the lookup may have failed only because a property is still unresolved, so
+	// continue with the requested physical ID.
+	if err != nil && provisional {
 		seen, err = liveResource{id: i.requested[r.LogicalID]}, nil
 	}
 	if err != nil {
@@ -202,8 +205,8 @@ func (i *importer) rowFor(ctx context.Context, r *template.Resource) (row *state
 	if len(unresolved) == 0 {
 		return row, "", nil
 	}
-	// These properties refer to resources that are not in state. Use the values
-	// in AWS, and save no drift baseline.
+	// The unresolved properties refer to resources that are not in state. Store the values that
+	// those properties have in AWS, and save no drift baseline.
 	row.BaselineRefused, row.BaselineRefusalReason = true, "incomplete-resolution"
 	row.Properties = properties.Clone()
 	for _, name := range unresolved {

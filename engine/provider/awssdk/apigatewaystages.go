@@ -66,8 +66,9 @@ func restDeployment() provider.Resource {
 				return nil
 			}
 			known := value.NewObject("DeploymentId", *deploymentOf(r))
-			// Record that the stack owns the stage. Create normally stores this attribute, but
-			// cannot if the response to CreateDeployment is lost.
+			// Record in an attribute that the stack owns the stage named by StageName. Create
+			// normally stores this attribute, but cannot if the response to CreateDeployment is
+			// lost.
 			if r.Properties.Has("StageName") && ownsStage(r) {
 				known.Set(stageCreated, true)
 			}

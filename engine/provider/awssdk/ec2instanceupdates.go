@@ -46,8 +46,8 @@ func updateInstance(ctx context.Context, r *provider.Request, d provider.Diff) (
 	}
 	for _, property := range updatableWhileRunning {
 		if property == "CreditSpecification" && d.Changed("InstanceType") {
-			// Credit settings are valid only for burstable instance types, and the old type may not
-			// be one. changeStopped applies them after it changes the type.
+			// CPU credit settings are valid only for burstable instance types, and the old type may
+			// not be one. changeStopped applies them after it changes the type.
 			continue
 		}
 		if d.Changed(property) {

@@ -59,8 +59,8 @@ func subnet() provider.Resource {
 			}
 			created := *r
 			created.PhysicalID = aws.ToString(s.SubnetId)
-			// Wait for the IPv6 block, because the calls that follow, such as enabling DNS64,
-			// require it.
+			// Wait until the IPv6 CIDR block is associated, because the calls that follow, such as
+			// enabling DNS64, require it.
 			err = awaitSubnetBlock(ctx, &created, blockAssociation(s, ""), "associated")
 			return provider.Created{PhysicalID: created.PhysicalID, Attributes: known}, err
 		},
@@ -157,7 +157,8 @@ func describeSubnet(ctx context.Context, r *provider.Request) (*types.Subnet, er
 	return singleResult(out.Subnets, nil, subnetGone)
 }
 
-// blockAssociation finds the association of an IPv6 block, or of any block if block is "".
+// blockAssociation returns the subnet's association with the given IPv6 CIDR block, or with any
+// IPv6 CIDR block if block is "".
 func blockAssociation(s *types.Subnet, block string) *types.SubnetIpv6CidrBlockAssociation {
 	for i, a := range s.Ipv6CidrBlockAssociationSet {
 		gone := a.Ipv6CidrBlockState != nil && a.Ipv6CidrBlockState.State == types.SubnetCidrBlockStateCodeDisassociated
@@ -168,7 +169,7 @@ func blockAssociation(s *types.Subnet, block string) *types.SubnetIpv6CidrBlockA
 	return nil
 }
 
-// updateSubnet replaces the subnet's single IPv6 block.
+// updateSubnet replaces the subnet's single IPv6 CIDR block.
 func updateSubnet(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
 	if err := removeSubnetBlock(ctx, r); err != nil {
 		return provider.Updated{}, err
@@ -225,8 +226,8 @@ func removeSubnetBlock(ctx context.Context, r *provider.Request) error {
 }
 
 func addSubnetBlock(ctx context.Context, r *provider.Request, block string) error {
-	// The block may already be associated, for example in the rollback of an update that failed to
-	// remove it.
+	// The IPv6 CIDR block may already be associated with the subnet, for example in the rollback of
+	// an update that failed to remove it.
 	if r.Unsure {
 		if s, err := describeSubnet(ctx, r); err != nil || blockAssociation(s, block) != nil {
 			return err

@@ -82,8 +82,8 @@ var (
 )
 
 // An access key is identified by its ID. Its secret is returned only on creation and is never
-// stored, so resources that use it must be created in the same run. Increasing Serial creates a new
-// key.
+// stored, so resources that use the secret must be created in the same run as the key. Increasing
+// the Serial property creates a new key.
 func accessKey() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::IAM::AccessKey",

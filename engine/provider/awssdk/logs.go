@@ -141,9 +141,9 @@ func createLogGroup(ctx context.Context, r *provider.Request) (provider.Created,
 		named := *r
 		named.Name = made.PhysicalID
 		h, lookErr := lookupLogGroup(ctx, &named)
-		// If the lookup failed and the template declares the name, decide ownership from the name
-		// alone. That is enough for the default log group of one of the stack's functions,
-		// /aws/lambda/NAME.
+		// If the lookup failed and the template declares the name, decide from the name alone
+		// whether the stack owns the log group. The name is enough for the default log group of one
+		// of the stack's functions, /aws/lambda/NAME.
 		if lookErr != nil && r.Declared {
 			h = &provider.Holder{PhysicalID: made.PhysicalID}
 		}

@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// instanceShape holds the binding options shared by all DB instance inputs.
+// instanceShape holds the options for mapping template properties to SDK input fields that all DB
+// instance calls share.
 var instanceShape = provider.Options(provider.Skip("AssociatedRoles"), provider.Rename{"VPCSecurityGroups": "VpcSecurityGroupIds"})
 
 var (
@@ -77,7 +78,9 @@ var databaseAvailable = rdsAvailable("the database", "aws rds wait db-instance-a
 	return aws.ToString(d.DBInstanceStatus), nil
 })
 
-// databaseSource selects the binding that creates the instance.
+// databaseSource chooses how to create a DB instance: from a snapshot, by point-in-time restore, as
+// a read replica, or empty. It returns the mapping from template properties to the input of that
+// API call.
 func databaseSource(r *provider.Request) propertyBinding {
 	switch {
 	case anyGiven(r, "DBSnapshotIdentifier", "DBClusterSnapshotIdentifier"):
@@ -161,8 +164,8 @@ func deleteDatabase(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// A DB instance's physical ID is its identifier. It is created empty, from a snapshot, by
-// point-in-time restore, or as a read replica.
+// A DB instance's physical ID is its DBInstanceIdentifier. The instance is created empty, from a
+// snapshot, by point-in-time restore, or as a read replica.
 func dbInstance() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::RDS::DBInstance",

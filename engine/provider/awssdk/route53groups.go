@@ -71,7 +71,7 @@ func groupRecords(r *provider.Request) (members []*provider.Request) {
 }
 
 // recordGroupID returns a record set group's physical ID. The hosted zone can be named by the group
-// or by its records, and they must agree.
+// or by its records, and all must name the same zone.
 func recordGroupID(ctx context.Context, r *provider.Request) (string, error) {
 	var zones, seen []string
 	for _, holder := range append(groupRecords(r), r) {
@@ -119,7 +119,7 @@ func updateRecordGroup(ctx context.Context, r *provider.Request, _ provider.Diff
 	before := *r
 	before.Properties = r.Previous
 	owned, wanted := groupRecords(&before), groupRecords(r)
-	// An interrupted run may already have sent the changes, so check which records exist.
+	// An interrupted run may already have sent the change batch, so check which DNS records exist.
 	if r.Unsure || !r.Previous.Has("RecordSets") {
 		var err error
 		if owned, err = appliedRecords(ctx, zone, owned, wanted); err != nil {
@@ -129,10 +129,10 @@ func updateRecordGroup(ctx context.Context, r *provider.Request, _ provider.Diff
 	return provider.Updated{}, changeRecordGroup(ctx, r, zone, owned, wanted)
 }
 
-// appliedRecords returns the records that a group owns when it is unknown whether an earlier change
-// batch was applied. A record in both previous and wanted is always owned. A record in only one
-// list is owned if its live values match the template. With other values, it may belong to someone
-// else, and may be why the batch failed.
+// appliedRecords returns the DNS records that a record set group owns when it is unknown whether an
+// earlier change batch was applied. A record in both previous and wanted is always owned. A record
+// in only one list is owned if its live values match the template. With other values, it may belong
+// to someone else, and may be why the batch failed.
 func appliedRecords(ctx context.Context, zone string, previous, wanted []*provider.Request) (owned []*provider.Request, err error) {
 	for _, member := range slices.Concat(previous, wanted) {
 		ours := slices.ContainsFunc(previous, sameRecordKey(member)) && slices.ContainsFunc(wanted, sameRecordKey(member))

@@ -18,14 +18,15 @@ import (
 
 const refOutput = "Ref"
 
-// outputs returns the template's Outputs section. It has the resource's Ref and the attributes that
-// the app reads. It also keeps the stack's existing outputs, because a rollback may need them. An
-// output's name must be alphanumeric, so the attribute's name is stored in its Description.
+// outputs returns the Outputs section for the CloudFormation stack that deploys one resource. The
+// section has the resource's Ref and the attributes that the app reads. It also keeps the stack's
+// existing outputs, because a rollback may need them. An output's name must be alphanumeric, so the
+// attribute's name is stored in its Description.
 func (p *Provider) outputs(r *provider.Request, stack *types.Stack) *value.Object {
 	outputs := value.NewObject(refOutput, value.NewObject("Value", value.NewObject("Ref", logicalID)))
 	if remote.Is(r.Type) {
-		// The resource is a nested stack. Its attributes are its own outputs, which [result] reads
-		// directly.
+		// The resource is itself a CloudFormation stack. Its attributes are that inner stack's
+		// outputs, which [result] reads directly, so no more outputs are needed here.
 		return outputs
 	}
 	names := p.Referenced(r.LogicalID)
@@ -56,7 +57,8 @@ func isList(typeName, attribute string) bool {
 	return shape != nil && shape.Type == "array"
 }
 
-// result reads the resource's Ref and attributes from its stack.
+// result reads a resource's Ref and attributes from the outputs of the CloudFormation stack that
+// deploys it.
 func result(ctx context.Context, r *provider.Request, stack *types.Stack) (provider.Created, error) {
 	// Store only the stack's name and unique ID. The full ARN contains the account ID, and would be
 	// masked in state if a NoEcho parameter had that value.

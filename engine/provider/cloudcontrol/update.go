@@ -22,9 +22,11 @@ type update struct {
 
 	previous, want *value.Object // properties, converted to the schema's types
 	diff           *difference
-	removals       []any                // patch operations that remove values that AWS added and then rejected
-	done           *types.ProgressEvent // nil until AWS has accepted a change
-	triedDirectly  bool
+	// removals holds patch operations that remove values which AWS added to the resource itself,
+	// but rejects in an update.
+	removals      []any
+	done          *types.ProgressEvent // nil until AWS has accepted a change
+	triedDirectly bool
 }
 
 // Update patches the resource from its recorded properties to the desired ones.
@@ -57,9 +59,9 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (out provide
 		out.Attributes, _ = p.readAttributes(ctx, r, typ, r.PhysicalID, attributes(typ, model(u.done), r.PhysicalID, r))
 	case u.diff.removed != nil:
 		out.Partial, out.Effective = strings.Join(u.diff.removed, ", ")+" is write-only and cannot be removed through Cloud Control", recorded
-	// An earlier update with an unknown outcome may still be running. Listing the requests in
-	// progress was denied. An accepted patch would also have ruled it out, but this update had no
-	// patch to send.
+	// An earlier update with an unknown outcome may still be running, and permission to list the
+	// requests in progress was denied. If Cloud Control had accepted a new patch, that would prove
+	// that the earlier update has ended, but there was no patch to send.
 	case unlisted != nil:
 		out.Partial = fmt.Sprintf("an earlier update may still change it; run drift to check: %v", unlisted)
 	}
@@ -89,7 +91,8 @@ func (u *update) apply(ctx context.Context) error {
 		err = u.send(ctx)
 	}
 	for reason := invalidReason(err); reason != ""; reason = invalidReason(err) {
-		live, _ := read(ctx, u.r, Identifier(u.r)) // if the read fails, no live values are found to remove
+		// Ignore a failed read. It only means that no live values are found to remove.
+		live, _ := read(ctx, u.r, Identifier(u.r))
 		added := u.rejectedAdditions(live, reason)
 		if added != nil || u.lacksCreateOnly(reason) {
 			if handled, err := u.sendDirectly(ctx); handled {

@@ -65,7 +65,8 @@ func TestCancellationLeavesRequestPendingOnlyIfSent(t *testing.T) {
 	}
 }
 
-// If Sending fails, the request is not sent and its response object is deleted.
+// If the Sending callback fails to record a custom resource request, the request is not sent, and
+// the S3 object for its response is deleted.
 func TestRequestIsNotSentIfRecordingItFails(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(2)

@@ -42,7 +42,8 @@ func (b Bucket) openEncrypted(ctx context.Context, key string, denied error) (*s
 	return upload.UploadId, err
 }
 
-// readEncrypted completes the upload and returns the response, or ErrNoResponse.
+// readEncrypted completes the multipart upload to which a custom resource's handler sends its
+// response. It returns that response, or ErrNoResponse.
 func (b Bucket) readEncrypted(ctx context.Context, key string) ([]byte, error) {
 	marker, err := b.Client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &b.Name, Key: new(key + markerSuffix)})
 	if provider.HasCode(err, "NotFound") {

@@ -39,9 +39,9 @@ func TestOmittedNoEchoParameterBlocksDependentChanges(t *testing.T) {
 	)
 	for name, tt := range map[string]struct {
 		before, after string
-		given         string // value of Pw; "" to omit it
+		given         string // value of the NoEcho parameter Pw; "" to omit it
 		refused       string // logical ID of the resource whose change is rejected
-		want          string // final value of /s
+		want          string // final value of the SSM parameter /s
 	}{
 		"another property changes":                         {before: before, after: after, refused: "S", want: "deployed"},
 		"it is given":                                      {before: before, after: after, given: "rotated", want: "rotated"},

@@ -104,8 +104,9 @@ func TestNamesOwnedByAnotherDeploymentStopTheRunBeforeAnyWrite(t *testing.T) {
 		preview.wantNoWrites()
 	}
 
-	// The resources are not adopted even after their stack is destroyed and retains them. The
-	// deploy succeeds only once they are imported, as its errors advise.
+	// The preview deployment does not adopt the resources even after the production stack is
+	// destroyed and retains them. Its deploy succeeds only once they are imported, as its errors
+	// advise.
 	production.destroy()
 	app, advised := enginetest.Stacks{"Shop": named}, map[string]string{}
 	for _, f := range preview.deploy(1, app).Stacks[0].Failures {
@@ -289,7 +290,7 @@ func TestNameConflictInALaterStackStopsEarlierStacksToo(t *testing.T) {
 		preview.deploy(1, enginetest.Stacks{"A": declareUpsert("Topic"), "B<A": group}, func(opt *engine.DeployOptions) { opt.Approve = approve })
 		preview.wantNoWrites()
 	}
-	// If the resource with that name belongs to a stack under the same state prefix, only the
+	// If the existing work group belongs to a stack under the same state prefix, only the
 	// conflicting create fails, and its error names that stack.
 	f := production.deploy(1, enginetest.Stacks{"Dev": group}).Stacks[0].Failures[0]
 	if !strings.Contains(f.Message, "stack Prod") || strings.Contains(f.Remedy, "import") {
@@ -337,7 +338,7 @@ func TestConditionalResourceOfAnotherStackIsNotAdopted(t *testing.T) {
 	u.deploy(1, enginetest.Stacks{"Prod<Shop": conditional, "Shop": declareUpsert("Topic")})
 	u.wantNoWrites()
 
-	// To move the name, first deploy the stack whose condition has become false.
+	// To let Shop use the topic's name, first deploy Prod with the topic's condition set to false.
 	disabled := strings.Replace(conditional, "[1, 1]", "[1, 2]", 1)
 	u.deploy(0, enginetest.Stacks{"Prod": disabled})
 	u.deploy(0, enginetest.Stacks{"Prod<Shop": disabled, "Shop": declareUpsert("Topic")})

@@ -22,7 +22,7 @@ func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
 	failed := map[string]any{"Status": "FAILED", "Reason": "no", "PhysicalResourceId": "half"}
 	deleted := map[string]any{"Status": "SUCCESS"}
 	for name, tt := range map[string]struct {
-		create     any // the response to the first Create
+		create     any // the handler's response to the first Create
 		delete     any
 		noRollback bool
 		first      string // the handler's events during the failing deploy

@@ -131,7 +131,8 @@ func TestRoleOfKilledDeployIsReplacedIfAppRemovesItsPath(t *testing.T) {
 // of the old app, must associate it with the original table again.
 func TestRouteTableAssociationIsRestoredAfterFailedOrKilledDeploy(t *testing.T) {
 	t.Parallel()
-	// From behavior version 3, the old association is deleted before the new one is created.
+	// Use behavior version 1, because from version 3 the old association is deleted before the new
+	// one is created.
 	enginetest.UseVersion1(t)
 	const (
 		table       = `"Routes": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}}`

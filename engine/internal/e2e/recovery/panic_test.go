@@ -129,9 +129,12 @@ func (a *interleaving) deployWithFault(before, app string, f *faultyTransport) (
 	a.note("%s: %s %s %s %v", hit, got.Outcome, got.Reason, got.Message, got.Failures)
 	faultReported := strings.Contains(strings.Join(a.eventLog, "\n"), "a fault at ")
 	switch {
-	case !faultReported && !(f.answered && done(got)): // an optional request may fail silently
+	// A rejected request may go unreported if the deploy still succeeds, because some requests are
+	// optional.
+	case !faultReported && !(f.answered && done(got)):
 		a.t.Error("the fault was not reported")
-	case f.answered && got.Outcome == result.Partial && len(got.Unaddressed) > 0: // AWS refused a delete
+	// A partial outcome is acceptable, because the rejected request may have been a delete.
+	case f.answered && got.Outcome == result.Partial && len(got.Unaddressed) > 0:
 	case !done(got) && got.Outcome != result.Failed:
 		a.t.Errorf("outcome %s; want success or failure", got.Outcome)
 	}

@@ -110,7 +110,7 @@ func TestResourceOfInterruptedCreateIsAwaitedUntilReady(t *testing.T) {
 			r := s.Process()
 			done := make(chan *result.Stack, 1)
 			go func() { done <- r.Deploy() }()
-			s.AwaitRequests(4, "DescribeTable") // the first call finds the table; the others wait for it
+			s.AwaitRequests(4, "DescribeTable") // the first call finds the table; the others poll its status
 			r.Signals <- syscall.SIGINT
 			s.Want(<-done, result.Cancelled)
 			if body := s.Object(enginetest.SlowPending); !strings.Contains(body, `"stage": "settling"`) || !strings.Contains(body, `"physicalId": "Slow-Table"`) {

@@ -34,7 +34,7 @@ func TestRunErrorsAndWarningsBecomeAnnotations(t *testing.T) {
 	}
 }
 
-func TestAnnotationNamesOnlyFilesInTheWorkspace(t *testing.T) {
+func TestAnnotationLinksToASourceFileOnlyIfItIsInTheWorkspace(t *testing.T) {
 	workspace := t.TempDir()
 	for _, file := range []string{"lib/shop.ts", "app.py"} {
 		path := filepath.Join(workspace, file)

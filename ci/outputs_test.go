@@ -147,7 +147,7 @@ func TestStepOutputNamesAreValidAndUnique(t *testing.T) {
 }
 
 // An oversized output is reported and does not affect the others.
-func TestOversizedOutputDoesNotAffectOthers(t *testing.T) {
+func TestOversizedStepOutputIsReportedAndOtherOutputsAreStillWritten(t *testing.T) {
 	s := newStep(t)
 	r := &result.Run{Command: "deploy"}
 	r.Add(&result.Stack{Name: "Shop", Region: "eu-west-1", Outcome: result.Success, Changed: true,

@@ -52,7 +52,7 @@ func jobPlan(digest string, stacks ...string) report.Section {
 }
 
 // The test forces a race: every job reads the comments before any job writes its own.
-func TestConcurrentJobsKeepTheirPlans(t *testing.T) {
+func TestConcurrentJobsDoNotOverwriteEachOthersPlanComments(t *testing.T) {
 	const jobs = 10
 	l := newFixture(t)
 	for _, head := range []string{"first", "second"} {
@@ -82,7 +82,7 @@ func TestConcurrentJobsKeepTheirPlans(t *testing.T) {
 	}
 }
 
-func TestLargePlanSpansComments(t *testing.T) {
+func TestLargePlanIsSplitAcrossSeveralPullRequestComments(t *testing.T) {
 	l := newFixture(t)
 	l.pushHead(t, "head")
 	large := jobPlan("large", "Shop")
@@ -99,19 +99,19 @@ func TestLargePlanSpansComments(t *testing.T) {
 		rows += count(" row |") + count("+ line")
 	}
 	if rows != 18000 || !cmp.Equal(l.review(t).Plans, large.Review) {
-		t.Errorf("%d lines are shown, and the plan must be restored", rows)
+		t.Errorf("the comments show %d lines; want 18000, and the same plan when they are read back", rows)
 	}
 	l.Delete(l.Comments(repo, 7)[1].ID)
 	if len(l.review(t).Plans) > 0 {
-		t.Error("a plan with a missing part counts")
+		t.Error("a plan counts as reviewed although one of its comments was deleted")
 	}
 	must(t)(l.postSection(t, Options{PerJob: true}, jobPlan("small", "Shop")))
 	if n := len(l.Comments(repo, 7)); n != 1 || len(l.review(t).Plans) != 1 {
-		t.Errorf("a small plan has %d comments", n)
+		t.Errorf("a small plan has %d comments; want one comment with one plan", n)
 	}
 }
 
-func TestObsoletePlansAreHidden(t *testing.T) {
+func TestObsoletePlanCommentsAreMinimizedOnThePullRequest(t *testing.T) {
 	l := newFixture(t)
 	for i, tt := range []struct {
 		opt    Options

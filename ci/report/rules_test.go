@@ -41,7 +41,7 @@ func TestPlanShowsPolicyConditionsAndPropertiesButNoSecrets(t *testing.T) {
 			}
 		}
 		if strings.Contains(text, "hunter2") || strings.Count(text, "public access") > 1 {
-			t.Errorf("the %s shows too much:\n%s", name, text)
+			t.Errorf("the %s shows the secret or mentions public access more than once:\n%s", name, text)
 		}
 	}
 }

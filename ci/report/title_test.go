@@ -9,7 +9,7 @@ import (
 )
 
 // The title counts only the locked stacks.
-func TestTitleCountsOnlyLockedStacks(t *testing.T) {
+func TestTitleOfLockedRunNamesOrCountsOnlyTheLockedStacks(t *testing.T) {
 	held, done := result.Stack{Name: "Held", Outcome: result.Locked}, result.Stack{Name: "Done", Outcome: result.Success}
 	for _, tt := range []struct {
 		stacks []*result.Stack

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestProgressIsReportedUntilStopped(t *testing.T) {
+func TestAssetPublisherReportsProgressPeriodicallyUntilStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got []string
 		p := &Publisher{Progress: func(text string) { got = append(got, text) }}

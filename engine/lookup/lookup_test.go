@@ -356,7 +356,7 @@ func TestLookupUsesTheCredentialsOfItsAccount(t *testing.T) {
 				HTTPClient: &http.Client{Transport: http.NewFileTransport(http.Dir(t.TempDir()))}}
 		}}
 		if _, err := ask(t, s, "availability-zones", props); err == nil || asked != want {
-			t.Errorf("%s is asked in %q (%v), want %q", props, asked, err, want)
+			t.Errorf("lookup %s used the account and region %q (%v), want %q", props, asked, err, want)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func TestRolesPassedToServicesAreFoundInTemplate(t *testing.T) {
 			}
 			got, untold := permission.Roles(parsed, permission.Place{Stack: "Shop", Partition: "aws", Region: "us-east-1", AccountID: "123456789012"})
 			if !slices.Equal(got, tt.want) || (len(untold) > 0) != tt.untold {
-				t.Errorf("got %s, untold %v; want %s", strings.Join(got, " "), untold, tt.want)
+				t.Errorf("got the roles %s, unresolved %v; want %s", strings.Join(got, " "), untold, tt.want)
 			}
 		})
 	}

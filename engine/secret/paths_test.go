@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestConstructPathsAreNotMistakenForSecretKeys(t *testing.T) {
+func TestConstructPathsAreNotMistakenForSecretAccessKeys(t *testing.T) {
 	for _, path := range []string{"Prod/Api/Users/ServiceRole/DefaultPolicy", "Prod/Net/Vpc/PrivateSubnet1/DefaultRoute", "Dev/Api/Rest/Default/users/GET/Authorize"} {
 		if got := Discreet(path); got != path || len(path) != 40 {
 			t.Errorf("%s (%d characters) is shown as %s", path, len(path), got)
@@ -20,6 +20,6 @@ func TestConstructPathsAreNotMistakenForSecretKeys(t *testing.T) {
 		}
 	}
 	if mistaken >= 10 {
-		t.Errorf("%d of 100,000 random keys pass as paths", mistaken)
+		t.Errorf("%d of 100,000 random keys are mistaken for construct paths", mistaken)
 	}
 }

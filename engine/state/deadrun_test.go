@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestLockIsReleasedOnlyIfItsRunIsDead(t *testing.T) {
+func TestLockIsReleasedOnlyIfItsRunHasExitedOrStoppedRenewingIt(t *testing.T) {
 	const (
 		owner = "runner@gha-1-1-abcdef01:1"
 		limit = 3*time.Minute + 55*time.Second // chosen to fall between two polls of the lock
@@ -89,7 +89,7 @@ func TestLockIsReleasedOnlyIfItsRunIsDead(t *testing.T) {
 					t.Errorf("got %v, want %q", err, tt.err)
 				}
 				if c.has(lockKey) != (before && !tt.released) {
-					t.Errorf("lock there: %v; want the opposite", c.has(lockKey))
+					t.Errorf("lock exists: %v; want the opposite", c.has(lockKey))
 				}
 			})
 		})
@@ -124,7 +124,7 @@ func TestReleasingTheLockOfADeadRunRecordsWhenTheRunEnded(t *testing.T) {
 					t.Fatal(err)
 				}
 				if got := time.UnixMilli(c.ledger(t).abandonedAt); !got.Equal(want) {
-					t.Errorf("bounded by %s, want %s", got.UTC(), want.UTC())
+					t.Errorf("the recorded end of the run is %s, want %s", got.UTC(), want.UTC())
 				}
 			})
 		})

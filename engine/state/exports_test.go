@@ -119,13 +119,13 @@ func TestExportLookupFallsBackToStateFilesAndRepairsTheIndex(t *testing.T) {
 					t.Errorf("the index says %v; want the export added", got)
 				}
 				if tt.index == index && !strings.Contains(c.body(t, exportsKey), `"future": 1`) {
-					t.Error("the index lost a member")
+					t.Error("the exports index lost its unknown JSON member")
 				}
 			} else if tt.index != "" && c.body(t, exportsKey) != tt.index {
 				t.Error("the index was written")
 			}
 			if tt.export == "twice" && len(n.all()) == 0 {
-				t.Error("no warning of two producers")
+				t.Error("no warning that two stacks export the same name")
 			}
 		})
 	}
@@ -141,7 +141,7 @@ func TestExportsIndexWithANewerVersionIsRejected(t *testing.T) {
 	}
 	as[*VersionError](t, x.Update(t.Context(), "Shop", outputs("A", "a")))
 	if !strings.Contains(c.body(t, exportsKey), `"indexVersion":2`) {
-		t.Error("it was overwritten")
+		t.Error("the exports index with the newer version was overwritten")
 	}
 }
 

@@ -58,10 +58,10 @@ func TestSaveIsRetriedIfTheConnectionHangs(t *testing.T) {
 					t.Error(err)
 				}
 				if d := time.Since(start); d < tt.least || d > tt.least+backOff {
-					t.Errorf("saved after %s, want %s and the SDK's pause", d, tt.least)
+					t.Errorf("saved after %s, want %s plus at most the SDK's retry delay", d, tt.least)
 				}
 				if !c.has(shopKey + recordName) {
-					t.Error("there is no record")
+					t.Error("the state file was not written")
 				}
 			})
 		})
@@ -69,7 +69,7 @@ func TestSaveIsRetriedIfTheConnectionHangs(t *testing.T) {
 }
 
 // A timeout is reported as a missing response, not as a cancellation.
-func TestTimeoutIsNotACancellation(t *testing.T) {
+func TestStateReadTimeoutIsReportedAsTransientErrorNotAsCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		end := make(chan struct{})
@@ -91,7 +91,7 @@ func TestTimeoutIsNotACancellation(t *testing.T) {
 }
 
 // A delete retried after a lost response fails because the object is gone. That counts as success.
-func TestDeleteWithALostResponseSucceeds(t *testing.T) {
+func TestDeletingTheStateFileSucceedsEvenIfTheS3ResponseIsLost(t *testing.T) {
 	c, k := shop(t)
 	record := func() ETag {
 		c.PutObject(bucket, recordKey, []byte("{}"))
@@ -104,7 +104,7 @@ func TestDeleteWithALostResponseSucceeds(t *testing.T) {
 		t.Error(err)
 	}
 	if c.has(recordKey) {
-		t.Error("the record is still there")
+		t.Error("the state file still exists")
 	}
 	etag = record()
 	c.PutObject(bucket, recordKey, []byte("another's"))
@@ -155,7 +155,7 @@ func TestCancelledRunSavesAndUnlocksDespiteSlowS3(t *testing.T) {
 			t.Errorf("after %s: %v; want a save within 6s", time.Since(start), err)
 		}
 		if err := lock.Release(t.Context()); err != nil || c.has(shopKey+lockName) {
-			t.Errorf("the lock stays: %v", err)
+			t.Errorf("the lock was not released: %v", err)
 		}
 	})
 }

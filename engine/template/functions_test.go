@@ -179,7 +179,7 @@ func TestIntrinsicFunctionsEvaluateOrFailWithTheirPath(t *testing.T) {
 			}
 			v, there := got.Get("V")
 			if there != (c.want != gone) {
-				t.Fatalf("want the property: %v, got %s", c.want != gone, value.JSON(got))
+				t.Fatalf("want property V to be present = %v, got %s", c.want != gone, value.JSON(got))
 			}
 			if there && value.JSON(v) != c.want {
 				t.Errorf("want %s, got %s", c.want, value.JSON(v))
@@ -222,7 +222,7 @@ func TestInvalidConditionsFailADeployButOnlyWarnInADiff(t *testing.T) {
 	}
 }
 
-func TestErrUnknownPropagates(t *testing.T) {
+func TestReferenceToUnknownValueFailsWithErrUnknownAndItsTemplatePath(t *testing.T) {
 	s := bind(t, templateWith(`{"Fn::Sub": "${DB}"}`, false), &world{})
 	_, err := s.Properties(t.Context(), "R")
 	if !errors.Is(err, template.ErrUnknown) {

@@ -167,7 +167,7 @@ func TestPlanningDoesNotReadSecretsManager(t *testing.T) {
 	}
 	for _, asked := range w.asked {
 		if !strings.HasPrefix(asked, "dynamic ssm:") {
-			t.Errorf("a preview asked for %s", asked)
+			t.Errorf("planning requested %s", asked)
 		}
 	}
 }
@@ -245,7 +245,7 @@ func TestParameterValueCanBeADynamicReference(t *testing.T) {
 	}
 }
 
-func TestStoredValuesResolveOnlyDynamicReferences(t *testing.T) {
+func TestDynamicReferencesInStateAreResolvedButIntrinsicFunctionsAreNot(t *testing.T) {
 	w := &world{dynamic: map[string]string{"secretsmanager:db:SecretString:password::": "s3cr3t!"}}
 	s := bind(t, `{}`, w)
 	recorded := json(t, `{"a": ["x`+token+`"], "own": {"Ref": "Nope"}, "n": 1.50}`)

@@ -8,7 +8,7 @@ import (
 
 // The lower-case variables win, and a CIDR in NO_PROXY is compared with literal addresses only: no
 // name is resolved for it.
-func TestProxyFromEnv(t *testing.T) {
+func TestProxySelectionPrefersLowercaseVariablesAndHonorsNoProxy(t *testing.T) {
 	const both = "http://lower:1"
 	for _, tt := range []struct {
 		name string

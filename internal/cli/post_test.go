@@ -135,7 +135,7 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 				}
 			}
 			if strings.Contains(out.String(), "set-output") {
-				t.Errorf("a command of the other step is repeated:\n%s", out.String())
+				t.Errorf("the post step repeated a workflow command of the main step:\n%s", out.String())
 			}
 			if tt.engine != nil && tt.engine.since != tt.since {
 				t.Errorf("asked for the log since %q, want %q", tt.engine.since, tt.since)
@@ -146,7 +146,7 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 
 // Any process in the step can forge the saved values, so the post step accepts only this run's lock
 // owner and a valid container ID.
-func TestPostStepRejectsForgedState(t *testing.T) {
+func TestPostStepRejectsSavedValuesWithAnotherRunsLockOrAnInvalidContainerID(t *testing.T) {
 	const (
 		container = "4cf3a1b2c3d4e5f60718293a4b5c6d7e8f9012233445566778899aabbccddeef"
 		stacks    = `[{"Stack":"Shop","Region":"eu-west-1"}]`
@@ -181,7 +181,7 @@ func TestPostStepRejectsForgedState(t *testing.T) {
 
 // If the Docker socket fails or returns garbage, the post step treats the container's status as
 // unknown and does not wait.
-func TestPostStepHandlesBrokenDockerSocket(t *testing.T) {
+func TestPostStepTreatsContainerStatusAsUnknownIfDockerSocketFails(t *testing.T) {
 	for name, serve := range map[string]func(seen int, w http.ResponseWriter){
 		"garbage from the beginning": func(_ int, w http.ResponseWriter) { io.WriteString(w, "<html>") },
 		"inspecting the container fails": func(seen int, w http.ResponseWriter) {
@@ -219,7 +219,7 @@ func TestPostStepHandlesBrokenDockerSocket(t *testing.T) {
 			s.log = zerolog.Nop()
 			s.children = &children{surface: s.surface}
 			if got := s.awaitMain(t.Context(), docker, "post", postState{container: "main"}); got != (containerExit{}) {
-				t.Errorf("got %+v, want nothing known", got)
+				t.Errorf("got %+v, want an unknown container status", got)
 			}
 		})
 	}

@@ -84,7 +84,7 @@ func TestExampleWorkflowsGrantMinimumPermissions(t *testing.T) {
 				// A pull request from a fork always gets a read-only token, so a denial is expected
 				// and the report goes to the job summary.
 				if output := w.run(workflow, u, granted); refused(output) != u.fork {
-					t.Errorf("got %s on %s, refused %t; want a denial only for a fork:\n%s", u.job, u.event, refused(output), output)
+					t.Errorf("job %s on event %s: denied = %t; want a denial only for a fork:\n%s", u.job, u.event, refused(output), output)
 				}
 			}
 			if !used {
@@ -92,7 +92,7 @@ func TestExampleWorkflowsGrantMinimumPermissions(t *testing.T) {
 			}
 			for scope, used := range needed {
 				if !used {
-					t.Errorf("%s: the permission is more than is needed", scope)
+					t.Errorf("%s: the workflow grants more than it needs", scope)
 				}
 			}
 			for name, job := range workflow.Jobs {

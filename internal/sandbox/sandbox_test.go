@@ -126,7 +126,7 @@ func TestInjectedErrorsUseEachServicesProtocol(t *testing.T) {
 	}
 }
 
-func TestFaultRewritesResponse(t *testing.T) {
+func TestInjectedFaultReplacesTextInTheResponseBody(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "us-east-1", "")
 	s.S3.PutObject("b-1", "k", []byte("ready, ready"))
@@ -213,7 +213,7 @@ func TestBlockedRequestTakesEffectOnlyAfterRelease(t *testing.T) {
 		t.Fatalf("held: %+v, %v; want the put of b-1/k", held, err)
 	}
 	if _, there := s.S3.Object("b-1", "k"); there {
-		t.Error("a call that is held has had its effect")
+		t.Error("a blocked call took effect before its release")
 	}
 	if !s.Release(id) {
 		t.Error("nothing to release")
@@ -228,7 +228,7 @@ func TestBlockedRequestTakesEffectOnlyAfterRelease(t *testing.T) {
 
 // Once a call appears in the log, removing the injected fault no longer saves the call from
 // failing.
-func TestFaultStillAppliesIfRemovedAfterTheCallIsLogged(t *testing.T) {
+func TestInjectedFaultStillFailsALoggedCallAfterTheFaultIsRemoved(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "us-east-1", "")
 	c := awss3.NewFromConfig(noRetryConfig(s))
@@ -265,7 +265,7 @@ func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	}
 	disconnect()
 	if err := <-gone; err == nil {
-		t.Fatal("the client got an answer to a call that is held")
+		t.Fatal("the client got a response to a blocked call")
 	}
 	s.Release("")
 	if _, err := s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.Resource == "late" && r.State == sandbox.Done }); err != nil {
@@ -276,7 +276,7 @@ func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	}
 }
 
-func TestRequestIsLoggedAndDelayedByMostSpecificLatency(t *testing.T) {
+func TestRequestIsLoggedAndLatencyOfItsActionOverridesThatOfItsService(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "eu-west-1", "")
 	s.SetLatency("", "", time.Hour)
@@ -346,7 +346,7 @@ func TestSandboxIsControlledOverHTTP(t *testing.T) {
 		t.Errorf("add a fault: %s; want its ID", got)
 	}
 	if got := send("POST", "faults", `{"Sevice":"sts"}`); !strings.HasPrefix(got, "400") {
-		t.Errorf("a fault with a typing error: %s; want 400", got)
+		t.Errorf("a fault with a misspelled field: %s; want 400", got)
 	}
 	answered := make(chan error, 1)
 	go func() {
@@ -376,7 +376,7 @@ func TestSandboxIsControlledOverHTTP(t *testing.T) {
 	}
 	status, err := cc.GetResourceRequestStatus(t.Context(), &cloudcontrol.GetResourceRequestStatusInput{RequestToken: made.ProgressEvent.RequestToken})
 	if err != nil || status.ProgressEvent.ErrorCode != "Throttling" {
-		t.Errorf("a handler that was to fail: %+v, %v; want Throttling", status, err)
+		t.Errorf("a handler with an injected failure: %+v, %v; want Throttling", status, err)
 	}
 	if got := send("POST", "latency?d=soon", ""); !strings.HasPrefix(got, "400") {
 		t.Errorf("bad duration: %s; want 400", got)

@@ -137,7 +137,7 @@ func TestExportRecreatesNonImportableResourceOnlyIfAllowed(t *testing.T) {
 	}
 	k, _ := f.AWS.CloudFormation.Stack("us-east-1", "Formed")
 	if diff := cmp.Diff([]string{"Policy"}, k.Created); diff != "" || !strings.Contains(k.Body, `"DependsOn":"Policy"`) {
-		t.Errorf("made anew (-want +got):\n%s\ntemplate %s", diff, k.Body)
+		t.Errorf("recreated resources (-want +got):\n%s\ntemplate %s", diff, k.Body)
 	}
 }
 
@@ -159,15 +159,15 @@ func TestExportRequiresNoEchoValues(t *testing.T) {
 	}
 	x, err := f.Export(func(o *engine.ExportOptions) { o.Parameters = opt.Parameters })
 	if err != nil || !x.Done {
-		t.Fatalf("with it: %v", err)
+		t.Fatalf("with the value: %v", err)
 	}
 	k, _ := f.AWS.CloudFormation.Stack("us-east-1", "Formed")
 	if k.Parameters["Word"] != "hunter2!" || strings.Contains(k.Body, "***") || strings.Contains(k.Body, "hunter2!") {
-		t.Errorf("CloudFormation was told %v and %s; want the secret only as a parameter", k.Parameters, k.Body)
+		t.Errorf("CloudFormation received the parameters %v and the template %s; want the secret only as a parameter", k.Parameters, k.Body)
 	}
 }
 
-func TestExportRejectsUnrelatedStackOfSameName(t *testing.T) {
+func TestExportRejectsUnrelatedCloudFormationStackOfSameName(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)

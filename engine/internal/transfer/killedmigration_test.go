@@ -54,7 +54,7 @@ func TestImportResumesAfterKillAtAnyRequest(t *testing.T) {
 			}
 			wantResourcesUntouched(f, at)
 			if i, err := f.Import(); err != nil || !i.Retired || f.Step() != "" || f.Describe("Formed")+f.Describe("Formed-Inner") != "" {
-				t.Fatalf("got %s, and run again: %v; step %q; CloudFormation has %q; want a complete import", at, err, f.Step(), f.Describe("Formed"))
+				t.Fatalf("%s: the second run returned %v; step %q; CloudFormation has %q; want a complete import", at, err, f.Step(), f.Describe("Formed"))
 			}
 			wantResourcesUntouched(f, at)
 			f.WantUnchanged()
@@ -86,7 +86,7 @@ func TestExportResumesAfterKillAtAnyRequest(t *testing.T) {
 			}
 			wantResourcesUntouched(f, at)
 			if x, err := f.Export(); err != nil || !x.Done && !x.Already || f.Step() != "" || f.Keys() != nil || f.Describe("Formed") != "UPDATE_COMPLETE Topic Inner" {
-				t.Fatalf("got %s, and run again: %v; remaining objects %v; CloudFormation has %q; want a complete export", at, err, f.Keys(), f.Describe("Formed"))
+				t.Fatalf("%s: the second run returned %v; remaining objects %v; CloudFormation has %q; want a complete export", at, err, f.Keys(), f.Describe("Formed"))
 			}
 			wantResourcesUntouched(f, at)
 		}

@@ -90,7 +90,7 @@ func TestRepeatedCreateFindsDistributionByCallerReference(t *testing.T) {
 	other := *r
 	other.Token = "another's"
 	if got, err := recoverDistribution(t.Context(), &other, refusal); !provider.HasCode(err, "DistributionAlreadyExists") {
-		t.Errorf("another's distribution: %+v, %v, want the refusal", got, err)
+		t.Errorf("someone else's distribution: got %+v, %v; want the original create error", got, err)
 	}
 	r.PhysicalID = made.PhysicalID
 	if _, err := d.Delete(t.Context(), r); err != nil {
@@ -186,7 +186,7 @@ func TestOriginAccessControlIsCreatedUpdatedAndDeleted(t *testing.T) {
 	}.run(t, s)
 }
 
-func TestAddedOriginGetsTLSProtocols(t *testing.T) {
+func TestCustomOriginAddedByAnUpdateAllowsTLS12ByDefault(t *testing.T) {
 	origin := &types.CustomOriginConfig{}
 	copyLiveSettings(&types.DistributionConfig{Origins: &types.Origins{Items: []types.Origin{{CustomOriginConfig: origin}}}}, &types.DistributionConfig{Origins: &types.Origins{}})
 	if p := origin.OriginSslProtocols; p == nil || !slices.Contains(p.Items, types.SslProtocolTLSv12) {

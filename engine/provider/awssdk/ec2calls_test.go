@@ -146,7 +146,7 @@ func TestEachSubnetSettingUsesItsOwnCall(t *testing.T) {
 }
 
 // Each setting that can change on a running instance needs one call.
-func TestEachRunningInstanceSettingUsesOneCall(t *testing.T) {
+func TestChangingOneSettingOfARunningEC2InstanceSendsOneWriteCall(t *testing.T) {
 	for name, test := range map[string]struct{ new, want string }{
 		"shutdown behaviour": {`{"InstanceInitiatedShutdownBehavior": "terminate"}`,
 			"ModifyInstanceAttribute InstanceId=i-1 InstanceInitiatedShutdownBehavior.Value=terminate"},

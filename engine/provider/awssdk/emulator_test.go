@@ -212,7 +212,7 @@ func (l lifecycleTest) run(t *testing.T, s *provider.Session) {
 				t.Fatalf("%s: create: %v", st.name, err)
 			}
 			if told != 1 {
-				t.Errorf("%s: Made was told %d times, want once", st.name, told)
+				t.Errorf("%s: Made was called %d times, want once", st.name, told)
 			}
 			id, attributes, owner = made.PhysicalID, made.Attributes, made.OwnerTag
 			if found, err := d.Find(ctx, r); d.Resource().Find != nil && !l.noFind && (found != id || err != nil) {
@@ -249,7 +249,7 @@ func (l lifecycleTest) run(t *testing.T, s *provider.Session) {
 		if owner != "" && !l.noFind {
 			held, err := d.Holder(ctx, r)
 			if err != nil || held == nil || !strings.EqualFold(held.PhysicalID, id) || authorship.Since(time.Now().Add(time.Hour), owner, held) != authorship.Same {
-				t.Errorf("%s: its name is held by %+v, %v; want %s with the tag %s", st.name, held, err, id, owner)
+				t.Errorf("%s: the lookup by name returned %+v, %v; want %s with the tag %s", st.name, held, err, id, owner)
 			}
 		}
 		was := recorded
@@ -262,7 +262,7 @@ func (l lifecycleTest) run(t *testing.T, s *provider.Session) {
 		if st.seen != nil {
 			got, err := st.seen(ctx, id)
 			if err != nil {
-				t.Fatalf("%s: look at it: %v", st.name, err)
+				t.Fatalf("%s: read the resource from the emulator: %v", st.name, err)
 			}
 			if diff := cmp.Diff(st.want, got); diff != "" {
 				t.Errorf("%s: in AWS (-want +got):\n%s", st.name, diff)
@@ -314,7 +314,7 @@ func (l lifecycleTest) run(t *testing.T, s *provider.Session) {
 	}
 	if l.gone != nil {
 		if err := l.gone(ctx, id); err == nil {
-			t.Error("it is still there after its delete")
+			t.Error("the resource still exists after its delete")
 		}
 	}
 }
@@ -330,12 +330,12 @@ func (l lifecycleTest) checkDrift(t *testing.T, step string, row *state.Resource
 	}
 	for _, name := range found {
 		if value.Equal(row.Properties.Value(name), now.Value(name)) {
-			t.Errorf("%s: drift of %s is seen, which the step does not change", step, name)
+			t.Errorf("%s: %s is reported as drifted, although the step does not change it", step, name)
 		}
 	}
 	for name, v := range now.All() {
 		if row.Properties.Has(name) && !value.Equal(row.Properties.Value(name), v) && !slices.Contains(slices.Concat(found, silent), name) {
-			t.Errorf("%s: no drift of %s is seen, which the step changes", step, name)
+			t.Errorf("%s: %s is not reported as drifted, although the step changes it", step, name)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func createPrerequisite(t *testing.T, s *provider.Session, typ, name, props stri
 		Session: s, Stack: stack, LogicalID: "Needed", Type: typ, Name: name, Properties: object(t, props), Token: name,
 	})
 	if err != nil {
-		t.Fatalf("make a %s first: %v", typ, err)
+		t.Fatalf("create the prerequisite %s: %v", typ, err)
 	}
 	return created.PhysicalID
 }

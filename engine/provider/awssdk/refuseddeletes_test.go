@@ -23,7 +23,7 @@ func TestTemporarilyRejectedDeletesAreRetried(t *testing.T) {
 	})
 }
 
-func TestRenamedAPIPathParameterErrorExplainsTheFix(t *testing.T) {
+func TestErrorForRenamingAnAPIGatewayPathParameterExplainsTheFix(t *testing.T) {
 	withFakeAWS(t, nil, exchange{
 		typ: "ApiGateway::Resource", after: `{"RestApiId": "a", "ParentId": "p", "PathPart": "{key}"}`,
 		responses: responses{"CreateResource": {"!BadRequestException: A sibling ({id}) of this resource already has a variable path part -- only one is allowed"}},
@@ -31,7 +31,7 @@ func TestRenamedAPIPathParameterErrorExplainsTheFix(t *testing.T) {
 	}.run)
 }
 
-func TestFeaturesThatBlockADeleteAreDisabled(t *testing.T) {
+func TestProviderDisablesResourceFeaturesThatWouldBlockADelete(t *testing.T) {
 	const recovering = `{"Name": "example.com.", "HostedZoneFeatures": {"EnableAcceleratedRecovery": true}}`
 	zone := func(records int, statuses ...string) (script []string) {
 		for _, status := range statuses {

@@ -40,7 +40,7 @@ func TestRecordChangesAreBatched(t *testing.T) {
 }
 
 // A rejected change does not fail the others in its batch.
-func TestRecordChangeFailureIsIsolated(t *testing.T) {
+func TestRejectedDNSRecordChangeDoesNotFailOtherChangesInItsBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gate := make(chan struct{})
 		refusal := &smithy.GenericAPIError{Code: "InvalidChangeBatch"}
@@ -68,7 +68,7 @@ func TestRecordChangeFailureIsIsolated(t *testing.T) {
 			}
 		}
 		if err := <-bad; err != refusal {
-			t.Errorf("%v, want the refusal", err)
+			t.Errorf("got %v, want the InvalidChangeBatch error", err)
 		}
 	})
 }
@@ -92,11 +92,11 @@ func TestCancelledRecordChangeIsNotSent(t *testing.T) {
 		enough := errors.New("enough")
 		cancel(enough)
 		if err := <-second; err != enough {
-			t.Errorf("%v, want the cause", err)
+			t.Errorf("got %v, want the cause of the cancellation", err)
 		}
 		close(gate)
 		if err := <-first; err != nil || sent != 1 {
-			t.Errorf("%v, %d sent, want 1", err, sent)
+			t.Errorf("got error %v and %d requests; want no error and 1 request", err, sent)
 		}
 	})
 }
@@ -120,7 +120,7 @@ func TestRecordBatchIsCancelledOnlyWhenAllCallersCancel(t *testing.T) {
 		for i, want := range []int{1, 1, 3} {
 			cancels[i]()
 			if synctest.Wait(); len(results) != want {
-				t.Fatalf("%d have ended when %d were let go, want %d", len(results), i+1, want)
+				t.Fatalf("%d calls returned after %d callers cancelled, want %d", len(results), i+1, want)
 			}
 		}
 	})

@@ -112,7 +112,7 @@ func TestTopicIsFoundByName(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h, err := d.Lookup(t.Context(), r); err != nil || h == nil || h.PhysicalID != *out.TopicArn {
-		t.Errorf("holder is %+v, %v, want %s", h, err, *out.TopicArn)
+		t.Errorf("the lookup by name returned %+v, %v, want %s", h, err, *out.TopicArn)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestSubscriptionAndTopicPolicyAreCreatedUpdatedAndDeleted(t *testing.T) {
 
 // A create reuses a topic that an earlier deploy retained. SNS rejects CreateTopic if the existing
 // topic has different tags. The emulator does not, so the test supplies that error.
-func TestRetainedTopicIsReused(t *testing.T) {
+func TestCreateReusesARetainedTopicEvenIfItsTagsDiffer(t *testing.T) {
 	s := emulated(t)
 	c := sns.NewFromConfig(s.Config)
 	refusal := &smithy.GenericAPIError{Code: "InvalidParameter", Message: "Topic already exists with different tags"}
@@ -202,6 +202,6 @@ func TestRetainedTopicIsReused(t *testing.T) {
 		t.Errorf("the reused topic has %v, %v; want DisplayName new", out, err)
 	}
 	if made, err := take("Shop-NoTopic"); err != refusal {
-		t.Errorf("a topic that is not there: %+v, %v, want the refusal", made, err)
+		t.Errorf("missing topic: got %+v, %v; want the original create error", made, err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // These types are found by their ownership tag. If the request has no such tag, Find cannot tell
 // whether the resource exists, so it must return ErrUntagged instead of an empty result.
-func TestFindWithoutOwnerTagReturnsErrUntagged(t *testing.T) {
+func TestFindReturnsErrUntaggedIfTheRequestHasNoOwnershipTag(t *testing.T) {
 	for _, typ := range []string{
 		"AWS::ApiGateway::ApiKey", "AWS::ApiGateway::RestApi", "AWS::ApiGateway::UsagePlan", "AWS::ApiGatewayV2::Api", "AWS::AppSync::GraphQLApi",
 		"AWS::CertificateManager::Certificate", "AWS::Cognito::UserPool", "AWS::DynamoDB::Table", "AWS::EC2::EIP", "AWS::EC2::Instance",

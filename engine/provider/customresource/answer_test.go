@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestCreateSucceedsOrFailsAccordingToHowTheHandlerResponds(t *testing.T) {
+func TestCustomResourceCreateSucceedsOrFailsAccordingToItsHandlersResponse(t *testing.T) {
 	props := `{"ServiceToken":"` + token + `"}`
 	for _, c := range []struct {
 		rule    string
@@ -147,11 +147,11 @@ func TestCreateSucceedsOrFailsAccordingToHowTheHandlerResponds(t *testing.T) {
 					w.t.Errorf("want %s with %s, NoEcho %t; got %s with %s, %t", c.id, c.data, c.noEcho, made.PhysicalID, value.JSON(made.Attributes), made.NoEcho)
 				}
 				if took := time.Since(w.start).Round(10 * time.Millisecond); took != c.took {
-					w.t.Errorf("want it to take %s, took %s", c.took, took)
+					w.t.Errorf("want the create to take %s, took %s", c.took, took)
 				}
 				for _, text := range c.says {
 					if logged := strings.Join(w.notices, "\n"); strings.Count(logged, text) != 1 || strings.Contains(logged, "s3cret") {
-						w.t.Errorf("want %q said once, and no secret, got %q", text, logged)
+						w.t.Errorf("want %q logged once, and no secret, got %q", text, logged)
 					}
 				}
 				if len(w.events) != c.events {

@@ -25,7 +25,7 @@ func TestDefaultsRecordedFromAWSAreAddedAndCanFailSchemaValidation(t *testing.T)
 	typ, _ := schema.Lookup("AWS::WAFv2::IPSet")
 	model := map[string]any{"Addresses": []any{"b"}}
 	if recordings.complete(typ, model); fmt.Sprint(model) != "map[Addresses:[b] Description:]" {
-		t.Errorf("completed to %v", model)
+		t.Errorf("the model with recorded defaults is %v; want Addresses unchanged and an empty Description", model)
 	}
 	if got := registry.check(typ.Name, model); !strings.HasPrefix(got, "#/Description: ") {
 		t.Errorf("got the violations %q", got)

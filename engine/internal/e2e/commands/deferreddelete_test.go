@@ -146,7 +146,7 @@ func TestResourceKeptForAConsumerIsDeletedOrRestoredByALaterRun(t *testing.T) {
 	}
 }
 
-func TestDeferredCleanupIsSkippedAfterANewerDeploy(t *testing.T) {
+func TestPostponedDeletionIsSkippedIfAnotherRunHasSinceDeployedTheStack(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
@@ -163,7 +163,7 @@ func TestDeferredCleanupIsSkippedAfterANewerDeploy(t *testing.T) {
 	wantQueues(t, v.AWS, "later new old")
 }
 
-func TestDeferredCleanupDoesNotRepeatUpdates(t *testing.T) {
+func TestPostponedDeletionOfOldResourceDoesNotResendTheStacksUpdates(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
@@ -208,7 +208,7 @@ func TestReplacedResourceIsKeptForConsumerInAnotherAccount(t *testing.T) {
 	wantQueues(t, o.theirs, "new")
 }
 
-func TestOldResourceIsDeletedEarlyOnlyIfConsumerNeedsItsName(t *testing.T) {
+func TestOldResourceIsDeletedBeforeConsumerStackDeploysOnlyIfThatStackNeedsItsName(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const named = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/moving", "Type": "String", "Value": "v"}}, `
@@ -252,7 +252,7 @@ func TestMovedAndReplacedResourceIsKeptWhileItsOldStackUsesIt(t *testing.T) {
 	wantQueues(t, v.AWS, "new")
 }
 
-func TestExportedResourceMovesOnceExportsInUseIsSetToWarn(t *testing.T) {
+func TestResourceWithAnImportedExportIsMovedOnlyIfExportsInUseIsSetToWarn(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	exported := strings.Replace(sharedQueue("Q", "old"), `"Value"`, `"Export": {"Name": "shared"}, "Value"`, 1)
@@ -267,7 +267,7 @@ func TestExportedResourceMovesOnceExportsInUseIsSetToWarn(t *testing.T) {
 	opt.GiveUpExports = true
 	wantRun(t, enginetest.Must(v.Engine().Deploy(t.Context(), opt)), result.Success)
 	if got := enginetest.NamesOf(v.AWS.Log(), "DeleteQueue"); got != nil {
-		t.Errorf("deleted %v", got)
+		t.Errorf("deleted the queues %v; want none", got)
 	}
 	wantQueues(t, v.AWS, "old")
 }
@@ -282,7 +282,7 @@ func deployData(v *enginetest.MultiStack, app enginetest.Stacks, version3 bool, 
 	return enginetest.Must(v.Engine().Deploy(v.T.Context(), opt))
 }
 
-func TestOldResourceIsKeptForConsumerAcrossCommits(t *testing.T) {
+func TestOldResourceIsKeptAcrossCommitsWhileAnotherStackUsesIt(t *testing.T) {
 	t.Parallel()
 	const (
 		old    = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "old"}}, `
@@ -318,7 +318,7 @@ func TestOldResourceIsKeptForConsumerAcrossCommits(t *testing.T) {
 			app := enginetest.Stacks{"Data": third["Data"]}
 			wantWarning(t, deployData(v, app, true), "destroy it from an app or commit that has it")
 			if run := deployData(v, app, false); !strings.Contains(fmt.Sprint(run.Stacks[0].Unaddressed), "destroy it from an app or commit that has it") {
-				t.Errorf("got %v %v; want advice to destroy it from an app that has it", run.Outcome, run.Stacks[0].Unaddressed)
+				t.Errorf("got %v %v; want advice to destroy the consumer stack from an app that declares it", run.Outcome, run.Stacks[0].Unaddressed)
 			}
 			wantQueues(t, v.AWS, "new old")
 			v.Write(enginetest.Stacks{"Web": third["Web"]})
@@ -412,7 +412,7 @@ func TestOldTaskDefinitionIsKeptOnlyIfAnOutputExposesIt(t *testing.T) {
 		searched := slices.ContainsFunc(v.AWS.Log(), func(r sandbox.Request) bool { return strings.Contains(r.Resource, "/Web/") })
 		held := !slices.ContainsFunc(v.AWS.Log(), func(r sandbox.Request) bool { return r.Action == "DeregisterTaskDefinition" })
 		if searched != shared || held != shared {
-			t.Errorf("output %s: searched = %t, held = %t", output, searched, held)
+			t.Errorf("output %s: read the other stack's state = %t, kept the old task definition = %t; want both only if the output exposes it", output, searched, held)
 		}
 	}
 }

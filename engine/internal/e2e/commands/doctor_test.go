@@ -116,7 +116,7 @@ func TestDoctorChecksCloudFormationAccess(t *testing.T) {
 			switch {
 			case tt.verdict == "" && found == nil:
 			case len(found) != 1 || found[0].Verdict != tt.verdict || found[0].Subject != tt.subject || !strings.Contains(found[0].Remedy, tt.remedy):
-				t.Errorf("found %+v", found)
+				t.Errorf("unexpected doctor findings: %+v", found)
 			}
 		})
 	}

@@ -120,7 +120,7 @@ func TestDeployPolicyAllowsImagePushWithoutALambdaFunction(t *testing.T) {
 	allowed := enginetest.AllowedActions(printedPolicy(s, permission.Deploy))
 	for action := range strings.FieldsSeq("BatchCheckLayerAvailability BatchGetImage CompleteLayerUpload InitiateLayerUpload PutImage UploadLayerPart") {
 		if got := fmt.Sprint(allowed["ecr:"+action]); got != "[arn:aws:ecr:us-east-1:123456789012:repository/images]" {
-			t.Errorf("ecr:%s is allowed on %s", action, got)
+			t.Errorf("ecr:%s is allowed on %s; want only the images repository", action, got)
 		}
 	}
 }

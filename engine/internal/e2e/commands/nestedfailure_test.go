@@ -16,7 +16,7 @@ import (
 
 // When a resource fails, the other nested stacks under the same top-level stack start no further
 // operations. They are rolled back, but are not themselves reported as failed.
-func TestFailureStopsNestedStacks(t *testing.T) {
+func TestFailedResourceStopsAndRollsBackTheOtherNestedStacks(t *testing.T) {
 	t.Parallel()
 	const failing, steady = `"Jobs": {"Type": "AWS::SQS::Queue"}`, `"Logs": {"Type": "AWS::Logs::LogGroup"}`
 	chain, a, b := enginetest.OldTopic+", "+enginetest.UserOf(`{"Ref": "It"}`), enginetest.NestedStack("A", "a.json"), enginetest.NestedStack("B", "b.json")
@@ -74,7 +74,7 @@ func TestRunReportsLockedWhenALockedStackBlocksItsDependent(t *testing.T) {
 	}
 }
 
-func TestTypeChangeIsReportedAsDataLoss(t *testing.T) {
+func TestPlanReportsDataLossIfAQueueOrItsNestedStackChangesResourceType(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const queue = `"Jobs": {"Type": "AWS::SQS::Queue"}`
@@ -91,7 +91,7 @@ func TestTypeChangeIsReportedAsDataLoss(t *testing.T) {
 	}
 }
 
-func TestCancelUnlocksChildrenBeforeParents(t *testing.T) {
+func TestCancelledDeployUnlocksNestedStacksBeforeTheirParents(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`)
 	// The delay keeps the create from finishing before the cancellation signal arrives.

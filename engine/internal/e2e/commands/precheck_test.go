@@ -121,7 +121,7 @@ const (
 
 var namedTable = declareAWS("Table", "DynamoDB::Table", `"TableName": "orders", `+tableByID)
 
-func TestTakenNameStopsTheDeploy(t *testing.T) {
+func TestDeployStopsBeforeAnyCreateIfAResourceNameIsAlreadyTaken(t *testing.T) {
 	a, group := newCheckedApp(t), declareAWS("Group", "Athena::WorkGroup", `"Name": "reports"`)
 	a.createOutside(group)
 	a.diff(nameIsTaken, group)
@@ -134,7 +134,7 @@ func TestTakenNameStopsTheDeploy(t *testing.T) {
 	a.opt.Features.RejectTakenNames, a.opt.Features.RejectAdoption = false, false
 	a.diff("likely-to-fail: .* already exists", group)
 	if s := a.deploy(result.Failed, group); s.Failures[0].Refused || !strings.Contains(fmt.Sprint(s.Warnings), "is likely to fail") {
-		t.Errorf("an older version must warn and try: %v %v", s.Warnings, s.Failures)
+		t.Errorf("without RejectTakenNames, want a warning and an attempted create; got %v %v", s.Warnings, s.Failures)
 	}
 	a.opt.Features.RejectTakenNames = true
 	a.diff(nameIsTaken, group)

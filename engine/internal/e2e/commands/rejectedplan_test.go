@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
-func TestRejectedPlanStopsMovesButNotUnrelatedStacks(t *testing.T) {
+func TestRejectedPlanBlocksResourceMovesButUnrelatedStacksAreStillDeployed(t *testing.T) {
 	enginetest.UseVersion1(t)
 	first := revision{"A": declare("Q"), "B": "", "C": declare("T")}
 	r := newRefactoring(t, first)

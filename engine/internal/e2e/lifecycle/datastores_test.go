@@ -150,7 +150,7 @@ func TestDeletionPolicyKeepsAReplacedDataStore(t *testing.T) {
 				s.Want(s.Process().DeployWith(forced), result.Failed)
 				s.Declare(enginetest.NoResource)
 				if n := innermost(dryRun(s, protected).Plan).Counts(); n[plan.Retain] != 2 {
-					t.Errorf("planned %v", n)
+					t.Errorf("planned %v; want 2 retained resources", n)
 				}
 				s.Want(remove(s.Process()), result.Success)
 				wantRequests(s, "DeleteQueue", 0)
@@ -159,7 +159,7 @@ func TestDeletionPolicyKeepsAReplacedDataStore(t *testing.T) {
 	}
 }
 
-func TestRevertRestoresOriginalInsteadOfUpdatingReplacement(t *testing.T) {
+func TestRedeployingTheOldAppRestoresOriginalUserPoolInsteadOfUpdatingTheNewOne(t *testing.T) {
 	s := startStackRejectingTopics(t, enginetest.WithMoto)
 	user := enginetest.UserOf(`{"Ref": "R"}`)
 	s.Declare(userPool, user)
@@ -228,7 +228,7 @@ func TestRollbackKeepsDataStoreCreatedByAnEarlierKilledDeploy(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsUnsavedQueueOfEarlierRunAndItsDependencies(t *testing.T) {
+func TestRollbackKeepsQueueThatAnEarlierRunFailedToSaveAndTheQueuesDependencies(t *testing.T) {
 	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Declare(namedQueue)
 	denied := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 403, Code: "AccessDenied"})

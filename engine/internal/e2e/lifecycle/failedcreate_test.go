@@ -43,21 +43,21 @@ func TestResourceLeftByFailedCreateIsTrackedUntilDeleted(t *testing.T) {
 			s.Want(st, result.Failed)
 			left := tt.refused > 1 || tt.noRollback
 			if n := s.CountRequests("CreateResource"); n != 1 || len(s.WorkGroups()) > 1 || (len(s.WorkGroups()) == 1) != left {
-				t.Fatalf("%d creates, resources %v; want one create, and a remnant unless rolled back\n%s", n, s.WorkGroups(), s.Output.String())
+				t.Fatalf("%d creates, resources %v; want one create, and a leftover resource unless rolled back\n%s", n, s.WorkGroups(), s.Output.String())
 			}
 			f := st.Failures[0]
 			if f.PhysicalID == "" || !strings.Contains(f.Message, "it left "+f.PhysicalID+" behind") {
-				t.Errorf("got %+v; want a failure that names the remnant", f)
+				t.Errorf("got %+v; want a failure that names the leftover resource", f)
 			}
 			named := slices.ContainsFunc(st.Unaddressed, func(u result.Unaddressed) bool {
 				return u.PhysicalID == f.PhysicalID && strings.Contains(u.Remedy, "rollback")
 			})
 			if want := left && !tt.noRollback; named != want || st.RollbackIncomplete != want || st.RolledBack != !left {
-				t.Errorf("named: %t, incomplete: %t, rolled back: %t; want the remnant named exactly when the rollback is incomplete\n%+v", named, st.RollbackIncomplete, st.RolledBack, st.Unaddressed)
+				t.Errorf("named: %t, incomplete: %t, rolled back: %t; want the leftover resource named exactly when the rollback is incomplete\n%+v", named, st.RollbackIncomplete, st.RolledBack, st.Unaddressed)
 			}
 			end := tt.then(s)
 			if end.Outcome != result.Success || len(s.WorkGroups()) != tt.left {
-				t.Errorf("next command: %s, resources %v; want success and no remnant\n%+v\n%s", end.Outcome, s.WorkGroups(), end, s.Output.String())
+				t.Errorf("next command: %s, resources %v; want success and no leftover resource\n%+v\n%s", end.Outcome, s.WorkGroups(), end, s.Output.String())
 			}
 			if tt.left == 1 {
 				s.Want(deploy(s), result.NoChange)
@@ -100,7 +100,7 @@ func TestResourceLeftByFailedReplacementIsReportedUntilDeleted(t *testing.T) {
 			got := s.WorkGroups()
 			slices.Sort(got)
 			if end.Outcome != tt.outcome || !slices.Equal(got, tt.want) {
-				t.Errorf("then: %s, and there is %v, want %s and %v\n%+v\n%s", end.Outcome, got, tt.outcome, tt.want, end, s.Output.String())
+				t.Errorf("next command: outcome %s, resources %v, want %s and %v\n%+v\n%s", end.Outcome, got, tt.outcome, tt.want, end, s.Output.String())
 			}
 		})
 	}

@@ -131,7 +131,7 @@ func TestNameLookupsAreBatched(t *testing.T) {
 
 // The deploy checks that generated names are free only after the plan is approved. Approval can
 // take a long time, so an earlier result could be stale by the time of the create.
-func TestNamesAreLookedUpOnlyAfterApproval(t *testing.T) {
+func TestGeneratedNamesAreCheckedForConflictsOnlyAfterThePlanIsApproved(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -153,7 +153,7 @@ func TestNamesAreLookedUpOnlyAfterApproval(t *testing.T) {
 		return nil
 	}
 	if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome != result.Success || !asked || looks() == 0 {
-		t.Errorf("got %v %+v: asked %t, %d looks; want success after an approval and a lookup", err, run, asked, looks())
+		t.Errorf("got %v %+v: approval requested = %t, %d lookups; want success after an approval and a lookup", err, run, asked, looks())
 	}
 }
 
@@ -176,7 +176,7 @@ func TestEventBridgeRuleNameIsLookedUpOnItsOwnBus(t *testing.T) {
 
 // If the role may not look up a name or tag a new resource, the deploy warns and names the missing
 // permission. It does so only once per run and resource type.
-func TestDeniedPermissionsWarnOncePerRun(t *testing.T) {
+func TestMissingLookupOrTagPermissionCausesOneWarningPerRun(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()

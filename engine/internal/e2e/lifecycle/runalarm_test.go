@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestAlarmStopsTheRestOfTheRun(t *testing.T) {
+func TestTriggeredRollbackAlarmKeepsTheRemainingStacksFromStarting(t *testing.T) {
 	const ok, alarm = types.StateValueOk, types.StateValueAlarm
 	for name, c := range map[string]struct {
 		// states holds the alarm's state at each read: one read when the run starts, then one

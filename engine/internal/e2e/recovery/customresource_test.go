@@ -79,7 +79,7 @@ func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) 
 			s.Edit(`"two"`, `"three"`)
 			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Success)
 			if got := strings.Join(requests, ", "); got != tt.next {
-				t.Errorf("the next deploy asked %q, want %q\n%s", got, tt.next, s.Output.String())
+				t.Errorf("the next deploy sent the handler %q, want %q\n%s", got, tt.next, s.Output.String())
 			}
 			s.WantSettled()
 		})

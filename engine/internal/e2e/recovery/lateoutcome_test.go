@@ -27,7 +27,7 @@ func expireRequest(s *enginetest.Stack) {
 
 // By the time a later run determines the outcome of a cancelled create, someone else's resource may
 // have the same name. A destroy must not delete that resource.
-func TestDestroyAfterCancelledCreateKeepsAnotherOwnersResource(t *testing.T) {
+func TestDestroyAfterCancelledCreateKeepsSomeoneElsesResourceOfSameName(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		late, failed bool
@@ -89,11 +89,11 @@ func TestCancelBeforeNewResourceIsReadableDoesNotRepeatCreate(t *testing.T) {
 	s.RemoveFault(lag)
 	s.Want(s.Process().Deploy(), result.Success)
 	if n := s.CountRequests("CreateResource"); n != 0 {
-		t.Errorf("%d more creates", n)
+		t.Errorf("the second deploy sent %d creates; want none", n)
 	}
 }
 
-func TestUpdateWithExpiredRequestIsResent(t *testing.T) {
+func TestCancelledUpdateIsResentIfItsCloudControlRequestTokenHasExpired(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
 	s.Want(s.Process().Deploy(), result.Success)
@@ -112,7 +112,7 @@ func TestUpdateWithExpiredRequestIsResent(t *testing.T) {
 // When a create is resent with its client token, Cloud Control repeats the original failure. By
 // then someone else's resource has the name, and it must not be deleted as a leftover of the failed
 // create.
-func TestResentCreateThatFailsDoesNotDeleteAnotherOwnersResource(t *testing.T) {
+func TestResentCreateThatFailsDoesNotDeleteSomeoneElsesResourceOfSameName(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
@@ -157,7 +157,7 @@ func TestResultOfCancelledOperationDoesNotOverwriteNewerState(t *testing.T) {
 
 // The approved plan shows a resource as unchanged, but a cancelled run's delete of it turns out to
 // have succeeded. Creating the resource again was not approved, so the deploy stops.
-func TestRecreateAfterPendingDeleteNeedsNewApproval(t *testing.T) {
+func TestRecreatingAResourceDeletedByACancelledRunNeedsNewApproval(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
@@ -172,7 +172,7 @@ func TestRecreateAfterPendingDeleteNeedsNewApproval(t *testing.T) {
 	s.Want(s.Process().DeployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.PlanChanged)
 }
 
-func TestDestroyIsPartialUntilLostCreateCanNoLongerArrive(t *testing.T) {
+func TestDestroyIsPartialWhileAnUnansweredCreateMayStillTakeEffect(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, Drop: true})

@@ -67,7 +67,7 @@ func TestRollbackDoesNotRewriteValueThatMayMatchAttributeByCoincidence(t *testin
 
 // A failed deploy replaces a role and attaches a new policy to the new role. The rollback must
 // still detach that policy after it has put the old role back into state.
-func TestRollbackDetachesPolicyFromReplacement(t *testing.T) {
+func TestRollbackDetachesNewPolicyFromTheReplacementRole(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	other := strings.Replace(fmt.Sprintf(enginetest.Role, ""), `"Role"`, `"Other"`, 1)

@@ -92,7 +92,7 @@ func TestDeletedSubnetIsNotReusedAlthoughEC2StillListsItsTag(t *testing.T) {
 	s.WantSubnets("10.7.2.0/24")
 }
 
-func TestRollbackRecreatesUnderOriginalGeneratedName(t *testing.T) {
+func TestRollbackRecreatesDeletedQueueUnderItsOriginalGeneratedName(t *testing.T) {
 	t.Parallel()
 	s := startNetwork(t)
 	s.Edit(`"DelaySeconds": 1`, `"QueueName": "declared"`)
@@ -133,7 +133,7 @@ func TestDeployDoesNotReuseKMSKeyThatIsPendingDeletion(t *testing.T) {
 	s.KillAfter("ScheduleKeyDeletion", s.Process().Destroy)
 	s.Want(s.Process().Deploy(), result.Success)
 	if n := s.CountRequests("CreateKey"); n != 2 {
-		t.Errorf("got %d keys were made; want 2\n%s", n, &s.Output)
+		t.Errorf("%d keys were created; want 2\n%s", n, &s.Output)
 	}
 }
 

@@ -121,7 +121,7 @@ func TestRollbackChecksStackRegistryBeforeDeleting(t *testing.T) {
 	}
 	events, _ := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"deployments/"+run.RunID+".jsonl")
 	if n := strings.Count(string(events.Body), `"ROLLBACK_RESOURCE_SKIPPED"`); n != 2 {
-		t.Errorf("%d operations were not undone by the history, want 2: %s", n, events.Body)
+		t.Errorf("the deployment history lists %d skipped rollback operations, want 2: %s", n, events.Body)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestRollbackResolvesDynamicReferences(t *testing.T) {
 	}
 }
 
-func TestOldImportsStayUntilDeploySucceeds(t *testing.T) {
+func TestStateListsPreviouslyImportedExportsUntilADeploySucceeds(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

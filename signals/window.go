@@ -104,7 +104,8 @@ type Window struct {
 	deadline time.Time
 }
 
-// Open starts handling signals. Call it first in main, and pass earlier signals in Options.Early.
+// Open starts handling signals. Call it first in main. If a channel is already registered for
+// signals, pass it as Options.Early.
 func Open(opt Options) *Window {
 	drain, startDrain := context.WithCancelCause(context.Background())
 	seal, startSeal := context.WithCancelCause(context.Background())
@@ -253,7 +254,7 @@ func (w *Window) Seal() {
 	case w.sealNow <- struct{}{}:
 	default: // already requested
 	}
-	// Wait for the phase to change, because the caller saves state next.
+	// Wait until the Sealed phase has begun, because the caller saves state next.
 	select {
 	case <-w.seal.Done():
 	case <-w.done:

@@ -78,7 +78,8 @@ func TestDriftIssueIsOpenedUpdatedAndClosed(t *testing.T) {
 	}
 }
 
-// Our issue is found past the first page, among user issues and pull requests that copy its marker.
+// The Action's own issue is found even if it is not on the first page of results, and even if
+// users' issues and pull requests copy the marker text that identifies it.
 func TestOnlyIssuesCreatedByTheActionAreUpdated(t *testing.T) {
 	l := newFixture(t)
 	i := Issue{Subject: "drift\x00Shop", Title: "Drift: Shop", Body: "new"}

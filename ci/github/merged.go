@@ -105,8 +105,9 @@ func (h *History) Reviews(ctx context.Context, run *result.Run, s *result.Stack)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	numbers, err := h.undeployed(ctx, s.Deployments)
-	// The stack has no recorded commit to start from. Any pull request that the run deploys to any
-	// stack may have added this stack to the app.
+	// The stack has no recorded deploy of a commit, so there is no starting point for finding its
+	// pull requests. Any pull request that the run deploys to any stack may have added this stack
+	// to the app.
 	if s.Deployments.LatestCommit() == nil {
 		numbers, err = h.undeployedInRun(ctx, run)
 	}

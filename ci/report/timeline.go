@@ -98,8 +98,9 @@ func gantt(run *result.Run) string {
 
 // criticalPath reports, for each operation in s.Timeline, whether it is on the critical path. It
 // starts at the operation that ended last, and repeatedly steps back to the dependency that ended
-// last. From a rollback operation, or one without dependencies that started late, it falls back to
-// whichever operation ended just before.
+// last. If there is no such dependency, it steps back to whichever operation ended just before,
+// provided that the current operation is part of a rollback, or has no dependencies but started
+// late.
 func criticalPath(s *result.Stack) []bool {
 	critical := make([]bool, len(s.Timeline))
 	end := func(i int) time.Time { return s.Timeline[i].Start.Add(s.Timeline[i].Took) }

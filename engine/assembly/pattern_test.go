@@ -14,7 +14,7 @@ func TestStackPatternsMatchByNameOrPath(t *testing.T) {
 		name := strings.ReplaceAll(path, "/", "-")
 		a.Stacks = append(a.Stacks, &assembly.Stack{ID: name, Name: name, DisplayName: path, Dir: filepath.Dir(path)})
 	}
-	for _, c := range []struct{ patterns, byName, byPath string }{ // an empty expectation means that the selection must fail
+	for _, c := range []struct{ patterns, byName, byPath string }{ // "" in byName or byPath means that the selection must fail
 		{"", "", "Top"},
 		{"*", "Top Dev-Api Prod-Api Prod-Eu-Api", "Top"},
 		{"Prod/*", "Prod-Api Prod-Eu-Api", "Prod-Api"},

@@ -190,8 +190,8 @@ func TestAnImageIsBuiltAndPushed(t *testing.T) {
 		"push "+registry+"/one:h1", // the first push tries docker's existing logins
 		"login --username AWS --password-stdin "+registry,
 		"push "+registry+"/one:h1",
-		// h1 is not pushed to repository "two". The fake ECR ignores repository names, so it
-		// reports that the tag exists.
+		// Image h1 is not pushed to repository "two". The fake ECR ignores repository names, so
+		// after the push to "one" it reports that the tag exists in both.
 		"build --tag cdkd-asset-h2 . in web 1",
 		"tag cdkd-asset-h2 "+registry+"/one:h2",
 		"push "+registry+"/one:h2", // reuses the earlier login

@@ -84,8 +84,9 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 		case e := <-results:
 			running--
 			s.end(e)
-			// Queue the newly ready tasks before releasing the finished task's capacity. Otherwise
-			// another run could take that capacity for a task of lower priority.
+			// Queue the newly ready tasks before releasing the finished task's capacity in
+			// opt.Share. Otherwise another call to Run with the same Share could take that capacity
+			// for a task of lower priority.
 			opt.Share.queue(s, s.heads())
 			opt.Share.release(s.tasks[e.id])
 			if e.err != nil && !opt.KeepGoing {

@@ -31,8 +31,9 @@ var placeholders = map[string]string{
 	"String":                             "placeholder",
 }
 
-// values returns the change set's value for every parameter: the supplied value, the default, or a
-// placeholder. The supplied value of a NoEcho parameter is always replaced with a placeholder.
+// values returns the parameters for the change set that expands macros. Each has the supplied
+// value, the default, or a placeholder. The supplied value of a NoEcho parameter is always replaced
+// with a placeholder.
 func values(t *template.Template, given map[string]string, warn func(string)) []types.Parameter {
 	var all []types.Parameter
 	for _, p := range t.Parameters {
@@ -76,7 +77,7 @@ func placeholder(typ string) (v string, known bool) {
 		return "placeholder,placeholder", true
 	case stored:
 		return "placeholder", true
-	case list: // use the element type's placeholder
+	case list: // a List<T> gets the placeholder of T
 		return placeholder(strings.TrimSuffix(strings.TrimPrefix(typ, "List<"), ">"))
 	}
 	return "placeholder", false

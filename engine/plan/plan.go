@@ -64,8 +64,12 @@ type Exchange string
 
 // The values of [Exchange].
 const (
-	Exchanged      Exchange = "expected" // an empty store takes the old one's place; this counts as destructive
-	MayBeExchanged Exchange = "possible" // an empty store may take the old one's place; this causes only a warning
+	// Exchanged means that an empty data store takes the old one's place. This counts as a
+	// destructive change.
+	Exchanged Exchange = "expected"
+	// MayBeExchanged means that an empty data store may take the old one's place. This causes only
+	// a warning.
+	MayBeExchanged Exchange = "possible"
 )
 
 // A Plan lists the changes that a deploy of one stack would make.
@@ -90,7 +94,8 @@ type Plan struct {
 	// Such a plan cannot be approved.
 	FromTemplates bool
 	// Behind holds the template expressions of export names and unresolved outputs, and the values
-	// that they read, such as parameters. These are not displayed, but [Plan.Digest] covers them.
+	// that they read, such as parameters. None of this is displayed, but it is part of the plan's
+	// hash ([Plan.Digest]).
 	Behind map[string]any
 	// Expressions holds the template expressions that the plan's values come from, for comparison
 	// with a reviewed plan. Keys have the form Resources.ID.Property, Outputs.Name or Exports.Name.
@@ -102,7 +107,7 @@ type Plan struct {
 // branch that applies.
 type Expression struct {
 	Written any
-	Inputs  map[string]any // the parameters, mappings and imports that it reads, if known
+	Inputs  map[string]any // the parameters, mappings and imports that Written reads, if known
 }
 
 // A Change is the plan for one resource.
@@ -115,7 +120,9 @@ type Change struct {
 	Properties []PropertyChange
 	Attributes []AttributeChange
 	Route      Route
-	Steady     []string // for a nested stack, the attributes (Outputs.Name) that keep their values
+	// Steady is set for a nested stack. It lists the attributes, in the form Outputs.Name, whose
+	// values the deploy does not change.
+	Steady []string
 	// Behind holds values that affect the change but are not displayed, such as a parameter inside
 	// an unevaluated function. They are only hashed, as in [Plan.Digest]. The keys are arbitrary.
 	Behind map[string]any `json:"-"`
@@ -183,7 +190,7 @@ type PropertyChange struct {
 	Propagated bool // changes only because a referenced resource is replaced
 	Carried    bool // changes only because a referenced attribute is updated in place
 	// Stale is set if New is partly outdated: the property was edited, but also refers to a value
-	// that this deploy will change, and New still shows the current value.
+	// that this deploy will change, and New still shows that value as it is before the deploy.
 	Stale      bool
 	Unresolved bool // New still holds intrinsics
 	Secret     bool // a value that must not be shown
@@ -248,9 +255,9 @@ func (c *Change) MetadataOnly() bool {
 // Gone reports whether the change removes the resource from state.
 func (c *Change) Gone() bool { return c.Action == Delete || c.Action == Retain }
 
-// AddChild adds a nested stack's plan to p, replacing any earlier plan for that stack. If the child
-// has changes, its resource in p becomes an update, because a deploy visits a nested stack only if
-// that resource changes.
+// AddChild adds a nested stack's plan to p, replacing any earlier plan for that stack. If child has
+// changes, the nested stack's resource in p is planned as an update, because a deploy visits a
+// nested stack only if that resource changes.
 func (p *Plan) AddChild(logicalID string, child *Plan) {
 	if i := slices.IndexFunc(p.Children, func(old *Plan) bool { return old.Stack == child.Stack }); i >= 0 {
 		p.Children[i] = child

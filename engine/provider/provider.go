@@ -108,8 +108,8 @@ type Request struct {
 	Owns func(context.Context, *Holder) bool
 	// Token is the idempotency token for create calls that accept one.
 	Token string
-	// Resent means that an earlier run already sent Token, so AWS may replay a response that is
-	// days old.
+	// Resent means that an earlier run already sent a create with the same idempotency Token, so
+	// AWS may replay a response that is days old.
 	Resent bool
 	// KeepRemnant forbids deleting the resource that a failed Cloud Control create leaves behind.
 	KeepRemnant bool
@@ -170,8 +170,8 @@ var ErrUntagged = errors.New("it was sent without the tag " + OwnerTagKey + ", w
 type WaitMode int
 
 const (
-	// WaitDefault waits where the rest of the deploy needs a stable resource, or where waiting
-	// reveals failures.
+	// WaitDefault waits for a resource to stabilize if the rest of the deploy needs it to be
+	// stable, or if waiting reveals failures.
 	WaitDefault WaitMode = iota
 	// WaitNone skips every wait, unless a later API call needs the resource to be stable.
 	WaitNone

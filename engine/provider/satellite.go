@@ -19,8 +19,8 @@ func applySatellites(ctx context.Context, r *Request, satellites []Satellite) er
 	for len(satellites) > 0 {
 		ready, later := split(satellites, func(s Satellite) bool {
 			return !slices.ContainsFunc(satellites, func(o Satellite) bool {
-				// s waits for o if it is declared to come after o. Properties that are being
-				// removed are handled in the reverse order.
+				// The API calls of s wait for those of o if s is declared to come after o. For
+				// properties that are being removed, that order is reversed.
 				return s.follows(o) && s.wanted(r) || o.follows(s) && !o.wanted(r)
 			})
 		})
@@ -100,9 +100,9 @@ func (m Member) send(ctx context.Context, r *Request, element any) error {
 	return step()
 }
 
-// Members returns the [Satellite] for a list property whose elements are added and removed one by
-// one: a role's policies, a group's rules. Elements are matched by key, and add is called again for
-// an element whose value changed.
+// Members defines the API calls (a [Satellite]) for a list property whose elements are added and
+// removed one by one, such as a role's policies or a group's rules. Elements are matched by key,
+// and add is called again for an element whose value changed.
 //
 // A list that was removed from the template is emptied.
 func Members(property string, key func(element any) string, add, remove Member) Satellite {
@@ -131,7 +131,8 @@ func Members(property string, key func(element any) string, add, remove Member) 
 	}
 }
 
-// Itself uses the whole element as its key, for lists of ARNs or names.
+// Itself is a key function for [Members] that uses the whole element as the key. It suits lists of
+// ARNs or names.
 func Itself(element any) string {
 	if s, ok := element.(string); ok {
 		return s

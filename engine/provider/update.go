@@ -134,8 +134,8 @@ func (d *Driver) split(diff Diff) (changed []Satellite, rest Diff) {
 	return changed, rest
 }
 
-// Fixed returns the given properties that the provider can set only at creation, regardless of the
-// schema.
+// Fixed returns the names of those given properties that this provider can set only at creation,
+// even if the resource schema allows updating them.
 func (d *Driver) Fixed(properties *value.Object) []string {
 	_, rest := d.split(Compare(nil, properties))
 	return d.unsupportedChanges(rest)

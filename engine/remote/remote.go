@@ -47,9 +47,9 @@ func Mark(t *template.Template, local func(logicalID string) bool) (*template.Te
 	return MarkExpanded(t, t, local)
 }
 
-// MarkExpanded is Mark for the result of macro expansion. Applications keep their
-// declared Location, because the macro replaces it with a presigned URL that
-// expires and differs on every run.
+// MarkExpanded is like [Mark], for a template whose macros have been expanded. An
+// AWS::Serverless::Application keeps its declared Location, because the macro replaces that with a
+// presigned URL that expires and differs on every run.
 func MarkExpanded(declared, expanded *template.Template, local func(logicalID string) bool) (*template.Template, error) {
 	isRemote := func(r *template.Resource) bool {
 		return isApplication(r) || r.Type == DeclaredType(Stack) && !local(r.LogicalID)
@@ -76,7 +76,7 @@ func MarkExpanded(declared, expanded *template.Template, local func(logicalID st
 	return template.Parse(expanded.Name, []byte(value.JSON(body)))
 }
 
-// restore undoes the macro's changes to the properties of an application.
+// restore undoes the SAM macro's changes to the properties of an AWS::Serverless::Application.
 func restore(properties, declared *value.Object) {
 	if !properties.Has("TemplateURL") {
 		return

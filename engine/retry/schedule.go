@@ -39,12 +39,12 @@ var (
 // A Policy defines which errors are retried and on which schedule.
 type Policy struct {
 	Classifier
-	// Schedule, if set, overrides the schedule of every class.
+	// Schedule, if set, overrides the default retry schedule of every error class.
 	Schedule *Schedule
 	// ThrottlesOnly retries only throttling errors, and counts HTTP 503 as throttling.
 	ThrottlesOnly bool
-	// NameTaken retries a name conflict as a Cooldown, for recreating a resource that was just
-	// deleted.
+	// NameTaken retries a name conflict as a [Cooldown] error, which means that a deleted
+	// resource's name is not free yet. Set it when recreating a resource that was just deleted.
 	NameTaken bool
 	// MaxSleep limits the total delay. Zero means no limit.
 	MaxSleep time.Duration

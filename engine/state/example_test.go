@@ -61,7 +61,7 @@ func deploy(ctx context.Context, cfg aws.Config) error {
 	fmt.Println("Shop is new:", record == nil)
 
 	if err := stack.Confirm(ctx, etag); err != nil {
-		return err // another run deployed in between: plan again
+		return err // another run deployed between the read and the lock, so plan again
 	}
 	record = state.NewRecord("Shop", "eu-west-1")
 	saver := state.NewSaver(ctx, stack, etag, state.SaverOptions{})

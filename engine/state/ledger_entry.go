@@ -15,7 +15,7 @@ import (
 // Skew is the tolerated clock difference between a run and an AWS service.
 const Skew = time.Minute
 
-// The prefixes of Entry.Base.
+// The prefixes of [Entry.Base], which say what kind of create a ledger entry records.
 const (
 	adoptBase   = "adopt-by-name:"
 	createBase  = "create:"
@@ -29,24 +29,25 @@ type Intent struct {
 	// Name is the generated physical name, for a type that is looked up by name before it is
 	// created. For other types it is "", and the create gets an idempotency token.
 	Name string
-	// Called is the physical name that the create requests if Name is not set, or "" if it is not
-	// known in advance. Two creates that request different names are never treated as the same
-	// create.
+	// Called is the physical name that the create requests. It applies if Name is not set, and is
+	// "" if the name is not known in advance. Two creates that request different names are never
+	// treated as the same create.
 	Called string
 	// Replaces is the physical ID of the old resource, if the create is part of a replacement.
 	Replaces string
 	// Clears is the physical ID of the old resource in a replacement that deletes before it
 	// creates. It is set only if the stack is known to own that resource.
 	Clears string
-	// LookAlikes are the physical IDs of existing resources that could be mistaken for the create's
-	// result. Planned holds the properties used to search for them.
+	// LookAlikes are the physical IDs of existing resources that could be mistaken for the resource
+	// that the create produces. Planned holds the properties used to search for them.
 	LookAlikes []string
 	Planned    *value.Object
 	// Properties holds the properties to send, as JSON, if they are known in advance. Otherwise
 	// [Ledger.Sending] records them later.
 	Properties string
-	// Settings holds the create's properties as the template writes them. Their hashes tell a run
-	// that resumes the create which properties the app has since changed or removed.
+	// Settings holds the create's properties as they appear in the template. The ledger stores
+	// their hashes, so that a run that resumes the create can tell which properties the app has
+	// since changed or removed.
 	Settings *value.Object
 	// Members has a PROPERTY=ID string, without spaces, for each element of the resource's mutable
 	// list properties. It tells a run that resumes the create which elements the app has since
@@ -59,15 +60,16 @@ type Intent struct {
 	// Undo means that a rollback, not a deploy, is recreating an old resource.
 	Undo bool
 
-	// Keep reuses an earlier run's entry for this create instead of replacing it, because that
-	// entry proves that the stack owns the resource which the run may have created. Set Keep when
-	// adopting that resource, or when resending the create with the same token.
+	// Keep reuses an earlier run's ledger entry for this create instead of replacing it, because
+	// that entry proves that the stack owns the resource which the run may have created. Set Keep
+	// when adopting that resource, or when resending the create with the same token.
 	Keep bool
 	// Repeated means that an earlier create request for the same resource has taken effect, or may
 	// still do so.
 	Repeated bool
 	// OwnStack means that the CloudFormation provider creates the resource, in a CloudFormation
-	// stack of its own. Once set in an entry, the flag stays set when Keep reuses the entry.
+	// stack of its own. If an earlier run's ledger entry has this flag and is reused (see Keep),
+	// the flag stays set.
 	OwnStack bool
 }
 
@@ -86,7 +88,7 @@ func shortHash(physicalID string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// Type returns the entry's resource type, or "" for an entry in another tool's format.
+// Type returns the ledger entry's resource type, or "" for an entry in another tool's format.
 func (e Entry) Type() string {
 	for _, base := range [...]string{adoptBase, createBase} {
 		if typ, ok := strings.CutPrefix(e.Base, base); ok {
@@ -99,23 +101,23 @@ func (e Entry) Type() string {
 	return ""
 }
 
-// Answers reports whether the entry describes the same create as i.
+// Answers reports whether the ledger entry records the same create that i is about to send.
 func (e Entry) Answers(i Intent) bool {
 	renamed := e.Called != "" && i.Called != "" && e.Called != i.Called
 	return e.Base == i.base() && e.Undo == i.Undo && (i.Name == "" || e.Token == i.Name) && !renamed
 }
 
-// Clears reports whether physicalID is the old resource that is deleted before this create; see
-// [Intent.Clears].
+// Clears reports whether physicalID is the old resource that is deleted before this entry's create
+// replaces it; see [Intent.Clears].
 func (e Entry) Clears(physicalID string) bool { return e.clears == shortHash(physicalID) }
 
-// Older reports whether physicalID is one of the similar resources that existed before the create
-// was recorded; see [Intent.LookAlikes].
+// Older reports whether physicalID is one of the resources that could be mistaken for the result of
+// this entry's create, but that existed before the create was recorded; see [Intent.LookAlikes].
 func (e Entry) Older(physicalID string) bool { return strings.Contains(e.older, shortHash(physicalID)) }
 
 // PlannedOtherwise reports whether any property in [Intent.Planned] is missing or different in
-// properties. Those properties were used to search for similar existing resources, so the search
-// may then have missed some.
+// properties. The planned properties were used to search for existing resources that could be
+// mistaken for the create's result. If they have changed, that search may have missed some.
 func (e Entry) PlannedOtherwise(properties *value.Object) bool {
 	are := propertyHashes(properties)
 	return slices.ContainsFunc(strings.Fields(e.planned), func(was string) bool { return !slices.Contains(are, was) })
@@ -151,7 +153,8 @@ func (e Entry) withSettings(more *value.Object) string {
 	return union(e.settings, propertyHashes(more))
 }
 
-// Members returns the list elements (Intent.Members) that any attempt at this create recorded.
+// Members returns the elements of the resource's list properties that any attempt at this create
+// recorded; see [Intent.Members].
 func (e Entry) Members() []string { return strings.Fields(e.members) }
 
 // union adds words to a sorted, space-separated set.
@@ -176,7 +179,8 @@ func Subject(name string) string {
 	return id
 }
 
-// ByName reports whether the entry's Token is a physical name.
+// ByName reports whether the ledger entry's Token holds a physical name rather than an idempotency
+// token.
 func (e Entry) ByName() bool { return strings.HasPrefix(e.Base, adoptBase) }
 
 // done reports whether row, a resource in state, is the one that the entry's create made.
@@ -243,7 +247,7 @@ func (e Entry) OwnerTag(nonce, logicalID string) string {
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-// Replaces reports whether the create replaces the resource with the given ID.
+// Replaces reports whether this entry's create replaces the resource with the given ID.
 func (e Entry) Replaces(physicalID string) bool {
 	return e.Base == Intent{Type: e.Type(), Replaces: physicalID}.base()
 }

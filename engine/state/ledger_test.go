@@ -269,7 +269,7 @@ func TestOnlyCreatesWithUnknownOutcomeStayRecordedAfterARun(t *testing.T) {
 		if len(d.sent) != 2 || d.sent["Failed"].FailedAt != failed || d.sent["Unnamed"].FailedAt != failed || !d.recorded || d.abandonedAt != 0 {
 			t.Errorf("ledger %+v; want only Failed and Unnamed, each with the failure time", d)
 		}
-		// In the next run, both resources reach the state.
+		// The next run saves both resources, Failed and Unnamed, to state.
 		l = k.OpenLedger(t.Context(), true, recordOf())
 		if n := len(l.Open()); n != 2 {
 			t.Errorf("got %d open entries; want 2", n)
@@ -439,7 +439,7 @@ func TestRecordedCreatesAreDiscardedIfStateWasDeleted(t *testing.T) {
 func TestNewCreateTokenFileNotesThatStateWasAlreadySaved(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
-	l.Recorded() // no ledger exists yet
+	l.Recorded() // state is saved before any create-token ledger exists
 	intend(t, l, queueIntent("A"))
 	if !c.ledger(t).recorded {
 		t.Error("the ledger does not say that a record was saved")
@@ -668,8 +668,8 @@ func TestRequestedPhysicalNamesAreRecorded(t *testing.T) {
 	if len(names) != 3 || !names["A before"] || !names["A after"] || !names["B "] {
 		t.Errorf("kept: %v; want both names of A, and B", names)
 	}
-	// Another tool has rewritten entry A and left the old A@name behind. Their times differ, so the
-	// name is ignored.
+	// Another tool has rewritten ledger entry A and left the old entry A@name behind. Their
+	// firstSentAt times differ, so the name in A@name is ignored.
 	c.PutObject(bucket, ledgerKey, []byte(`{"ledgerVersion":1,"nonce":"n","sent":{"A":{"base":"create:X","token":"t","firstSentAt":2},"A@name":{"base":"create:X","token":"before","firstSentAt":1},"B@name":{"base":"create:X","token":"b","firstSentAt":1}}}`))
 	if open := k.OpenLedger(t.Context(), true, nil).Open(); len(open) != 1 || open["A"].Called != "" {
 		t.Errorf("open: %+v; want A without a name", open)

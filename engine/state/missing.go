@@ -82,8 +82,8 @@ func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*Missin
 			return nil, nil
 		}
 	}
-	// The listing p can miss a state file that was written later, or that is at the old-format key
-	// without a region.
+	// Try to read the state file anyway. p comes from an S3 listing, which can miss a state file
+	// that was written later, or that is at the old-format key without a region.
 	if _, etag, err := k.Read(ctx); etag != Absent || err != nil {
 		return nil, err
 	}
@@ -121,7 +121,8 @@ func (k *Stack) lastVersion(ctx context.Context) (id string, deleted time.Time) 
 var stackObject = regexp.MustCompile(`^(.*)/([^/]+)/([^/]+)/(state\.json|deployed\.json|retained\.json|deployments/index\.json)$`)
 
 // Stateless returns the stacks that have no state file and should be checked with [Stack.Missing],
-// under this prefix or in the whole bucket. It reads every state file, to find the nested ones.
+// under this prefix or in the whole bucket. It reads every state file, to find nested stacks that
+// have none.
 func (s *Store) Stateless(ctx context.Context, wholeBucket bool) ([]*Stack, error) {
 	type folder struct{ prefix, stack, region string }
 	var folders []folder

@@ -90,7 +90,8 @@ func (g *Registry) Check(ctx context.Context) error {
 	return g.wrapCheckError(g.decide(ctx, false, true))
 }
 
-// Look is like Check, but writes nothing. It is for dry runs.
+// Look verifies that the stack belongs to this state prefix, like [Registry.Check], but writes
+// nothing. It is for dry runs.
 func (g *Registry) Look(ctx context.Context) error {
 	return g.wrapCheckError(g.decide(ctx, false, false))
 }
@@ -125,8 +126,9 @@ func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
 		case prefix == g.stack.prefix:
 			g.etag = etag
 			if g.claimed && !isNew && !g.scanned {
-				// Claim registered the stack as new, without searching the other prefixes. Search
-				// them now, because the caller may delete resources.
+				// [Registry.Claim] registered the stack as new, without checking whether another
+				// state prefix has state for it. Check that now, because the caller may delete
+				// resources.
 				return g.scan(ctx)
 			}
 			return nil
@@ -157,7 +159,7 @@ func (g *Registry) claim(ctx context.Context, read ETag) error {
 		return context.Cause(ctx)
 	}
 	// Wait for the response even if ctx is cancelled. A run that stopped waiting could have
-	// registered the name without knowing it, and would never release it.
+	// registered the stack without knowing it, and would never remove the registry entry.
 	ctx, cancel := withResponseGrace(ctx)
 	defer cancel()
 	etag, err := g.stack.store.put(ctx, g.key, g.body(), typeJSON, when(read))
@@ -183,8 +185,9 @@ func (g *Registry) warnIfUnavailable(err error, permission string) error {
 	return nil
 }
 
-// scanIfUnavailable handles the result, err, of a registry request. If the request was denied or
-// unsupported, it searches the other state prefixes for the stack instead.
+// scanIfUnavailable handles the result, err, of an S3 request for the stack's registry entry. If
+// the request was denied or unsupported, it searches the other state prefixes for the stack
+// instead.
 func (g *Registry) scanIfUnavailable(ctx context.Context, err error, permission string) error {
 	if err == nil {
 		return nil
@@ -291,7 +294,8 @@ func (g *Registry) ReleaseUnused(ctx context.Context) error {
 		return nil
 	}
 	if err := cmp.Or(errs[:]...); is[*MalformedError](err) || is[*VersionError](err) {
-		return nil // keep the stack registered, because the unreadable object may list resources
+		// One of the files is unreadable and may list resources, so keep the stack registered.
+		return nil
 	} else if err != nil {
 		return fmt.Errorf("stack %s in %s remains in the stack registry: could not check for remaining state: %w", g.stack.Name, g.stack.Region, err)
 	}

@@ -39,7 +39,7 @@ type Saver struct {
 	mu            sync.Mutex
 	etag          ETag
 	written       *Record       // the state as it was last written or read
-	next          *Record       // waiting to be written
+	next          *Record       // the state that is waiting to be written
 	sent          *Record       // the state in the latest write, which may be in progress
 	busy          chan struct{} // closed when the writer becomes idle; nil while idle
 	awaited       int           // callers waiting in Flush
@@ -54,15 +54,16 @@ type Saver struct {
 
 // SaverOptions configures a Saver. The zero value is valid.
 type SaverOptions struct {
-	// Read is the state at the ETag that the Saver starts from.
+	// Read is the state that was read with the ETag passed to [NewSaver].
 	Read *Record
 	// Warn, if set, is called for the first of consecutive failed saves. A later save may still
 	// succeed.
 	Warn func(text string)
-	// Gather is how long a write waits to batch further saves, unless a caller is waiting for it.
+	// Gather is how long an S3 write is delayed, so that further saves can share it. There is no
+	// delay if a caller is waiting for the write.
 	Gather time.Duration
-	// Patience is how long a write waits, instead of Gather, for a save that [Saver.Expect] has
-	// announced. It applies only to a write that directly follows another.
+	// Patience is how long an S3 write is delayed, instead of Gather, if [Saver.Expect] has
+	// announced another save. It applies only to a write that directly follows another write.
 	Patience time.Duration
 	// Saved, when set, is called after every write, one call at a time.
 	Saved func(ETag)
@@ -113,8 +114,8 @@ func (s *Saver) Expect() (done func()) {
 	})
 }
 
-// Says reports whether r equals the state last sent, so that it need not be saved. That write may
-// still be in progress.
+// Says reports whether r equals the state in the latest S3 write, in which case r need not be
+// saved. That write may still be in progress.
 func (s *Saver) Says(r *Record) bool {
 	s.mu.Lock()
 	sent, other := s.sent, s.next != nil || s.err != nil
@@ -186,7 +187,7 @@ func (s *Saver) endDelay() {
 	}
 }
 
-// gather waits briefly, so that nearly simultaneous saves share a write.
+// gather waits briefly, so that nearly simultaneous calls to Save share one S3 write.
 func (s *Saver) gather(follows bool) {
 	s.mu.Lock()
 	if s.opt.Gather <= 0 || s.next == nil || s.awaited > 0 {
@@ -321,8 +322,8 @@ func (s *Saver) write(r *Record, etag ETag) (ETag, error) {
 		case readErr == nil && slices.Contains(s.unanswered, sha256.Sum256(found)):
 			written, err = s.stack.saveRecord(s.writing, body, e)
 		case readErr != nil && !errors.Is(readErr, errAbsent):
-			// Report the failed read instead of the conflict. A conflict stops all later writes,
-			// and this one may have been with this run's own earlier write.
+			// Report the failed read instead of the ETag conflict. A conflict stops all later
+			// writes, and this conflict may have been caused by this run's own earlier write.
 			err = readErr
 		}
 	}

@@ -4,8 +4,8 @@ import "github.com/org/cdkd-action/engine/value"
 
 // A ValueRead is a value that a stack read from another stack or from an SSM parameter.
 type ValueRead struct {
-	// Source is the stack whose output or export it was. It is zero for an SSM parameter and
-	// for a stack that CloudFormation manages.
+	// Source is the stack whose output or export was read. It is zero for an SSM parameter and for
+	// a stack that CloudFormation manages.
 	Source    StackAddress
 	Parameter string // the name of the SSM parameter, or ""
 	Value     string // the constant [Masked] if the value is secret or Source is zero

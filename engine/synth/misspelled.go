@@ -52,7 +52,8 @@ func intendedSetting(path []string) string {
 	name := strings.TrimPrefix(foldKey(strings.Join(path, "")), "context")
 	for _, setting := range ownSettings {
 		// A context key without "cdkd", such as context.stateBucket, may belong to the app. So
-		// match a bare setting name only at the top level of cdk.json, except for behaviorVersion.
+		// match a setting's name without "cdkd" only at the top level of cdk.json. behaviorVersion
+		// is matched in both places.
 		unqualified := len(path) == 1 || setting == "behaviorVersion"
 		if resembles(name, "cdkd"+setting) || resembles(name, "cdkdaction"+setting) || unqualified && resembles(name, setting) {
 			return setting

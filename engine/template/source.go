@@ -60,8 +60,8 @@ func (s *Scope) SameSecrets(ctx context.Context, logicalID, property string, rec
 	return e.digest(written, source) == digest || e.digest(written, withSources(recorded, source)) == digest
 }
 
-// withSources returns a copy of a value from state in which each mask is replaced by the expression
-// at the same path in source.
+// withSources returns a copy of recorded, a value from state, in which each masked secret is
+// replaced by the template expression at the same path in source.
 func withSources(recorded, source any) any {
 	switch recorded := recorded.(type) {
 	case *value.Object:
@@ -120,8 +120,9 @@ func (e *evaluation) origins(v any) string {
 
 var assetHash = regexp.MustCompile(`[/:][0-9a-f]{64}`)
 
-// source returns the form of v that [Scope.Sources] hashes. It evaluates v, but leaves an intrinsic
-// function unevaluated if its result would be masked or needs a secret's plaintext.
+// source returns the form of the template expression v that [Scope.Sources] hashes to detect
+// changes. It evaluates v, but leaves an intrinsic function unevaluated if its result would be
+// masked or needs a secret's plaintext.
 func (e *evaluation) source(v any, at *place) any {
 	if whole, err := e.value(v, at); err == nil {
 		if r := resolve(whole); r.Masked == nil {
@@ -146,7 +147,7 @@ func (e *evaluation) source(v any, at *place) any {
 			out.Set(name, e.source(member, at))
 		}
 		// The Fn::Sub stays unevaluated, so add the values of its non-secret placeholders. A change
-		// to any of them then changes the hash.
+		// to any of them then changes the property's hash (see [Scope.Sources]).
 		if v.Has("Fn::Sub") {
 			for _, p := range placeholders(value.JSON(v)) {
 				name := "${" + p.name + "}"

@@ -394,7 +394,7 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want faultFreeResult) bo
 	for key, text := range kept {
 		o, _ := w.aws.S3.Object(stateBucket, key)
 		harmless := text == "" && strings.HasSuffix(key, "/retained.json") || strings.HasSuffix(key, "/lock.json") && expired(o.Body) ||
-			strings.HasPrefix(key, "_cdkd-registry/") && s.name == "destroy" // harmless because an unused entry can be reclaimed
+			strings.HasPrefix(key, "_cdkd-registry/") && s.name == "destroy" // a later run can take over an unused registry entry
 		if _, ok := want.kept[key]; !ok && !harmless {
 			w.t.Errorf("%s is left:\n%s%s", key, text, o.Body)
 		}
@@ -459,8 +459,8 @@ func backdateCreates(ledger map[string]any, journaled map[string]int64) {
 	sent, _ := ledger["sent"].(map[string]any)
 	past := time.Now().Add(-3 * time.Minute).UnixMilli()
 	for key, v := range sent {
-		// A key such as ID@called holds details of entry ID, and is ignored unless both have the
-		// same time. Treat both keys alike.
+		// A ledger key such as ID@name holds details of entry ID, and is ignored unless both have
+		// the same firstSentAt. So backdate both or neither.
 		id, _, _ := strings.Cut(key, "@")
 		entry := v.(map[string]any)
 		entry["token"] = strings.ReplaceAll(entry["token"].(string), "repeated!=true", "")

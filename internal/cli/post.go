@@ -110,8 +110,8 @@ type containerExit struct {
 }
 
 // awaitMain waits for the main step's container to exit, and prints the output that the runner
-// missed. It does nothing unless docker is the Docker engine that runs the current container, whose
-// ID is self.
+// missed. It does nothing unless the docker argument is the Docker engine that runs the current
+// container, whose ID is self.
 func (s *step) awaitMain(ctx context.Context, docker *container.Engine, self string, kept postState) containerExit {
 	if kept.container == "" || !docker.Own(ctx, self) {
 		return containerExit{}
@@ -160,7 +160,8 @@ func (s *step) awaitMain(ctx context.Context, docker *container.Engine, self str
 		return containerExit{}
 	}
 	s.log.Info().Msgf("the step's container exited with code %d", code)
-	// A cancelled or killed container may not have reported its outcome.
+	// Any other exit code means that the container may not have reported its outcome, as when it
+	// was cancelled or killed.
 	return containerExit{at: at, reportedOutcome: code == 0 || code == result.Failed.ExitCode() || code == result.Partial.ExitCode()}
 }
 
@@ -202,7 +203,7 @@ func (s *step) reportCleanup(kept postState, message, remedy string, left []engi
 }
 
 // reportStackCleanup logs a stack's cleanup result, and reports whether there is anything new to
-// publish.
+// publish: an error, or the release of a stale lock.
 func (s *step) reportStackCleanup(st *result.Stack, a engine.Aftermath) (news bool) {
 	subject := report.Line(a.Stack+" in "+a.Region) + ": "
 	switch {

@@ -44,7 +44,7 @@ type step struct {
 	// shown holds the plans to embed in the pull request comment. A later deploy that requires a
 	// reviewed plan is compared with them.
 	shown         []review.Plan
-	allowed       []*assembly.Stack // the stacks that allowed-stacks selects
+	allowed       []*assembly.Stack // the stacks that the allowed-stacks input selects
 	appWarnings   []string
 	warnings      warningLog
 	synthesis     time.Duration   // how long the app ran

@@ -143,7 +143,7 @@ func (k *walk) take() {
 	}
 }
 
-// vary changes up to five traits of the app.
+// vary turns up to five of the app's optional edits (see traits) on or off.
 func (k *walk) vary(failing bool) {
 	for range k.dice.IntN(6) {
 		i := k.dice.IntN(len(traits))

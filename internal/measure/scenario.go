@@ -30,15 +30,15 @@ type source interface {
 
 // A runSpec describes one measured run of the program: a command, an app, and any injected faults.
 type runSpec struct {
-	version  int // behavior version; 0 is the newest
+	version  int // the behavior version to run under; 0 selects the newest
 	name     string
 	command  string
 	app      source
 	unlisted bool // left out of the published table
 
 	denied bool // Cloud Control denies reads
-	// fails means that the run must not succeed. Unless the run is interrupted, an injected fault
-	// fails one queue update.
+	// fails means that the run must not succeed. Unless the run is interrupted, the failure comes
+	// from a fault injected into one queue's update.
 	fails      bool
 	throttled  bool // SQS throttles the stack's calls
 	noBaseline bool // capture-observed-state is off

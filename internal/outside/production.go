@@ -14,7 +14,7 @@ import (
 type Stack struct {
 	Name       string            // in the form "app/stack"
 	Parameters map[string]string // made-up values for the newest version's required parameters
-	Steps      []Step            // consecutive versions, oldest first
+	Steps      []Step            // consecutive versions of the stack, oldest first
 }
 
 // A Step is one version of a [Stack].

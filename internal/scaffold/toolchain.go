@@ -13,7 +13,7 @@ import (
 // A toolchain is how a workflow prepares the app for synthesis.
 type toolchain struct {
 	marker  string // glob for the file that indicates this toolchain, such as yarn.lock
-	Dir     string // the directory in which the marker file was found
+	Dir     string // the directory that has the file matching marker
 	Setup   setupStep
 	Install []string
 	Build   []string

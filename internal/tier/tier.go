@@ -18,7 +18,7 @@ import (
 // A Tier is a set of tests.
 type Tier int
 
-// The tiers, from fastest to slowest.
+// The test tiers, from fastest to slowest.
 const (
 	Unit Tier = iota
 	Integration

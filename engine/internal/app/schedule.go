@@ -18,7 +18,7 @@ type Schedule int
 const (
 	// DeployOrder runs prerequisites first. A failure skips the dependents.
 	DeployOrder Schedule = iota
-	// PlanOrder runs prerequisites first and skips nothing.
+	// PlanOrder runs a stack's prerequisites first, but still runs the stack if they fail.
 	PlanOrder
 	// DestroyOrder runs dependents first. If a stack is not completely destroyed, the stacks that
 	// it depends on are skipped.
@@ -29,9 +29,9 @@ func (s Schedule) blocks(o result.Outcome) bool {
 	return s != PlanOrder && (o.ExitCode() == 1 || o == result.Cancelled || s == DestroyOrder && o == result.Partial)
 }
 
-// Work processes one stack. It may call yield to let the stacks that wait for this one start before
-// it returns. It may return nil to postpone the stack; Run then calls it again once the other
-// running stacks have finished.
+// Work processes one stack. The stacks that wait for this one normally start when Work returns;
+// calling yield lets them start sooner. Work may return nil to postpone the stack; Run then calls
+// it again once the other running stacks have finished.
 type Work func(t *Target, yield func()) *result.Stack
 
 var (

@@ -28,14 +28,14 @@ func (l *Ledger) Intend(ctx context.Context, intents ...state.Intent) error {
 	for i, intent := range intents {
 		if err == nil {
 			if intent.Name != "" {
-				// For a resource with a physical name, the ledger stores that name in the token
-				// field, so the request needs a separate idempotency token.
+				// For a resource that is looked up by name, the ticket's Token holds that name, so
+				// the request needs a separate idempotency token.
 				tickets[i].Token = run.NewToken()
 			}
 			l.tickets[intent.LogicalID] = tickets[i]
 		}
-		// Mark the create as not sent yet. That is needed after a failed write too, because S3 may
-		// have stored the entry anyway.
+		// Mark the create as not sent yet. That is needed after a failed write of the ledger too,
+		// because S3 may have stored the entry anyway.
 		if _, known := l.stack.Inventory.Fate(intent.LogicalID); err == nil || !known {
 			l.setFate(intent.LogicalID, state.FateNothing)
 		}
@@ -79,8 +79,8 @@ func (l *Ledger) setFate(logicalID string, fate state.Fate) {
 	l.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: logicalID, Fate: fate})
 }
 
-// Sending adds the properties of a create that is about to be sent to its ledger entry, without
-// waiting for the write.
+// Sending is called just before a create is sent. It adds the create's properties to its entry in
+// the create-token ledger, without waiting for the write.
 //
 // The entry may list similar resources that existed at planning time, so that they are not mistaken
 // for the new resource. Set vacant if they no longer exist, which clears that list.
@@ -109,7 +109,7 @@ func (l *Ledger) End(logicalID, typ, physicalID string, err error) {
 }
 
 // Retire saves state and then drops the ledger entry of a create whose resource is now in state, so
-// that another create of the logical ID gets a new token.
+// that another create of the logical ID gets a new idempotency token.
 func (l *Ledger) Retire(ctx context.Context, logicalID string) error {
 	if err := l.stack.State.FlushOrFail(); err != nil {
 		return err
@@ -136,9 +136,9 @@ func (l *Ledger) ReplacementUnconfirmed(ctx context.Context, logicalID string) b
 		return false
 	}
 	if !l.Tracking() {
-		// The rollback command does not call Track. Only entries with a pending create are at risk
-		// here, because the command has already moved the others to separate keys (see
-		// [Ledger.SetAside]).
+		// The rollback command does not call [Ledger.Track]. It can overwrite a ledger entry only
+		// if the create is also in the pending file, because it has already moved all other entries
+		// to separate keys (see [Ledger.SetAside]).
 		return l.stack.Pending.UnansweredCreates()[logicalID]
 	}
 	v := l.stack.Inventory
@@ -162,15 +162,16 @@ func (l *Ledger) SettleAtEnd() {
 	l.Settle(ctx)
 }
 
-// SettleAgainst removes the ledger entries of the creates whose resources are in the given state.
+// SettleAgainst removes the create-token ledger's entries of the creates whose resources are in the
+// given state.
 func (l *Ledger) SettleAgainst(ctx context.Context, record *state.Record) {
 	l.warnIf(l.file(ctx).Settle(ctx, state.Settlement{Record: record}))
 }
 
-// settlement returns the saved state and the outcomes of this run's creates, which decide the
-// ledger entries to remove. final means that the deploy can no longer be rolled back. Until then,
-// the entries of upserts (creates that also succeed on an existing resource) are kept, because a
-// rollback needs them as proof that the resources are new.
+// settlement returns the saved state and the outcomes of this run's creates, which together
+// determine the entries to remove from the create-token ledger. final means that the deploy can no
+// longer be rolled back. Until then, the entries of upserts (creates that also succeed on an
+// existing resource) are kept, because a rollback needs them as proof that the resources are new.
 func (l *Ledger) settlement(final bool) state.Settlement {
 	s := l.stack
 	end := state.Settlement{Record: s.State.Written()}
@@ -193,9 +194,10 @@ func (l *Ledger) settlement(final bool) state.Settlement {
 	return end
 }
 
-// settleAhead empties the ledger concurrently with the last state save, as soon as the saved state
-// lists every created resource. It does nothing for a nested stack, whose entries are still needed
-// if the parent rolls back. The returned function must be called after the last save.
+// settleAhead empties the create-token ledger concurrently with the run's last state save, as soon
+// as the saved state lists every created resource. It does nothing for a nested stack, whose
+// entries are still needed if the parent rolls back. The returned function must be called after the
+// last save.
 func (l *Ledger) settleAhead(saves <-chan struct{}) (wait func()) {
 	tracked, _ := l.views()
 	file := tracked.loaded()
@@ -214,7 +216,8 @@ func (l *Ledger) settleAhead(saves <-chan struct{}) (wait func()) {
 		}
 		ctx, cancel := l.cleanup()
 		defer cancel()
-		_ = file.SettleAhead(ctx, l.settlement(true)) // on failure, Settle tries again and reports the error
+		// The error is ignored because [Ledger.Settle] tries again and reports any failure.
+		_ = file.SettleAhead(ctx, l.settlement(true))
 	})
 	return func() {
 		close(saved)

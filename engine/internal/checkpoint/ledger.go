@@ -24,7 +24,7 @@ type Ledger struct {
 	mu        sync.Mutex
 	tracked   *ledgerView             // set by Track
 	untracked *ledgerView             // used when tracked is nil; created on first use
-	tickets   map[string]state.Ticket // by logical ID
+	tickets   map[string]state.Ticket // each create's token and ownership tag, by logical ID
 }
 
 // A ledgerView pairs the ledger with one snapshot of state. The snapshot determines which creates
@@ -51,13 +51,14 @@ func (l *Ledger) views() (tracked, untracked *ledgerView) {
 	return l.tracked, l.untracked
 }
 
-// Track makes this run responsible for the outcomes of the creates in the ledger. On its next use,
-// the ledger is read again, and creates whose resources are missing from the state in r enter the
-// inventory as [inventory.Unconfirmed]. [Ledger.Settle] stores their outcomes at the end of the
-// run.
+// Track makes this run responsible for the outcomes of the creates in the create-token ledger. On
+// its next use, the ledger is read again, and creates whose resources are missing from the state in
+// r enter the inventory as [inventory.Unconfirmed]. [Ledger.Settle] stores their outcomes at the
+// end of the run.
 func (l *Ledger) Track(r Reading) { l.setTracked(&ledgerView{reading: r}) }
 
-// Untrack reverts Track. It is called when the state passed to Track turns out to be out of date.
+// Untrack reverts [Ledger.Track], so this run is no longer responsible for the outcomes of the
+// creates in the ledger. It is called when the state passed to Track turns out to be out of date.
 func (l *Ledger) Untrack() { l.setTracked(nil) }
 
 func (l *Ledger) setTracked(v *ledgerView) {
@@ -129,15 +130,17 @@ func (l *Ledger) close(ctx context.Context) {
 // Err returns why the ledger is unusable, or nil.
 func (l *Ledger) Err(ctx context.Context) error { return l.file(ctx).Err() }
 
-// Nonce returns the value that distinguishes this ledger from earlier ones.
+// Nonce returns the value that distinguishes this create-token ledger from the stack's earlier
+// ones.
 func (l *Ledger) Nonce(ctx context.Context) string { return l.file(ctx).Nonce() }
 
 // Open returns the ledger's open entries by key. An entry is open if an earlier run recorded the
 // create and its resource is not in state.
 func (l *Ledger) Open(ctx context.Context) map[string]state.Entry { return l.file(ctx).Open() }
 
-// Tracked is like [Ledger.Open], but never reads from S3. It returns nil unless Track was called
-// and the ledger has been read.
+// Tracked returns the ledger entries of earlier runs' creates whose resources are not in state.
+// Unlike [Ledger.Open], it never reads from S3. It returns nil unless Track was called and the
+// ledger has been read.
 func (l *Ledger) Tracked() map[string]state.Entry {
 	if tracked, _ := l.views(); tracked.loaded() != nil {
 		return tracked.loaded().Open()
@@ -160,8 +163,8 @@ func (l *Ledger) Unconfirmed(ctx context.Context) map[string]state.Entry {
 	return entries
 }
 
-// Sent returns the ledger entry and the ownership tag of a create. The entry is zero if there is
-// none.
+// Sent returns the create-token ledger's entry for a create, and that create's ownership tag. The
+// entry is zero if the ledger has none under key.
 func (l *Ledger) Sent(ctx context.Context, key string) (entry state.Entry, ownerTag string) {
 	return l.file(ctx).Sent(key)
 }
@@ -191,7 +194,8 @@ func (l *Ledger) EndOf(ctx context.Context, entry state.Entry) time.Time {
 		locked = held.Record().Acquired
 	}
 	if ended.UnixMilli() < entry.FirstSentAt || ended.After(locked) {
-		// The recorded end time is missing, or is a looser bound than the time of the lock.
+		// The earlier run's end time is missing, or is later than the time at which this run took
+		// the lock. The earlier run must have ended by then.
 		return locked
 	}
 	return ended
@@ -201,8 +205,8 @@ func (l *Ledger) EndOf(ctx context.Context, entry state.Entry) time.Time {
 // in AWS's eventually consistent reads.
 func (l *Ledger) UntilVisible(ctx context.Context, entry state.Entry) time.Duration {
 	if l.stack.Lock.TookOver() {
-		// The earlier run's lock has expired. That takes long enough for its resources to have
-		// become visible.
+		// This run took over the earlier run's expired lock. A lock takes so long to expire that
+		// the earlier run's resources are visible by now.
 		return 0
 	}
 	return restype.LateArrival - time.Since(l.EndOf(ctx, entry))

@@ -23,11 +23,12 @@ type Pending struct {
 
 	opening iosync.Mutex
 	file    atomic.Pointer[state.PendingFile] // nil until it is needed
-	// void is set if the stack's state was removed or exported after the loaded entries were
-	// written.
+	// void is set if the stack's state was removed or exported after an earlier run wrote the
+	// entries that were loaded from the pending file.
 	void bool
 
-	// planning guards planned, and is held while writePlanned stores the plan's updates.
+	// planning guards planned, and is held while writePlanned records all of the plan's updates as
+	// pending operations.
 	planning iosync.Mutex
 	planned  bool
 
@@ -35,8 +36,8 @@ type Pending struct {
 	running map[operationKey]*Operation
 	// suspended holds the operations that ended with an unknown outcome. Seal stores them.
 	suspended []state.OpenOperation
-	// writtenAhead holds operations that were stored before they were sent. Seal removes them from the
-	// file once their outcome is in the saved state.
+	// writtenAhead holds operations that were written to the pending file before they were sent to
+	// AWS. At the end of the run, Seal removes those whose outcome is in the saved state.
 	writtenAhead []*Operation
 	nested       map[string]bool // nested stacks with pending operations
 	// unstored holds the replaced resources that Depose failed to write. The next write includes
@@ -71,7 +72,8 @@ func (p *Pending) stored() *state.Pending {
 }
 
 func (p *Pending) syncInventory() {
-	// The mutex keeps a concurrent call from applying an older copy of the file after a newer one.
+	// The mutex keeps a concurrent call from giving the inventory an older copy of the pending file
+	// after a newer one.
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stack.Inventory.Apply(inventory.DeposedStored{Instances: inventory.DeposedIn(p.stored())})
@@ -99,8 +101,8 @@ func (p *Pending) change(ctx context.Context, edit func(*state.Pending)) error {
 	p.mu.Unlock()
 	defer p.syncInventory()
 	err = file.Change(ctx, func(doc *state.Pending) {
-		// A command without a run ID adds no operations, so the file keeps the run ID of its last
-		// writer.
+		// A command without a run ID adds no operations, so the pending file keeps the run ID of
+		// its last writer.
 		if p.runID != "" {
 			for i, op := range doc.Operations {
 				if op.RunID == "" && doc.RunID != p.runID {
@@ -116,8 +118,8 @@ func (p *Pending) change(ctx context.Context, edit func(*state.Pending)) error {
 	return p.retryIfFailed(retried, err)
 }
 
-// retryIfFailed returns err, the result of writing instances to the pending file. If that write
-// failed, it queues them to be included in the next write.
+// retryIfFailed takes err, the result of writing replaced resources (instances) to the pending
+// file, and returns it unchanged. If that write failed, it queues the resources for the next write.
 func (p *Pending) retryIfFailed(instances []inventory.Instance, err error) error {
 	if err != nil {
 		p.mu.Lock()
@@ -150,7 +152,8 @@ func (p *Pending) UnansweredCreates() map[string]bool {
 	return ids
 }
 
-// Any reports whether this or an earlier run leaves anything pending.
+// Any reports whether this or an earlier run leaves any work for the next run to finish, such as an
+// operation whose outcome is unknown.
 func (p *Pending) Any() bool {
 	v := p.stack.Inventory
 	p.mu.Lock()
@@ -205,8 +208,8 @@ func (p *Pending) pruneDeposed(doc *state.Pending) {
 	v := p.stack.Inventory
 	doc.Leftovers = slices.DeleteFunc(doc.Leftovers, func(entry state.Leftover) bool {
 		row := entry.Row()
-		// A replaced resource that was put back into use keeps its entry until the saved state
-		// lists it, because nothing else records it.
+		// A replaced resource that was put back into use stays in the pending file until the saved
+		// state lists the resource. Until then, nothing else records it.
 		unsaved := v.InheritedRow(entry.LogicalID, row, time.Time{}) != nil && !inventory.InUse(p.stack.State.Written(), entry.LogicalID, row)
 		return entry.Malformed == "" && (v.InUse(entry.LogicalID, row) && !unsaved || v.IsDisposed(row))
 	})

@@ -35,8 +35,8 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 		running = s.Top().phase.halted
 		s.Report.OnFailure(s.Top().phase.halt)
 	}
-	// With atFailure, a failure cancels this context at once through its parent, without waiting
-	// for the goroutine below.
+	// With atFailure, a resource's failure cancels the parent context. The stop channel therefore
+	// closes at once, without waiting for the goroutine below.
 	running, end := context.WithCancel(running)
 	stopped, quit, draining := running.Done(), make(chan struct{}), s.Run.Env.Config.Window.Draining()
 	s.phase.stop.Store(&stopped)

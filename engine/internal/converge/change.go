@@ -24,7 +24,7 @@ type condition int
 const (
 	stable      condition = iota
 	stabilizing           // an earlier run ended before the resource became stable
-	repairable            // stabilizing, and of a type that an update can help to stabilize
+	repairable            // like stabilizing, but an update may help this type become stable
 	cascaded              // deleted along with another resource
 )
 
@@ -167,8 +167,9 @@ func (g *Template) perform(ctx context.Context, def step.Definition, cond condit
 		return g.failure(c, g.loop.repairer.Apply(ctx, step.UpdatePolicies{Definition: def, Row: row}))
 	}
 	if sources := def.Resolved.Sources; row != nil && row.Sources == nil && sources != nil {
-		// State has no digests of the expressions behind the masked properties yet. Store them, so that
-		// the next plan can tell whether those properties changed.
+		// State has no hashes yet of the template expressions that produce this resource's masked
+		// (secret) properties. Store the hashes, so that the next plan can tell whether those
+		// properties changed.
 		g.loop.stack.Commit(inventory.Amended{LogicalID: c.LogicalID, Edit: func(row *state.Resource) { row.Sources = sources }})
 	}
 	g.countUnchanged(1)
@@ -205,8 +206,8 @@ func (g *Template) replace(ctx context.Context, def step.Definition, old *state.
 		return g.report.Fail(c, old.PhysicalID, err)
 	}
 	if c.Action == plan.MayReplace {
-		// The plan did not know that the old resource would be deleted, so check now that no other
-		// state prefix manages this stack.
+		// Deleting a resource requires that no other state prefix manages this stack. Check that
+		// now, because the plan did not know that the old resource would be deleted.
 		if err := g.loop.stack.Registry.Check(ctx); err != nil {
 			g.report.Unaddressed(c.LogicalID, c.Type, old.PhysicalID, fmt.Sprintf("it requires replacement but was not replaced: %v", err), run.Remedy(err))
 			return nil
@@ -238,7 +239,8 @@ func (g *Template) sentRow(logicalID string) *state.Resource {
 	return staterow.Sent(g.loop.cloud.Router(), g.inv.Row(logicalID))
 }
 
-// resolve returns the properties to send for a resource that the plan left unchanged.
+// resolve evaluates the properties of a resource that the plan left unchanged, and returns them as
+// they would be sent to AWS.
 func (g *Template) resolve(ctx context.Context, logicalID string) (template.Resolved, error) {
 	resolved, err := g.plan.Scope.ResolvedProperties(ctx, logicalID)
 	if err != nil {

@@ -35,8 +35,8 @@ func (g *empty) Apply(context.Context) error {
 func (g *empty) Unwanted(ctx context.Context) iter.Seq2[Batch, error] {
 	l := g.loop
 	return func(yield func(Batch, error) bool) {
-		// This must precede the deletes, because the policy for a replaced resource may come from
-		// its replacement's state entry.
+		// Collect the replaced resources before anything is deleted, because the policy that
+		// decides whether to keep one may come from its replacement's state entry.
 		deposed, err := l.takeDeposed(ctx)
 		if err != nil {
 			yield(Batch{}, err)
@@ -56,8 +56,8 @@ func (g *empty) Unwanted(ctx context.Context) iter.Seq2[Batch, error] {
 
 func (g *empty) Finish(context.Context) error { return g.loop.stack.Ousted() }
 
-// partition splits the resources in state by whether any of the replaced resources in deposed
-// depends on them.
+// partition splits the resources in state into those that a replaced resource in deposed depends on
+// (used) and the rest (unused).
 func (g *empty) partition(deposed []inventory.Instance) (unused, used []Removal) {
 	l := g.loop
 	var ids, dependencies []string
@@ -68,8 +68,8 @@ func (g *empty) partition(deposed []inventory.Instance) (unused, used []Removal)
 		dependencies = run.AppendUnique(dependencies, in.Row.Dependencies...)
 	}
 	dependencies = l.inv.WithDependencies(dependencies)
-	// Removable also returns the resources to keep because a remaining logical ID manages them too.
-	// A destroy has none, because no logical ID remains.
+	// The ignored result lists the resources to keep because a remaining logical ID manages them
+	// too. It is empty in a destroy, because no logical ID remains.
 	current, _ := l.inv.Removable(l.cloud.Router(), inventory.CurrentsOf(ids, l.inv.Rows()))
 	for _, r := range removalsOf(current, currentPolicy{l, step.Destroy}) {
 		if slices.Contains(dependencies, r.LogicalID) {

@@ -38,7 +38,8 @@ func (g *Template) findRestorable(ctx context.Context, def step.Definition) (*st
 }
 
 // restore puts original, a replaced resource that was awaiting deletion, back in state in place of
-// displaced. It then updates original if it differs from the template.
+// displaced, the resource that state has now. It then updates original if it differs from the
+// template.
 func (g *Template) restore(ctx context.Context, def step.Definition, original, displaced *state.Resource) error {
 	decision, err := g.plan.RouteRestored(def.Change, original)
 	if err != nil {

@@ -32,7 +32,8 @@ type session struct {
 	inRun        []refgraph.Stack   // the run's top-level stacks in all accounts
 	purgeHistory bool               // delete the event history of destroyed stacks
 
-	// stacks and earlier cover all accounts of the run. They are nil if the command plans no
+	// stacks holds the selected stacks, and earlier holds each stack's state from before this run
+	// changed it. Both cover all accounts of the run, and are nil if the command plans no
 	// templates.
 	stacks  *app.Stacks
 	earlier *earlierStates
@@ -40,7 +41,8 @@ type session struct {
 	// cleanupOf is set if the session only performs the deletes that a deploy postponed because
 	// other stacks used the resources. It is the ETag of the state that the deploy saved.
 	cleanupOf state.ETag
-	// released lists the consumer stacks that the postponed deletes no longer wait for.
+	// A delete is postponed while other stacks use the resource. released lists the stacks that
+	// such deletes no longer wait for.
 	released []refgraph.Stack
 }
 
@@ -49,8 +51,8 @@ func newSession(r *run.Run) *session {
 	return &session{run: r, peers: ownership.NewPeers(nil, nil)}
 }
 
-// templateSessions returns the session of each selected stack, for a command that
-// plans templates.
+// templateSessions returns the session of each selected stack, for a command that works from the
+// app's templates rather than from state alone. The stacks of one account share a session.
 func templateSessions(stacks *app.Stacks, runID string, opt run.Options) map[*app.Target]*session {
 	sessions := map[*app.Target]*session{}
 	earlier := &earlierStates{records: map[refgraph.Stack]*state.Record{}}

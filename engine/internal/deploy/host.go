@@ -13,13 +13,14 @@ import (
 // The converge loop calls back into the deployer through these methods.
 var _ converge.Host = (*deployer)(nil)
 
-// HoldExports fails if the updated resources change an export that is in use.
+// HoldExports fails if the deploy's creates and updates have changed an export that another stack
+// uses.
 func (d *deployer) HoldExports(ctx context.Context) error {
 	return d.exports().checkResolved(ctx)
 }
 
-// CheckOutputs fails if strict-getatt is set and an output cannot be resolved. It runs before
-// anything is deleted.
+// CheckOutputs fails if the strict-getatt input is set and a stack output cannot be resolved. It
+// runs before anything is deleted.
 func (d *deployer) CheckOutputs(ctx context.Context) error {
 	if !d.job.session.run.Options.StrictGetAtt {
 		return nil

@@ -34,7 +34,8 @@ type RefactorOptions struct {
 	DryRun     bool
 	NoMacros   bool
 	LockWait   time.Duration
-	// Consent, if set, is asked before anything is moved.
+	// Consent, if set, is given the planned moves before anything is moved, and reports whether to
+	// proceed.
 	Consent func(preview *result.Run) bool
 }
 
@@ -96,8 +97,9 @@ func applyMoves(ctx context.Context, stacks *app.Stacks, opt DeployOptions, appr
 }
 
 // applySnapshot locks the stacks, checks that the planned moves are still valid, and writes them to
-// state. It then gives the approved plans the new ETags, so that the moves do not invalidate the
-// approval, even if another run wrote the same moves first.
+// state. An approved plan is bound to the ETag of its state file. applySnapshot gives those plans
+// the new ETags, so that the moves do not invalidate the approval, even if another run wrote the
+// same moves first.
 func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snapshot, opt DeployOptions, approved approvals) (err error) {
 	shared := newSession(run.New(a.Env, a.Store, "", run.Options{}))
 	ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
@@ -151,7 +153,8 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 	return nil
 }
 
-// moveTarget returns a stack that takes part in a move. It need not be in the app.
+// moveTarget returns the Target of a stack that resources move from or to. The stack need not be in
+// the app.
 func moveTarget(a *app.AccountStacks, name, region string) *app.Target {
 	for _, t := range slices.Concat(a.Targets, a.Unselected) {
 		if t.Name == name && t.Region == region {

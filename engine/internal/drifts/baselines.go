@@ -133,7 +133,8 @@ func (b *Baselines) readEarly(ctx context.Context, id string) {
 	defer cancel()
 	observed, err := readBaseline(ctx, b.client, id, row)
 	if err != nil && !run.Is[*cloud.NotReadableError](err) {
-		return // Backlog.Capture retries the read and reports errors
+		// [Backlog.Capture] reads this drift baseline again later, and reports any error.
+		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -13,12 +13,12 @@ import (
 type deposedInstance struct {
 	identity Instance
 
-	// The next three fields are versions of the same resource from different sources, and each may
+	// The next three fields describe the same resource according to different sources, and each may
 	// be nil. They are kept apart because their policy, timestamp and status can differ, and a
 	// decision about an earlier run must use the values that the earlier run left.
 	stored    *Instance // as pending.json lists it now
-	inherited *Instance // as an earlier run left it; nil once cleanup starts
-	replaced  *Instance // as this run replaced it; nil once cleanup starts
+	inherited *Instance // as an earlier run left it; nil once the cleanup phase starts
+	replaced  *Instance // as this run replaced it; nil once the cleanup phase starts
 
 	// disposed means that the resource's entry in pending.json is obsolete and is to be removed.
 	disposed bool
@@ -124,8 +124,8 @@ func (v *Inventory) Inherited() []Instance {
 }
 
 // InheritedRow looks for row's resource among those that earlier runs left for this run to delete,
-// and returns the state entry saved with it. It returns nil if the resource is not there, or was
-// marked for deletion before since.
+// and returns the state entry saved with it. It returns nil if the resource is not among them, or
+// was marked for deletion before the given time.
 func (v *Inventory) InheritedRow(logicalID string, row *state.Resource, since time.Time) *state.Resource {
 	d, found := findDeposed(v, row, func(d *deposedInstance) bool {
 		return d.inherited != nil && !d.freed && d.inherited.is(logicalID, row) && d.inherited.Since.UnixMilli() >= since.UnixMilli()
@@ -136,9 +136,9 @@ func (v *Inventory) InheritedRow(logicalID string, row *state.Resource, since ti
 	return d.inherited.Row
 }
 
-// Replaced turns the journal entry Op into a replacement of the resource Old. Unless Old was
-// already deleted (see [DeletedFirst]), it now awaits deletion. Policy is the UpdateReplacePolicy
-// that applies to Old.
+// Replaced records that the resource Old was replaced, and marks Op, an entry in the rollback
+// journal, as that replacement. Unless Old was already deleted (see [DeletedFirst]), it now awaits
+// deletion. Policy is the UpdateReplacePolicy that applies to Old.
 type Replaced struct {
 	Op     *state.Operation
 	Old    *state.Resource
@@ -178,8 +178,8 @@ func (t Restored) apply(v *Inventory) {
 	v.deposed.entry(displaced).replaced = &displaced
 	v.current.set(t.LogicalID, t.Row)
 	r := v.resource(t.LogicalID)
-	// Discard the unmasked secrets and the pending wait, which belong to the resource that has just
-	// left state.
+	// Discard this logical ID's plaintext secrets and its pending wait for stabilization. Both
+	// belong to the resource that has just left state, not to the restored one.
 	r.plaintext, r.pending.stabilizing = nil, nil
 	record := state.NewRecord("", "")
 	record.Set(t.LogicalID, t.Row)
@@ -225,8 +225,8 @@ func (t Disposed) apply(v *Inventory) {
 	}
 }
 
-// IsDisposed reports whether a resource no longer needs to be deleted, although pending.json has
-// yet to be updated.
+// IsDisposed reports whether a replaced or abandoned resource no longer needs to be deleted,
+// although pending.json has yet to be updated.
 func (v *Inventory) IsDisposed(row *state.Resource) bool {
 	_, disposed := findDeposed(v, row, func(d *deposedInstance) bool { return d.disposed })
 	return disposed

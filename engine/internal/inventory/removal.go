@@ -41,7 +41,8 @@ func (v *Inventory) Removable(router *provider.Router, unwanted []Instance) (rem
 				by = v.Heir(router, in.LogicalID, in.Row, leaving)
 			}
 		case !in.Inherited && staterow.SameInstance(current, in.Row) && !restype.IsCustom(current.ResourceType):
-			// The create of the replacement returned the old resource instead of a new one.
+			// The create call for the replacement returned the old resource instead of a new one,
+			// so the old resource must not be deleted.
 			by = in.LogicalID
 		default:
 			by = v.Heir(router, in.LogicalID, in.Row, nil)
@@ -56,8 +57,8 @@ func (v *Inventory) Removable(router *provider.Router, unwanted []Instance) (rem
 }
 
 // Partition splits the replaced resources that await deletion into two groups. The free group can
-// be deleted independently. The tied group must be deleted in one dependency order with the removed
-// resources. A resource is tied if a chain of dependencies in either direction links it to a
+// be deleted independently. The tied group must be deleted together with the removed resources, in
+// dependency order. A resource is tied if a chain of dependencies in either direction links it to a
 // removed resource, or if it may contain a resource that was created but never saved to state, as a
 // VPC contains a subnet.
 func Partition(deposed, removed []Instance, unconfirmedTypes []string) (free, tied []Instance) {

@@ -32,7 +32,8 @@ func (d *Deletions) parse(raw json.RawMessage) error {
 	return nil
 }
 
-// Deletions returns the entries that apply in an account and region.
+// Deletions returns the entries of the mapping file's "delete" lists that apply in an account and
+// region.
 func (f File) Deletions(account, region string) (all Deletions) {
 	for _, env := range f.Environments {
 		if env.applies(account, region) {
@@ -42,7 +43,7 @@ func (f File) Deletions(account, region string) (all Deletions) {
 	return all
 }
 
-// Contains reports whether an entry matches the location.
+// Contains reports whether an entry of the mapping file's "delete" list matches the resource at l.
 func (d Deletions) Contains(l plan.Location) bool {
 	// A nested stack is named Parent~Child. Turn ~ into a path separator, so that a wildcard does
 	// not match nested stacks.

@@ -6,7 +6,8 @@ import "slices"
 // choices. A regular expression would be too slow: a reference can have hundreds of values.
 type pattern []*choice
 
-// A choice is a set of strings. nil stands for every string.
+// A choice is the set of strings that one part of a [pattern] can match. A nil *choice matches
+// every string.
 type choice struct {
 	texts   map[string]bool
 	lengths []int

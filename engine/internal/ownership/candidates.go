@@ -48,7 +48,8 @@ func (e *UnprovenError) Error() string {
 // HistoryName returns the name under which the deployment history stores this error.
 func (e *UnprovenError) HistoryName() string { return "*engine.doubtError" }
 
-// Only returns the ID of the only candidate, or "" if there are several or it is secret.
+// Only returns the physical ID of the one resource that the create may have produced. It returns ""
+// if there are several such resources or the ID is secret.
 func (e *UnprovenError) Only() string {
 	if len(e.candidates) > 1 || e.candidates[0].Secret {
 		return ""
@@ -166,10 +167,10 @@ func (f *Finder) chooseCandidate(ctx context.Context, driver *provider.Driver, r
 	return c.PhysicalID, nil
 }
 
-// SuspendListing blocks searches that list the resources of a type until done is called. Such a
-// search could mistake a resource that this run has created, but not yet recorded, for the result
-// of an earlier create. Types whose creates are safe to resend are exempt. done may be called
-// repeatedly.
+// SuspendListing blocks, until done is called, any search that lists a type's resources to find the
+// result of an earlier create. Such a search could wrongly pick a resource that this run has
+// created but not yet recorded. Types whose creates are safe to resend are exempt. done may be
+// called repeatedly.
 func (f *Finder) SuspendListing(typ string) (done func()) {
 	if driver := f.cloud.Router().Driver(typ); driver == nil || driver.Resource().Candidates == nil || restype.ResendReason(typ) != "" {
 		return func() {}

@@ -37,13 +37,15 @@ type Attempt struct {
 	Key   string // the key of Entry in the create-token ledger
 	Entry state.Entry
 
-	// Operation is the pending operation, or nil. If it is set, Request and Ended are required.
+	// Operation is the create's entry in pending.json, or nil. If it is set, Request and Ended are
+	// required.
 	Operation *state.OpenOperation
 	Request   *provider.Request // the create request, rebuilt from Operation
 	Ended     time.Time         // the latest time at which the request may have been sent
 }
 
-// Named reports whether the result of a pending create is looked up by its name.
+// Named reports whether the resource that an unfinished create may have produced is looked up by
+// its physical name.
 func (a Attempt) Named(driver *provider.Driver) bool {
 	return a.Entry.ByName() || driver.Resource().Lookup != nil && a.Operation.Name != ""
 }
@@ -78,13 +80,15 @@ type Verdict struct {
 	Proof      Proof  // set if Status is Ours
 
 	// Candidate is the ID of a resource that has the create's name or identifying properties, but
-	// is not proven to be its result. The stack may delete it only when also deleting the parent
-	// resource that those properties refer to.
+	// is not proven to come from that create. The stack may delete the resource only when also
+	// deleting the parent resource that those properties refer to.
 	Candidate string
 
-	// The remaining fields are set only if Attempt.Operation is nil.
+	// The remaining fields are set only for a create that is known from the create-token ledger
+	// alone ([Attempt.Operation] is nil).
 
-	// Row is a state entry for PhysicalID or Candidate, with the properties that are known.
+	// Row is a state entry for the resource that PhysicalID or Candidate identifies, with the
+	// properties that are known.
 	Row *state.Resource
 	// Exact means that Row has the properties that were sent, from the create-token ledger, instead
 	// of those in the current template.
@@ -138,8 +142,9 @@ func (f *Finder) findPendingByName(ctx context.Context, driver *provider.Driver,
 	case proof == "":
 		return Verdict{Status: Foreign}, nil
 	case proof == state.ProvedByIntent && (op.NameOrigin == "declared" || lacksTag(driver, held)) && authorship.Doubt(create, held) != "":
-		// The only evidence is the entry in the create-token ledger. That is too weak, because a
-		// resource reported as the stack's may be deleted.
+		// The only evidence that the stack owns this resource is the entry in the create-token
+		// ledger. That is too weak, because the caller may delete a resource that is reported as
+		// the stack's.
 		return Verdict{}, unproven(held.PhysicalID)
 	}
 	return verdictOf(held.PhysicalID, ByName, nil)

@@ -25,7 +25,8 @@ type Names struct {
 	cloud   *cloud.Client
 	desired *currentPlan
 
-	// checks needs no lock, because it is assigned only while no lookup or step is running.
+	// The checks field needs no lock, because it is assigned only while no name lookup or resource
+	// operation is running.
 	checks nameChecks
 
 	mu       sync.Mutex
@@ -61,8 +62,8 @@ func (n *Names) Current(logicalID string, row *state.Resource) plan.Name {
 // New returns the name under which this deploy creates a resource.
 func (n *Names) New(logicalID, typ string, properties *value.Object) plan.Name {
 	var suffix naming.Suffix
-	// Tracking is false once the plan has been discarded because state changed before the stack was
-	// locked. The name suffixes chosen for that plan must not be used.
+	// If state changed before the stack was locked, the plan is discarded and Tracking becomes
+	// false. The name suffixes chosen for that plan must then not be used.
 	if n.stack.Ledger.Tracking() {
 		n.mu.Lock()
 		suffix = n.suffixes[logicalID]
@@ -71,7 +72,8 @@ func (n *Names) New(logicalID, typ string, properties *value.Object) plan.Name {
 	return n.Namer(logicalID, typ, properties).Name(suffix)
 }
 
-// Planned returns the name of a planned create, or "" if it is unresolved or secret.
+// Planned returns the physical name that a planned create will request, or "" if that name is
+// unresolved or secret.
 func (n *Names) Planned(c *plan.Change) string {
 	name := n.New(c.LogicalID, c.Type, c.Desired)
 	if name.Value == "" || plan.Unresolved(c.Desired.Value(name.Property)) {
@@ -124,8 +126,8 @@ func (n *Names) MayCollide(req *provider.Request, logicalID string, row *state.R
 		return true
 	case restype.UniqueKeys(n.cloud.Router(), req.Type) != nil:
 		return n.Collides(req, row) || staterow.HasMasks(row)
-	// Compare the unique values but not the parent within which they must be unique, because the
-	// same parent can be written as a name or as an ARN.
+	// Compare the unique values, such as a listener's port, but not the parent within which they
+	// must be unique. The same parent can be written as a name or as an ARN.
 	case declared && req.Name == "":
 		return key.Shared(req.Properties, row.Sent()) || staterow.HasSecret(key.Values(row.Sent()))
 	case req.Name == "" || n.stack.Run.Env.PublicName(name) == "":
@@ -155,8 +157,8 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 	}
 	if to := n.stack.Inventory.MovedTo(c.LogicalID); to != "" {
 		// A resource that was moved away from this logical ID keeps its generated name, whose
-		// suffix is unknown here. To avoid that name, derive a different sequence of suffixes from
-		// the move's destination.
+		// suffix is unknown here. To avoid that name, derive a different sequence of name suffixes
+		// from the move's destination.
 		start = r.Next(naming.Suffix(to))
 	}
 	var taken []string
@@ -164,8 +166,8 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 		name := n.Current(c.LogicalID, old).Value
 		if suffix, ok := r.SuffixIn(name); ok && r.Name(suffix).Value == name {
 			if c.Action == plan.NoChange || n.stack.Target.MayDeleteFirst(n.cloud.Router(), c) {
-				// Keep the current name. If a new resource is created at all, the old one is
-				// deleted first.
+				// Keep the current name. It cannot collide, because if a new resource is created at
+				// all, the old one is deleted first.
 				return suffix
 			}
 			start, taken = suffix, []string{name}
@@ -185,8 +187,8 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 			continue
 		}
 		if suffix, ok := r.SuffixIn(kept.PhysicalID); ok && taken == nil && n.checkable(c) {
-			// Reuse the retained resource's name, so that the create adopts the resource once the
-			// name lookup has verified its ownership.
+			// Reuse the retained resource's name, so that the create adopts that resource once a
+			// lookup by name has verified that it belongs to the stack.
 			return suffix
 		}
 		taken = append(taken, kept.PhysicalID)
@@ -203,8 +205,8 @@ func (n *Names) TakesBack(c *plan.Change, retained []state.Kept) bool {
 	})
 }
 
-// ChooseAgain chooses a change's generated name again, for use when the resource that it replaces
-// entered state only after planning.
+// ChooseAgain chooses the generated physical name for c again. Call it if the resource that c
+// replaces entered state only after planning.
 func (n *Names) ChooseAgain(ctx context.Context, c *plan.Change) {
 	r := n.Namer(c.LogicalID, c.Type, c.Desired)
 	if name := r.Name(""); !name.Generated || name.Shared {

@@ -38,8 +38,8 @@ func (p *Prover) NoteRetained(logicalID string, row *state.Resource) {
 	driver := p.Cloud.Router().Driver(row.ResourceType)
 	generated := !p.Names.Declared(logicalID, row) && !p.Names.Current(logicalID, row).Shared
 	byToken := driver == nil || driver.Resource().Lookup == nil
-	// A data store that no create can adopt again goes on the stack's list of retained resources
-	// too, so that a later plan can tell the user about it.
+	// If no later create can adopt a data store, it still goes on the stack's list of retained
+	// resources, so that a later plan can tell the user about it.
 	store := byToken && plan.RemovalNeedsConsent(row.ResourceType)
 	_, onForeignHost := p.foreignHost(row.ResourceType, row.Properties)
 	p.Stack.Inventory.Apply(inventory.Released{

@@ -58,8 +58,9 @@ func parameterList(names []string) string {
 	return "parameter " + strings.Join(names, "")
 }
 
-// omissions maps parameters of a stack to the omitted NoEcho parameters of the
-// top-level stack that they derive from.
+// omissions tracks the NoEcho parameters of the top-level stack that this run was not given. Each
+// key is a parameter of one stack, which may be nested, and its value lists the omitted parameters
+// that it derives from.
 type omissions map[string][]string
 
 func omittedSecrets(t *app.Target) omissions {
@@ -82,8 +83,8 @@ func (o omissions) sourcesOf(parameters []string) (names []string) {
 	return names
 }
 
-// deployed returns the omitted parameters that may have had a value other than their Default when
-// record was written.
+// deployed returns the omitted NoEcho parameters that may have had a value other than their Default
+// in the deploy that saved record, the stack's state.
 func (o omissions) deployed(d *app.Desired, record *state.Record) omissions {
 	if record == nil || len(o) == 0 {
 		return nil
@@ -106,7 +107,7 @@ func (o omissions) deployed(d *app.Desired, record *state.Record) omissions {
 	return deployed
 }
 
-// check returns an error if c depends on an omitted NoEcho parameter.
+// check returns an error if c depends on a NoEcho parameter that this run was not given.
 func (o omissions) check(scope *template.Scope, c *plan.Change) *NotGivenError {
 	if len(o) == 0 {
 		return nil
@@ -137,7 +138,8 @@ func resourceParameters(scope *template.Scope, r *template.Resource) []string {
 	return append(scope.Parameters(r.Properties), scope.ConditionParameters(r.Condition)...)
 }
 
-// changeParameters returns the parameters that determine the effect of a change.
+// changeParameters returns the names of the template parameters whose values determine the effect
+// of c.
 func changeParameters(scope *template.Scope, c *plan.Change) (parameters []string) {
 	r := scope.Template().Resource(c.LogicalID)
 	switch {

@@ -17,9 +17,9 @@ import (
 // objects in the state bucket.
 func (pl *Planner) AssumeRetained(present bool) { pl.hasRetained = present }
 
-// mayHaveRetained reports whether the stack may have a list of retained resources, so that no
-// request is sent for a list that does not exist. A nested stack that is planned along with its
-// parent is assumed to have one if the parent was ever deployed.
+// mayHaveRetained reports whether the stack may have a list of retained resources (retained.json).
+// It avoids an S3 request for a list that does not exist. A nested stack that is planned along with
+// its parent is assumed to have such a list if the parent was ever deployed.
 func (pl *Planner) mayHaveRetained() bool {
 	if pl.stack.Lock.Taken() {
 		return pl.stack.Presence().Retained
@@ -68,7 +68,8 @@ func (p *Plan) warnOfRetainedStores(c *plan.Change, retained []state.Kept) {
 	}
 	latest := ids[len(ids)-1]
 	p.lastRetained[c.LogicalID] = latest
-	// Rebuild the refusal, so that its advice mentions the retained store that was just found.
+	// The plan has already refused this replacement. Build that error again, so that its advice
+	// mentions the retained data store that was just found.
 	if run.Is[*ReplacementError](p.refusals[c.LogicalID]) && c.Needs == plan.ConsentToReplace {
 		p.checkPlannedReplacement(c, p.compared.Row(c.LogicalID))
 	}

@@ -34,15 +34,15 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 	pending = cmp.Or(pending, &state.Pending{})
 	for _, op := range pending.Operations {
 		if c := p.Plan.Change(op.LogicalID); c != nil && op.ChangeType == state.OpUpdate && restype.IsCustom(op.ResourceType) {
-			// An update of a custom resource counts too, because its handler may have created a new
-			// physical resource.
+			// Treat an unfinished update of a custom resource like an unfinished create, because
+			// the handler may have created a new physical resource.
 			c.Pending = "unconfirmed update" + resultMayBeDeleted
 		}
 	}
 	for _, in := range p.stack.Inventory.Inherited() {
-		// An earlier run replaced this resource, and the plan may put it back into use. But if a
-		// pending delete removes its replacement, the deploy plans a create instead, so this
-		// resource may be deleted after all.
+		// An earlier run replaced this resource, and the plan may put it back into use. But if an
+		// earlier run's unfinished delete removes the replacement, the deploy plans a create
+		// instead, so this resource may be deleted after all.
 		deleting := slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool {
 			return op.ChangeType == state.OpDelete && op.LogicalID == in.LogicalID && op.PhysicalID != in.PhysicalID
 		})
@@ -63,8 +63,8 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 		}
 		v := step.DecideLeaving(p.stack, in)
 		cleanup := p.addCleanup(in, v, "only if an earlier run created it")
-		// Mark the delete as needing confirmation, but do not refuse the plan, because the resource
-		// may not exist.
+		// Mark the delete as needing the user's confirmation, but do not refuse the plan, because
+		// the resource may not exist.
 		if v.Action() == inventory.Refuse && (c == nil || c.Gone()) {
 			cleanup.Needs = v.Lacks
 		}

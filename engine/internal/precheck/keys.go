@@ -24,15 +24,16 @@ func (r *resource) newKey() (probe.Key, bool) {
 	if !ok || planner.Unknown(key.Values(r.new)) {
 		return key, false
 	}
-	// A replacement that is created before the old resource is deleted conflicts with it if the
-	// unique value is unchanged. Names are excluded, because the planner checks replacements that
-	// keep their name.
+	// If a replacement is created before the old resource is deleted and keeps the same unique
+	// value, the two resources conflict. Names are excluded, because the planner checks
+	// replacements that keep their name.
 	conflictsWithOld := r.created() && !key.IsName && !key.Adopts && !r.plan.Stack().Target.MayDeleteFirst(r.cloud.Router(), r.Change)
 	return key, conflictsWithOld || r.OldType() != r.Type || !plan.Equal(nil, key.Values(r.old), key.Values(r.new))
 }
 
-// mayRefuse reports whether a unique value must be looked up in AWS even without Options.Predict,
-// because a conflict could make a deploy refuse the change or warn of it.
+// mayRefuse reports whether a deploy could refuse r's change, or warn of it, if an existing
+// resource already has the unique value that r needs, such as a name. The value must then be looked
+// up in AWS even without Options.Predict.
 func (s *pass) mayRefuse(r *resource, key probe.Key) bool {
 	if key.Adopts {
 		return s.features.RejectAdoption && !r.plan.Prover().KnownFree(r.Change, r.new)

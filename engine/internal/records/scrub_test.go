@@ -15,7 +15,7 @@ func TestScrubReplacesSecretsInPropertiesAndKeepsOtherValues(t *testing.T) {
 	const one, two = "{{resolve:secretsmanager:one}}", "{{resolve:secretsmanager:two}}"
 	for _, tt := range []struct {
 		name, recorded string
-		clear, stored  string // the resolved template
+		clear, stored  string // the resolved template, with and without plaintext secrets
 		written        string // the unresolved template
 		want           string
 		found, names   []string

@@ -39,8 +39,8 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 		return changed, nil
 	}
 	purge := func(ctx context.Context) {
-		// An earlier failure to read old versions no longer matters, because they are deleted
-		// whether or not they are readable.
+		// An earlier failure to read old S3 object versions no longer matters, because they are
+		// deleted whether or not they are readable.
 		versionsErr = nil
 		if err := s.stack.PurgeVersions(ctx, s.responses); err != nil {
 			versionsErr = fmt.Errorf("earlier versions that contain a secret remain in the bucket: %w", err)

@@ -22,8 +22,8 @@ import (
 // role's policies or disabled a distribution. Package step records this in state, in the Stripped
 // field of the resource and the Off field of its attachments. This file repairs such resources.
 
-// Damaged returns the resources that lost settings or attachments to a delete, except those that
-// the plan deletes. changes may be nil.
+// Damaged returns the resources from which a delete has removed settings or attachments, such as a
+// role's policies. It omits resources that the plan deletes. changes may be nil.
 func Damaged(p *ownership.Prover, changes *plan.Plan) (logicalIDs []string) {
 	v := p.Stack.Inventory
 	deleted := func(id string) bool { return changes != nil && deletes(changes.Change(id)) }
@@ -93,8 +93,9 @@ func (r *Repairer) restoreStripped(ctx context.Context, logicalID string, row *s
 	if stripped := staterow.DetachedOnDelete(r.router, row); exists && slices.ContainsFunc(stripped, row.Properties.Has) {
 		req, decision, err := r.storedRequest(ctx, logicalID, attached, stripped)
 		if errors.Is(err, run.ErrNoEcho) && !r.rollingBack() {
-			// State never stores NoEcho values, so no later run can repair the resource either. Clear
-			// the flags, so that the problem is reported only once.
+			// The repair needs a NoEcho value, which state never stores, so no later run can repair
+			// the resource either. Clear the flags that mark it as damaged, so that the problem is
+			// reported only once.
 			r.stack.Commit(unmark)
 			return &run.RemedyError{Next: "run drift to see the differences and fix them manually, or deploy with recreate: " + logicalID, Err: err}
 		} else if err != nil {

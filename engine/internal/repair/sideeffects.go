@@ -58,11 +58,11 @@ func (e sideEffects) WithholdDelete(ctx context.Context, logicalID string, row *
 
 func (e sideEffects) NarrowDelete(ctx context.Context, logicalID string, row *state.Resource) (*state.Resource, error) {
 	switch attached, exists, err := e.r.attachedPart(ctx, logicalID, row); {
-	case !exists: // it was deleted along with the resource that it was attached to
+	case !exists: // the resource was deleted along with the one that it was attached to
 		return nil, err
 	case e.r.stack.Top().Inventory.Emptying():
-		// There is no need to protect inline declarations of this resource, because a destroy deletes
-		// those too.
+		// spareInline keeps a resource, such as a policy, on the targets that now declare it
+		// inline. A destroy skips that, because it deletes those targets too.
 		return attached, nil
 	default:
 		return e.r.spareInline(ctx, logicalID, attached)

@@ -15,8 +15,8 @@ import (
 )
 
 // plan returns the changes that the rollback will make to the stack and its nested stacks, or an
-// error if the rollback is not safe. For a nested stack, outside lists the resources outside it
-// that have unfinished updates and may use its outputs.
+// error if the rollback is not safe. For a nested stack, outside lists the resources of other
+// stacks that have unfinished updates and may use the nested stack's outputs.
 func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.Journal, in scope, outside []user) (*plan.Plan, error) {
 	p := &plan.Plan{Stack: s.stack.Target.Name, Region: s.stack.Target.Region}
 	var nested []string

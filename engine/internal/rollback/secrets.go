@@ -16,8 +16,8 @@ import (
 
 // noteSecretHolder records that a resource could not be rolled back because its old properties
 // include a secret that state does not store. local means that its new secret may come from a
-// resource in this stack. Parent stacks are always told, because the secret may have been passed in
-// as a parameter.
+// resource in this stack. Each parent stack always records the same for its nested stack resource,
+// because the secret may have been passed in as a parameter.
 func (s *Stack) noteSecretHolder(logicalID string, local bool) {
 	if s.parent != nil {
 		s.parent.noteSecretHolder(s.stack.Target.ParentLogicalID, true)
@@ -35,8 +35,9 @@ func (s *Stack) holdersOfSecrets() []string {
 	return slices.Clone(s.secretHolders)
 }
 
-// neededForSecret returns a run.SkipError if a resource must stay because it produced a secret that
-// an unrestored resource holds, or because the producer depends on it.
+// neededForSecret returns a run.SkipError if the rollback must keep a resource because of a secret.
+// If a resource that could not be rolled back holds a secret, then the secret's producer, such as
+// an access key, must stay, and so must the producer's dependencies.
 func (s *Stack) neededForSecret(logicalID string) error {
 	row := func(id string) *state.Resource { return cmp.Or(s.inv.Row(id), &state.Resource{}) }
 	for _, holder := range s.holdersOfSecrets() {

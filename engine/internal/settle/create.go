@@ -21,8 +21,8 @@ import (
 type createResult struct {
 	created provider.Created
 	proof   ownership.Proof // the evidence that the create produced this resource, or ""
-	// unknown says why the result cannot be determined. The created field may then hold an unproven
-	// match.
+	// unknown says why the create's result cannot be determined. The created field may then hold a
+	// resource that matches the create but is not proven to come from it.
 	unknown string
 
 	// The remaining fields describe a create that produced no usable resource.
@@ -47,11 +47,13 @@ func (r *resolver) resolveCreate(ctx context.Context, op state.OpenOperation, ro
 	}
 	switch id := res.created.PhysicalID; {
 	case res.unknown != "" && row == nil && r.repairer.SlotHolder(op.ResourceType, op.Properties, nil) != "":
-		// The outcome does not matter, because a new create or the cleanup phase overwrites
-		// anything that this create wrote. Its entry stays in the create-token ledger until then.
+		// The create writes a setting, such as a bucket's policy, that this stack already manages.
+		// Its outcome does not matter, because a new create or the cleanup phase overwrites
+		// anything that it wrote. Its entry stays in the create-token ledger until then.
 		return obsolete(op, "its target belongs to this stack and will be overwritten"), nil
 	case res.unknown != "" && r.mode == Cancel && r.destroyedWithParent(staterow.New(op.ResourceType, "", op.Properties)):
-		// The create-token ledger entry stays until the parent resource is deleted.
+		// The create's outcome does not matter, because this destroy deletes the parent resource.
+		// The create's entry stays in the create-token ledger until then.
 		return obsolete(op, "if it was created, it will be deleted with its parent resource"), nil
 	case res.unknown != "":
 		o := r.unresolved(op, res.unknown)
@@ -103,7 +105,8 @@ func (r *resolver) cloudFormationResult(ctx context.Context, op state.OpenOperat
 		return createResult{}, err
 	case err != nil:
 		return createResult{unknown: "the lookup failed: " + err.Error()}, nil
-	// Keep the token in the create-token ledger, in case the request reaches AWS late.
+	// No CloudFormation stack was found for the create. Keep its token in the create-token ledger,
+	// in case the request reaches AWS late.
 	case found.PhysicalID == "":
 		return createResult{text: nothingCreated, resend: true}, nil
 	case found.Failure != nil:
@@ -118,7 +121,8 @@ func failedCreate(cause error, remnant string) createResult {
 	return createResult{text: "its create failed: " + cause.Error(), failed: true, remnant: remnant}
 }
 
-// stillWanted reports whether the command deploys a template that has the resource.
+// stillWanted reports whether the command deploys a template that still declares the resource of
+// the pending operation op.
 func (r *resolver) stillWanted(op state.OpenOperation) bool {
 	t := r.stack.Target.Template
 	if t == nil || r.mode == Cancel {
@@ -128,7 +132,8 @@ func (r *resolver) stillWanted(op state.OpenOperation) bool {
 	return declared != nil && declared.Type == op.ResourceType
 }
 
-// fullyStored reports whether an operation can be sent again exactly as it was.
+// fullyStored reports whether a pending operation was stored with all of its properties and no
+// masked secret, so that it can be sent again exactly as it was.
 func fullyStored(op state.OpenOperation) bool {
 	return !op.PropertiesOmitted && !staterow.Masked(op.Properties)
 }
@@ -150,7 +155,8 @@ func untilVisible(a ownership.Attempt) time.Duration {
 	return restype.LateArrival - time.Since(a.Ended)
 }
 
-// destroyedWithParent reports whether a resource is part of one that a destroy deletes.
+// destroyedWithParent reports whether part will be deleted along with a parent resource that the
+// destroy deletes.
 func (r *resolver) destroyedWithParent(part *state.Resource) bool {
 	if !restype.IsPart(part.ResourceType) {
 		return false
@@ -168,8 +174,8 @@ func superseded(op state.OpenOperation, physicalID string) outcome {
 	return o
 }
 
-// adopt returns the outcome that puts the result of a pending create in state. old is the state
-// entry that it replaces, or nil.
+// adopt returns the outcome that puts the resource from a pending create in state. old is the state
+// entry that this resource replaces, or nil.
 func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Resource) outcome {
 	row := &state.Resource{
 		PhysicalID: res.created.PhysicalID, ResourceType: op.ResourceType, ProvisionedBy: op.ProvisionedBy,
@@ -197,8 +203,9 @@ func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Re
 		o.plaintext = &res.created
 	}
 	edits := []inventory.Transition{inventory.Recorded{LogicalID: op.LogicalID, Row: row}}
-	// A resource with a declared name is not marked as proven, because anyone can use that name.
-	// Only its ownership tag can show that it belongs to the stack.
+	// If the template declares the resource's name, do not record the stack's ownership as proven,
+	// because anyone can use that name. Only the ownership tag can show that such a resource
+	// belongs to the stack.
 	if !r.prover.Names.Declared(op.LogicalID, row) {
 		edits = append(edits, inventory.Proven{LogicalID: op.LogicalID, PhysicalID: row.PhysicalID})
 	}
@@ -208,7 +215,8 @@ func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Re
 		if old.ResourceType != op.ResourceType {
 			o.completed.PreviousType = old.ResourceType
 		}
-		// Track the old resource even if its policy retains it, so that it can still be restored.
+		// Record the old resource as replaced even if its UpdateReplacePolicy retains it, so that
+		// it can still be put back in state.
 		o.deposed = new(inventory.Depose(op.LogicalID, old, op.UpdateReplacePolicy))
 	}
 	return o

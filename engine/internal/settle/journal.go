@@ -11,8 +11,8 @@ import (
 )
 
 // amendJournal updates the rollback journal with the outcomes of pending operations. It returns the
-// outcomes of deletes that were part of a rollback, which it recognizes because the same run had
-// created the resource.
+// outcomes of deletes that were part of a rollback. A delete counts as such if the run that sent it
+// had also created the resource.
 func (w recorder) amendJournal(ctx context.Context, outcomes []outcome) (rollbackDeletes []outcome, _ error) {
 	if !w.stack.Presence().Journal {
 		return nil, nil

@@ -32,8 +32,8 @@ const (
 // A Cause is the reason why a step is applied.
 type Cause = checkpoint.Cause
 
-// A Role says where the resource of a [Delete] is recorded, and thus where a successful delete
-// removes it from.
+// A Role says where the resource that a [Delete] targets is recorded, such as in state. A
+// successful delete removes that record.
 type Role int
 
 const (
@@ -49,7 +49,7 @@ type Delete struct {
 	Instance  Role
 	LogicalID string
 	Row       *state.Resource
-	Verdict   inventory.Verdict // must permit the deletion of this resource
+	Verdict   inventory.Verdict // the decision that must permit deleting this resource
 }
 
 func (s Delete) apply(ctx context.Context, x *Executor, effects SideEffects) Outcome {
@@ -282,8 +282,9 @@ func (x *Executor) trackPartialDelete(op state.OpenOperation, hadEffect bool, er
 	current := row.Is(staterow.SubjectOf(op))
 	switch {
 	case err == nil:
-		// Keep the pending operation if this delete was of a replaced resource, and the resource in
-		// state has its own delete with an unknown outcome.
+		// A successful delete clears its logical ID's pending operation. The exception is if it
+		// deleted an old, replaced resource while a delete of the current resource still has an
+		// unknown outcome.
 		if row == nil || row.DeleteSent == 0 || current {
 			x.inventory.Apply(inventory.PartialResolved{LogicalID: op.LogicalID})
 		}

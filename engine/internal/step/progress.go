@@ -105,5 +105,6 @@ func (x *Executor) failed(op *state.Operation, err error) {
 	}
 }
 
-// abandoned reports whether err arose only because the run is ending.
+// abandoned reports whether err arose only because the run is ending, for example after a
+// cancellation.
 func (x *Executor) abandoned(err error) bool { return x.env.Ending(err) != err }

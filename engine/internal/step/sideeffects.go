@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// SideEffects is the work on other resources that must happen in the middle of a step.
-// Package repair implements it.
+// SideEffects is the work on other resources that must happen in the middle of one resource's
+// create, update or delete. Package repair implements it.
 type SideEffects interface {
 	// DeleteFirst deletes the resource being replaced, because its replacement needs the same name.
 	DeleteFirst(ctx context.Context, c *plan.Change, old *state.Resource) error
@@ -21,7 +21,8 @@ type SideEffects interface {
 	// that another resource still declares, such as the same policy on the same role.
 	BeforeUpdate(ctx context.Context, req *provider.Request, row *state.Resource) error
 	BeforeRevert(ctx context.Context, req *provider.Request, leaving map[string]*state.Resource) error
-	// AfterUpdate is the last part of an update. If it fails, the update counts as partly applied.
+	// AfterUpdate is called as the last part of a resource's update. If it fails, the update counts
+	// as partly applied.
 	AfterUpdate(ctx context.Context, req *provider.Request) error
 
 	// WithholdDelete returns a reason to remove a resource from state without deleting it, or "".
@@ -33,7 +34,7 @@ type SideEffects interface {
 	// deployment of an API stage, or nil. See [provider.Request.Heir].
 	Heir(ctx context.Context, row *state.Resource) (*provider.Request, error)
 	// BeforeDelete is called just before the provider's Delete. done is called afterwards, with
-	// true if the delete may have removed the resource's attachments.
+	// true if the delete may have removed the resource's attachments, such as a role's policies.
 	BeforeDelete(ctx context.Context, row *state.Resource) (done func(detached bool), err error)
 }
 

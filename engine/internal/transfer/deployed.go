@@ -60,7 +60,8 @@ func (i *importer) output(ctx context.Context, name string) (v any, exportName s
 	return v, exportName, exported, err
 }
 
-// requestAllOf sets up the importer to import all resources of the CloudFormation stack live.
+// requestAllOf sets up the importer to import all resources of live, a deployed CloudFormation
+// stack.
 func (i *importer) requestAllOf(m *migration, live *cloudformation.Live) {
 	i.migration, i.live, i.all, i.requested = m, live, true, map[string]string{}
 	for _, r := range live.Resources {
@@ -70,8 +71,9 @@ func (i *importer) requestAllOf(m *migration, live *cloudformation.Live) {
 	}
 }
 
-// useDeployedTemplate replaces the app's template and parameters with CloudFormation's, so that
-// state describes what is deployed and the next diff shows the app's undeployed changes.
+// useDeployedTemplate replaces the app's template and parameters with those deployed in
+// CloudFormation, so that state describes what is deployed and the next diff shows the app's
+// undeployed changes.
 func (i *importer) useDeployedTemplate(live *cloudformation.Live) error {
 	n, err := nestedOf(live)
 	if err != nil {
@@ -114,8 +116,9 @@ func (i *importer) useDeployedTemplate(live *cloudformation.Live) error {
 }
 
 // exactParameter returns the real value of a parameter in which DescribeStacks may have replaced
-// non-ASCII characters with question marks. The value is read through an added stack output. Until
-// that output exists, it returns the app's value if that matches shown, and otherwise shown itself.
+// non-ASCII characters with question marks. shown is the value that DescribeStacks returned. The
+// real value is read through an output that the migration adds to the stack. Until that output
+// exists, exactParameter returns the app's value if that matches shown, and otherwise shown itself.
 func (i *importer) exactParameter(p *template.Parameter, shown string) (string, error) {
 	reference := value.NewObject("Ref", p.Name)
 	if strings.Contains(p.Type, "List") {
@@ -178,9 +181,9 @@ func (i *importer) checkResumed() error {
 			return i.checkOverwrite()
 		}
 	}
-	// State already has these resources, so keep it. The exception is state from an unfinished
-	// migration, which may lack attributes or be outdated. It is saved again, unless that would
-	// drop resources from it.
+	// The existing state already has these resources, so keep that state. The exception is state
+	// from an unfinished migration, which may lack attributes or be outdated. Such state is
+	// overwritten, unless that would drop resources from it.
 	i.resumed, i.out.Dropped = i.migration.begun == nil || i.out.Dropped != nil, nil
 	return nil
 }

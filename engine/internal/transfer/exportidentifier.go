@@ -80,7 +80,8 @@ func attributesOf(req *provider.Request) attribute.Row {
 	return attribute.Row{Type: req.Type, PhysicalID: req.PhysicalID, Properties: req.Properties, Attributes: req.Attributes, AccountID: req.Stack.AccountID, Region: req.Stack.Region}
 }
 
-// isSameResource reports whether a CloudFormation resource is the one being exported.
+// isSameResource reports whether have, a resource in a CloudFormation stack, is the resource that
+// is being exported under the same logical ID.
 func (x *exporter) isSameResource(have cloudformation.Resource) bool {
 	r := x.stack.Target.Template.Resource(have.LogicalID)
 	if r == nil || r.Type != have.Type {

@@ -46,8 +46,9 @@ func rehearseImports(ctx context.Context, all []*migration) error {
 	return refusal(obstacles)
 }
 
-// rehearse checks one stack in a dry run, and adds the problems that it finds to m.out. It returns
-// an importer that holds the state that would be saved, or nil if no state was computed.
+// rehearse does a dry run of one stack's migration from CloudFormation, and adds the problems that
+// it finds to m.out. It returns an importer that holds the state that would be saved, or nil if no
+// state was computed.
 func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 	m.out.block(m.cfn.Obstacles(ctx, m.live, func(stack string) bool { return m.addImporter(all, stack) })...)
 	if m.live.ParentID != "" || m.live.Busy() || len(m.live.Resources) == 0 && m.out.Obstacles != nil {
@@ -89,8 +90,8 @@ func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 	return i
 }
 
-// surveyRehearsed sets i.otherStacks to the state that the account will have once the preceding
-// stacks of the migration are saved.
+// surveyRehearsed sets i.otherStacks to the state of the account's stacks. It includes the state
+// that the dry run has computed, but not saved, for the stacks that are migrated before this one.
 func (m *migration) surveyRehearsed(ctx context.Context, i *importer, all []*migration) (err error) {
 	i.otherStacks, err = m.account.Store.Query(ctx, state.Query{Shared: true})
 	for _, other := range all {
@@ -136,8 +137,8 @@ func (i *importer) tree() []*importer {
 	return all
 }
 
-// plannedOutputs returns the stack's unsaved outputs as a plan, so that the stacks that read them
-// can be planned.
+// plannedOutputs returns the stack outputs that the import has computed but not saved. They take
+// the form of a plan, so that the stacks that read them can be planned.
 func (i *importer) plannedOutputs() *plan.Plan {
 	p := &plan.Plan{Stack: i.out.Stack, Region: i.out.Region, Account: i.client.Account()}
 	for name, v := range i.next.Outputs.All() {

@@ -171,7 +171,8 @@ func TestDeployRejectsOrWarnsIfStackExistsInCloudFormation(t *testing.T) {
 	wantError(t, err, "stack Formed in", "stack Strong in", "stack Weak in", "--migrate-from-cloudformation")
 	wantOnlyReads(f)
 
-	// Weak has no explicitly named resources, so no name conflict could stop the deploy.
+	// The stack named Weak has no explicitly named resources, so no name conflict could stop its
+	// deploy. The deploy must be rejected anyway.
 	opt.All, opt.Patterns = false, []string{"Weak"}
 	if run, _ := f.Engine.Deploy(t.Context(), opt); !strings.Contains(run.Stacks[0].Message, "managed by CloudFormation") {
 		t.Errorf("a single stack: %+v", run.Stacks[0])

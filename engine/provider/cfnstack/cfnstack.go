@@ -220,10 +220,11 @@ func (p *Provider) Read(ctx context.Context, r *provider.Request) (*value.Object
 type Found struct {
 	// Created is empty if there is no stack.
 	provider.Created
-	// Failure is set if the create failed. PhysicalID is then the ID of the stack,
+	// Failure is set if the create failed. PhysicalID is then the ID of the CloudFormation stack,
 	// which Delete accepts.
 	Failure *FailedError
-	// Current reports that the stack has the request's properties.
+	// Current means that the CloudFormation stack already declares the resource with the properties
+	// in the request.
 	Current bool
 }
 

@@ -19,7 +19,8 @@ import (
 // omitted list. If the schema or the service rejects such a value, every update fails until a patch
 // removes it: https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2528
 
-// invalidReason returns AWS's reason for rejecting a model, and "" for any other outcome.
+// invalidReason returns AWS's error message if err means that a resource's properties were rejected
+// as invalid, and "" otherwise.
 func invalidReason(err error) string {
 	api, ok := errors.AsType[smithy.APIError](err)
 	if !ok || !slices.Contains([]string{"InvalidRequest", "InvalidRequestException", "ValidationException", "GeneralServiceException"}, api.ErrorCode()) {
@@ -73,7 +74,8 @@ func removable(path []string, v any, declared []any) bool {
 	return scalar && declared == nil && !securitySetting.MatchString(pointer(path))
 }
 
-// childrenOf returns the named member of each object, and the elements of each list.
+// childrenOf descends one level into each of parents. It returns the member called name from each
+// object, and all elements from each list.
 func childrenOf(parents []any, name string) (children []any) {
 	for _, parent := range parents {
 		switch parent := parent.(type) {
@@ -129,8 +131,8 @@ func (u *update) lacksCreateOnly(reason string) bool {
 	})
 }
 
-// omitEmptied drops the patch operations that empty a write-only list, for each list that AWS's
-// error message names. It reports whether it dropped any.
+// omitEmptied drops each patch operation that sets a write-only list to [], if AWS's error message
+// (reason) names that list. It reports whether it dropped any.
 func (d *difference) omitEmptied(reason string) bool {
 	before := len(d.ops)
 	for _, path := range d.emptied {

@@ -18,7 +18,7 @@ import (
 
 const readURL = `{"Fn::GetStackOutput": {"StackName": "Data", "OutputName": "Url"}}`
 
-// sharedQueue declares a queue whose URL is the output Url.
+// sharedQueue declares a queue, and a stack output named Url that holds the queue's URL.
 func sharedQueue(logicalID, name string) string {
 	return fmt.Sprintf(`%[1]q: {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": %[2]q}}}, "Outputs": {"Url": {"Value": {"Ref": %[1]q}}`, logicalID, name)
 }

@@ -64,8 +64,8 @@ func TestReplacedAccessKeyIsKeptWhileSecretIsUsed(t *testing.T) {
 				s.Write("inner.json", strings.NewReplacer("SERIAL", "2", `"Key":`, `"Other": {"Type": "AWS::SNS::Topic"}, "Key":`).Replace(tt.inner))
 				step(s.Process().Deploy(), result.Success, 2)
 				s.Write("inner.json", strings.NewReplacer("SERIAL", "2", secret, `{"Fn::Sub": "host:${Key.SecretAccessKey}"}`).Replace(tt.inner))
-				// The output's text around the secret has changed. Updating Holder would need the
-				// secret, which is not stored.
+				// The nested stack's output now has other text around the secret. Updating Holder,
+				// the SSM parameter that reads it, would need the secret, which is not stored.
 				step(s.Process().Deploy(), result.Failed, 2)
 			}
 		})
@@ -79,8 +79,8 @@ func TestCustomResourceSecretIsNotStoredEvenIfItsConsumerFails(t *testing.T) {
 	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
 		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true, "Data": map[string]any{"Word": fmt.Sprint("word-", event["RequestId"])}}, nil
 	})
-	// The run saves Thing in the background as soon as it has a physical ID. Wait for that save
-	// before checking state for the secret.
+	// The run saves the custom resource Thing to state in the background as soon as it has a
+	// physical ID. Wait for that save before checking state for the secret.
 	s.OnEvent = func(ev engine.Event) {
 		for range 200 {
 			if ev.Kind != engine.ResourceSucceeded || ev.LogicalID != "Thing" || strings.Contains(s.Object(enginetest.SlowKey+"state.json"), "Custom::Thing") {

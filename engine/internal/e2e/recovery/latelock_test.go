@@ -20,7 +20,7 @@ func TestOperationCancelledBetweenStateReadAndLockIsResumed(t *testing.T) {
 	for name, tt := range map[string]struct {
 		next      func(*enginetest.Process) *result.Stack
 		want      result.Outcome
-		readFirst bool // the run reads state before the other run locks and changes it
+		readFirst bool // next reads state before the other run locks and changes it
 	}{
 		"a deploy reads while the other holds the lock":  {(*enginetest.Process).Deploy, result.Success, false},
 		"a destroy reads while the other holds the lock": {(*enginetest.Process).Destroy, result.Success, false},

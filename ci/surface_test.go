@@ -59,12 +59,12 @@ func readEntries(t *testing.T, text string) map[string]string {
 	for sc.Scan() {
 		name, delimiter, ok := strings.Cut(sc.Text(), "<<")
 		if !ok {
-			t.Fatalf("no entry: %q in\n%s", sc.Text(), text)
+			t.Fatalf("line %q does not start a name<<delimiter entry in\n%s", sc.Text(), text)
 		}
 		var lines []string
 		for {
 			if !sc.Scan() {
-				t.Fatalf("entry %s does not end", name)
+				t.Fatalf("entry %s has no closing delimiter", name)
 			}
 			if sc.Text() == delimiter {
 				break
@@ -76,7 +76,7 @@ func readEntries(t *testing.T, text string) map[string]string {
 	return got
 }
 
-func TestOutputValuesCannotInjectEntries(t *testing.T) {
+func TestStepOutputValueCannotInjectOtherOutputs(t *testing.T) {
 	s := newStep(t)
 	want := map[string]string{
 		"plain":   "x",
@@ -155,7 +155,7 @@ func TestLoggingAndStepOutputsSucceedOutsideGitHubActions(t *testing.T) {
 	}
 }
 
-func TestFilesThatCannotBeWrittenAreErrors(t *testing.T) {
+func TestUnwritableGitHubOutputStateOrSummaryFileCausesAnError(t *testing.T) {
 	dir := t.TempDir()
 	s := New([]string{"GITHUB_OUTPUT=" + dir, "GITHUB_STATE=" + dir, "GITHUB_STEP_SUMMARY=" + dir}, io.Discard, io.Discard)
 	for what, err := range map[string]error{"output": s.SetOutput("a", "b"), "state": s.SaveState("a", "b"), "summary": s.SetSummary("x")} {
@@ -165,7 +165,7 @@ func TestFilesThatCannotBeWrittenAreErrors(t *testing.T) {
 	}
 }
 
-func TestSummaryIsReplacedAndStaysBelowTheLimit(t *testing.T) {
+func TestStepSummaryKeepsOnlyTheLatestTextAndIsTruncatedToOneMiB(t *testing.T) {
 	s := newStep(t)
 	s.Mask("secret-value")
 	for _, text := range []string{"# plan " + strings.Repeat("long ", 100), "# result secret-value\n"} {
@@ -208,7 +208,7 @@ func TestAnnotationsAreEscapedAndStayWithinRunnerLimits(t *testing.T) {
 		t.Errorf("want 10 annotations, got %d", n)
 	}
 	if !strings.HasSuffix(s.out.String(), "warning: w10\nwarning: w11\n") {
-		t.Errorf("the rest must stand in the log:\n%s", s.out)
+		t.Errorf("want warnings beyond the annotation limit as plain log lines:\n%s", s.out)
 	}
 }
 
@@ -347,11 +347,11 @@ func TestConcurrentWritersDoNotInterleaveLines(t *testing.T) {
 			}
 		case strings.HasPrefix(line, "log of ") && strings.HasSuffix(line, " ends"), line == "warning: w":
 		default:
-			t.Fatalf("a torn line: %q", line)
+			t.Fatalf("a line has interleaved output: %q", line)
 		}
 	}
 	if stopped != "" {
-		t.Error("commands stay stopped")
+		t.Error("workflow commands were not resumed")
 	}
 }
 

@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // A timeline holds the times of a Window's events, in seconds since Open; -1 means never.
 type timeline struct{ draining, sealed, second, deadline float64 }
 
-func TestShutdownPhaseTimesAfterSignals(t *testing.T) {
+func TestSignalsStartEachShutdownPhaseOnSchedule(t *testing.T) {
 	type event struct {
 		at   time.Duration
 		sig  os.Signal
@@ -147,10 +147,10 @@ func TestFirstSignalCancelsWaitsButNotCallsInFlight(t *testing.T) {
 				t.Errorf("%v: Interrupted() = %v; want the opposite", phase, got)
 			}
 			if got := context.Cause(waits); !errors.Is(got, waitsEnd) {
-				t.Errorf("%v: end of waits: want %v, got %v", phase, waitsEnd, got)
+				t.Errorf("%v: cancellation cause of the context for waits: want %v, got %v", phase, waitsEnd, got)
 			}
 			if got := context.Cause(calls); !errors.Is(got, callsEnd) {
-				t.Errorf("%v: end of calls: want %v, got %v", phase, callsEnd, got)
+				t.Errorf("%v: cancellation cause of the context for calls: want %v, got %v", phase, callsEnd, got)
 			}
 		}
 		check(Running, nil, nil)
@@ -171,13 +171,13 @@ func TestFirstSignalCancelsWaitsButNotCallsInFlight(t *testing.T) {
 		in <- syscall.SIGTERM
 		synctest.Wait()
 		if save.Err() != nil {
-			t.Error("a signal ended a clean-up")
+			t.Error("a signal cancelled the cleanup context")
 		}
 	})
 }
 
 // A cleanup ends at its timeout, or two seconds before the runner's SIGKILL.
-func TestCleanupEndsBeforeTheKill(t *testing.T) {
+func TestCleanupContextExpiresBeforeTheRunnerSendsSIGKILL(t *testing.T) {
 	const s = time.Second
 	signal := func(at time.Duration, sig os.Signal) func(in chan<- os.Signal, start time.Time) {
 		return func(in chan<- os.Signal, start time.Time) {
@@ -225,7 +225,7 @@ func TestCleanupEndsBeforeTheKill(t *testing.T) {
 					defer cancel()
 					<-release.Done()
 					if got := time.Since(start); got != want {
-						t.Errorf("a later one ended after %v, want %v", got, want)
+						t.Errorf("a later cleanup ended after %v, want %v", got, want)
 					}
 				}
 			})
@@ -233,7 +233,7 @@ func TestCleanupEndsBeforeTheKill(t *testing.T) {
 	}
 }
 
-func TestSealBeforeASignalHasNoEffect(t *testing.T) {
+func TestCallingSealBeforeAnySignalDoesNotAdvanceShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := make(chan os.Signal)
 		w := Open(Options{Signals: in})
@@ -281,7 +281,7 @@ func TestProcessSignalsStartShutdown(t *testing.T) {
 	// The SIGTERM ends the wait for calls in flight, so this returns long before DrainLimit.
 	<-w.Sealing()
 	if at, _ := w.Deadline(); time.Until(at) > killAfterTerm {
-		t.Errorf("the deadline did not follow the SIGTERM: %v left", time.Until(at))
+		t.Errorf("SIGTERM did not shorten the deadline: %v left", time.Until(at))
 	}
 }
 

@@ -27,11 +27,11 @@ func TestMatrixJobsEachKeepASectionInOneComment(t *testing.T) {
 		must(t)(l.postSection(t, Options{}, section(leg, "plan "+leg)))
 	}
 	if d := cmp.Diff([]string{"github-actions[bot]: plan a, plan b, plan c"}, l.bodies()); d != "" {
-		t.Errorf("one after the other (-want +got):\n%s", d)
+		t.Errorf("comment after the jobs posted in turn (-want +got):\n%s", d)
 	}
 	must(t)(l.postSection(t, Options{}, section("b", "plan B")))
 	if d := cmp.Diff([]string{"github-actions[bot]: plan a, plan B, plan c"}, l.bodies()); d != "" {
-		t.Errorf("a section is replaced (-want +got):\n%s", d)
+		t.Errorf("comment after a section was replaced (-want +got):\n%s", d)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestMatrixJobsRepairOverwrittenCommentSections(t *testing.T) {
 	}
 }
 
-func TestRepostHidesCommentOfPreviousRun(t *testing.T) {
+func TestRepostOptionCreatesNewCommentAndHidesCommentOfPreviousRun(t *testing.T) {
 	l := newFixture(t)
 	run := func(run, leg string) {
 		s := section(leg, run+leg)
@@ -129,7 +129,7 @@ func TestRepostHidesCommentOfPreviousRun(t *testing.T) {
 		hidden = append(hidden, c.Minimized)
 	}
 	if d := cmp.Diff([]bool{true, false, false}, hidden); d != "" {
-		t.Errorf("folded away (-want +got):\n%s", d)
+		t.Errorf("minimized comments (-want +got):\n%s", d)
 	}
 	// When some jobs of a run are rerun, the other jobs' sections move to the new comment.
 	run("2.2", "b")
@@ -138,12 +138,12 @@ func TestRepostHidesCommentOfPreviousRun(t *testing.T) {
 	}
 }
 
-func TestChangesModeCreatesNoCommentForAnEmptyPlan(t *testing.T) {
+func TestEmptyPlanCreatesNoCommentIfOnlyChangesIsSet(t *testing.T) {
 	l := newFixture(t)
 	quiet := section("a", "nothing")
 	quiet.Changed, quiet.Outcome = false, result.NoChange
 	if url := must(t)(l.postSection(t, Options{OnlyChanges: true}, quiet)); url != "" || len(l.bodies()) > 0 {
-		t.Errorf("a comment without changes: %q %q", url, l.bodies())
+		t.Errorf("a plan without changes created a comment: %q %q", url, l.bodies())
 	}
 	failed := quiet
 	failed.Outcome, failed.Body = result.Failed, "failed\n"
@@ -152,7 +152,7 @@ func TestChangesModeCreatesNoCommentForAnEmptyPlan(t *testing.T) {
 	must(t)(l.postSection(t, Options{OnlyChanges: true}, failed))
 	must(t)(l.postSection(t, Options{OnlyChanges: true}, quiet))
 	if d := cmp.Diff([]string{"github-actions[bot]: nothing"}, l.bodies()); d != "" {
-		t.Errorf("a comment that is there is kept up to date (-want +got):\n%s", d)
+		t.Errorf("the existing comment was not updated (-want +got):\n%s", d)
 	}
 }
 

@@ -61,7 +61,7 @@ const counts = " done · 1 in progress · 0 waiting · "
 
 func queue(s *Screen) { s.table.Begin(shop("Queue"), "AWS::SQS::Queue", "create", time.Now()) }
 
-func TestTextScrollsAboveTheTable(t *testing.T) {
+func TestTextScrollsAboveTheProgressTable(t *testing.T) {
 	screen(t, 60, 6, func(t *testing.T, s *Screen, f *fake) {
 		say := func(text string) { s.Above(f, []byte(text)); s.Draw() }
 		say("one\n")
@@ -81,20 +81,20 @@ func TestTextScrollsAboveTheTable(t *testing.T) {
 func TestRedrawsAreRateLimited(t *testing.T) {
 	screen(t, 60, 6, func(t *testing.T, s *Screen, f *fake) {
 		if again := s.Draw(); again != 0 || f.writes != 0 {
-			t.Errorf("an empty table wants to be drawn in %s, and was %d times", again, f.writes)
+			t.Errorf("empty table: next redraw in %s after %d writes; want no redraw and no writes", again, f.writes)
 		}
 		queue(s)
 		if again := s.Draw(); again != tick || f.writes != 1 {
-			t.Errorf("want a drawing now and one in a second; got %d, and one in %s", f.writes, again)
+			t.Errorf("got %d draws and the next in %s; want one draw and the next in a second", f.writes, again)
 		}
 		for range 50 { // a burst of changes
 			s.table.Note(shop("Queue"), "busy")
 			if again := s.Draw(); again != interval {
-				t.Fatalf("the next drawing is in %s; want one interval", again)
+				t.Fatalf("the next redraw is in %s; want one interval", again)
 			}
 		}
 		if f.writes != 1 {
-			t.Errorf("got %d drawings at one moment; want 1", f.writes)
+			t.Errorf("got %d draws for a burst of changes; want 1", f.writes)
 		}
 		time.Sleep(interval)
 		s.Draw()
@@ -110,7 +110,7 @@ func TestRedrawsAreRateLimited(t *testing.T) {
 	})
 }
 
-func TestTableAdaptsToResize(t *testing.T) {
+func TestProgressTableIsTruncatedWhenTheTerminalShrinks(t *testing.T) {
 	screen(t, 80, 10, func(t *testing.T, s *Screen, f *fake) {
 		s.Above(f, []byte("text\n"))
 		for _, id := range []string{"One", "Two", "Three"} {

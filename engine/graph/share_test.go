@@ -61,7 +61,7 @@ func TestConcurrencyLimitsApplyAcrossRuns(t *testing.T) {
 				wg.Wait()
 				for of, want := range c.wantPeak {
 					if peak[of] != want {
-						t.Errorf("at once %d of %q, want %d", peak[of], of, want)
+						t.Errorf("peak concurrency is %d for API %q, want %d", peak[of], of, want)
 					}
 				}
 				if took := time.Since(start); took != c.took {
@@ -117,17 +117,17 @@ func TestThrottlingReducesConcurrency(t *testing.T) {
 			s.release(task)
 		}
 		if n := freeCapacity(); n != 4 || !s.acquire(nil, Task{API: "b"}) {
-			t.Errorf("%d at once, want 4, and others as before", n)
+			t.Errorf("concurrency limit is %d, want 4 and other APIs unaffected", n)
 		}
 		time.Sleep(throttleCooldown - time.Second)
 		s.Throttled("a")
 		time.Sleep(throttleCooldown - time.Second)
 		if n := freeCapacity(); n != 1 {
-			t.Errorf("%d at once, want 1", n)
+			t.Errorf("concurrency limit is %d, want 1", n)
 		}
 		<-s.changed()
 		if n := freeCapacity(); n != 10 {
-			t.Errorf("%d at once, want 10", n)
+			t.Errorf("concurrency limit is %d, want 10", n)
 		}
 	})
 }

@@ -189,7 +189,7 @@ func TestFailedExpansionGivesAdviceAndDeletesTemporaryStack(t *testing.T) {
 }
 
 // A transient early validation failure is retried on a new stack.
-func TestEarlyValidationFailureIsRetried(t *testing.T) {
+func TestMacroExpansionIsRetriedIfChangeSetFailsEarlyValidation(t *testing.T) {
 	f := &fakeCloudFormation{processed: expanded, statuses: []string{"FAILED", "FAILED", "CREATE_COMPLETE"}, reason: "AWS::EarlyValidation::X"}
 	tr := try(t, f)
 	if _, err := tr.expand(t, sam); err != nil {

@@ -15,7 +15,7 @@ func TestRunHasTheWorstOutcomeOfItsStacks(t *testing.T) {
 		}
 		for _, b := range order[i:] {
 			if Worse(a, b) != a || Worse(b, a) != a {
-				t.Errorf("of %s and %s the outcome is %s or %s, want %s", a, b, Worse(a, b), Worse(b, a), a)
+				t.Errorf("Worse(%s, %s) = %s, and %s with the arguments swapped; want %s", a, b, Worse(a, b), Worse(b, a), a)
 			}
 		}
 	}

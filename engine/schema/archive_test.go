@@ -70,7 +70,7 @@ func TestSchemaArchiveIsReproducibleAndReadsBackUnchanged(t *testing.T) {
 		t.Errorf("unknown member: got %+v; want nil", p)
 	}
 	if err := schemafile.Write(&one, map[string]*schemafile.Type{"Module": {}}); err == nil {
-		t.Error("a name without service was written")
+		t.Error("Write accepted a type name without a service")
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFailedRequestPrefersTheAdviceOfItsCause(t *testing.T) {
+func TestRequestErrorPrefersAdviceOfWrappedErrorToGenericAdvice(t *testing.T) {
 	for _, tt := range []struct {
 		name, want string
 		err        error

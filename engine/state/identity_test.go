@@ -13,7 +13,7 @@ func TestPolicyBeingCreatedDiffersFromSameNamedPolicyOnAnotherRole(t *testing.T)
 	begun := &Resource{ResourceType: "AWS::IAM::Policy", PhysicalID: "p", Begun: on("dev")}
 	for role, want := range map[string]bool{"dev": true, "prod": false} {
 		if got := begun.Is(&Resource{ResourceType: "AWS::IAM::Policy", PhysicalID: "p", Properties: on(role)}); got != want {
-			t.Errorf("on %s: %v; want the opposite", role, got)
+			t.Errorf("policy on role %s: Is returned %v; want the opposite", role, got)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestLostStateFileIsDetected(t *testing.T) {
+func TestStateFileDeletedWithoutDestroyOrOrphanCommandIsReportedMissing(t *testing.T) {
 	for _, tt := range []struct {
 		name, steps string
 		want        bool

@@ -33,7 +33,7 @@ func (c *cloud) kept(t *testing.T) (ids []string) {
 	return ids
 }
 
-func TestRetainedResourcesFileFormat(t *testing.T) {
+func TestRetainedResourcesAreWrittenAsVersionedJSON(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		if err := k.RetainLast(t.Context(), []Kept{keptQueue("Q")}); err != nil {
@@ -57,7 +57,7 @@ func TestRetainedResourcesFileFormat(t *testing.T) {
 	})
 }
 
-func TestEmptyRetainedListIsWrittenOnlyIfNoneExists(t *testing.T) {
+func TestEmptyListOfRetainedResourcesIsWrittenOnlyIfNoListExists(t *testing.T) {
 	t.Run("an empty list says that nothing was kept", func(t *testing.T) {
 		c, k := shop(t)
 		if err := k.RetainLast(t.Context(), nil); err != nil {
@@ -174,7 +174,7 @@ func TestRetainedResourcesAreTimestampedByS3Clock(t *testing.T) {
 		}
 		c.wantRequests(t, "PutObject "+retainedKey, "HeadObject "+retainedKey, "PutObject "+retainedKey)
 		if keptAt() != when.UnixMilli() {
-			t.Errorf("kept at %d, want %d", keptAt(), when.UnixMilli())
+			t.Errorf("KeptAt is %d, want %d", keptAt(), when.UnixMilli())
 		}
 	})
 	t.Run("falls back to the local clock with a warning", func(t *testing.T) {
@@ -186,12 +186,12 @@ func TestRetainedResourcesAreTimestampedByS3Clock(t *testing.T) {
 			t.Fatal(err)
 		}
 		if keptAt() < before || len(n.all()) != 1 {
-			t.Errorf("kept at %d, warned %q; want the local time and one warning", keptAt(), n.all())
+			t.Errorf("KeptAt is %d, warned %q; want the local time and one warning", keptAt(), n.all())
 		}
 	})
 }
 
-func TestMalformedRetainedListIsRejected(t *testing.T) {
+func TestMalformedListOfRetainedResourcesIsRejectedAndNotOverwritten(t *testing.T) {
 	for name, body := range map[string]string{
 		"not JSON": "{", "not an object": "[]", "another version": `{"retainedVersion":2,"resources":[]}`,
 		"no version": `{"resources":[]}`, "no list": `{"retainedVersion":1}`, "a list of another kind": `{"retainedVersion":1,"resources":{}}`,
@@ -209,7 +209,7 @@ func TestMalformedRetainedListIsRejected(t *testing.T) {
 				}
 			}
 			if c.body(t, retainedKey) != body {
-				t.Error("it was overwritten")
+				t.Error("the malformed list was overwritten")
 			}
 		})
 	}

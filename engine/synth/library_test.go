@@ -94,7 +94,7 @@ func TestCDKLibraryAcceptsLookupResults(t *testing.T) {
 		return s.Config()
 	}
 	if again := r.succeed(t); again.Saved != nil {
-		t.Errorf("saved again: %v", again.Saved)
+		t.Errorf("the second run saved context again: %v", again.Saved)
 	}
 }
 

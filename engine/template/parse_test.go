@@ -103,7 +103,7 @@ func TestParseAcceptsMacrosAndEmptyTemplates(t *testing.T) {
 		t.Errorf("want a *MacroError, got %v", err)
 	}
 	if empty := parse(t, `{}`); len(empty.Resources) != 0 {
-		t.Error("a template without resources has some")
+		t.Error("parsing an empty template returned resources")
 	}
 }
 

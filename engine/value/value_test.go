@@ -25,7 +25,7 @@ func TestJSONRoundTripKeepsMemberOrderAndDigits(t *testing.T) {
 			t.Errorf("%s: %v", text, err)
 		}
 		if string(got) != text {
-			t.Errorf("members and digits are kept\nwant %s\ngot  %s", text, got)
+			t.Errorf("the round trip changed member order or digits\nwant %s\ngot  %s", text, got)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestIntegerAcceptsWholeNumbersInAnyNotation(t *testing.T) {
 	}
 }
 
-func TestCloneIsIndependent(t *testing.T) {
+func TestChangingACloneLeavesTheOriginalUnchanged(t *testing.T) {
 	o, _ := ParseObject([]byte(`{"a":{"b":[1,{"c":2}]}}`))
 	c := o.Clone()
 	c.Object("a").List("b")[1].(*Object).Set("c", json.Number("3"))

@@ -122,7 +122,7 @@ func TestSecretsNeverReachOutput(t *testing.T) {
 				t.Fatalf("got %v; want the exit status of this case\n%s", err, out)
 			}
 			if c.post && !strings.Contains(out, "was cancelled") {
-				t.Errorf("the post step said nothing of the deploy:\n%s", out)
+				t.Errorf("the post step did not report the cancelled deploy:\n%s", out)
 			}
 		})
 	}

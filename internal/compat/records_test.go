@@ -29,7 +29,7 @@ func (a *account) inWorkflow(commit string) {
 		"GITHUB_REPOSITORY_ID=1", "GITHUB_REF=refs/heads/main", "GITHUB_SHA="+commit)
 }
 
-func TestOlderCommitIsStillRefusedAfterUpgrade(t *testing.T) {
+func TestCommitOlderThanTheDeployedCommitIsStillRefusedAfterUpgrade(t *testing.T) {
 	forBuckets(t, "deployed", "deployed.json --", func(a *account) {
 		a.inWorkflow("c2")
 		a.wantExit(0, "deploy --app v1")
@@ -44,7 +44,7 @@ func TestOlderCommitIsStillRefusedAfterUpgrade(t *testing.T) {
 	})
 }
 
-func TestOldStateRejectsOtherRepositoryAndMissingBehaviorVersion(t *testing.T) {
+func TestRunFromAnotherRepositoryOrWithoutBehaviorVersionIsRefusedAfterUpgrade(t *testing.T) {
 	scenario{name: "owned", since: fourthRelease, marker: `"repositoryId"`, write: func(a *account) {
 		a.inWorkflow("c1")
 		a.wantExit(0, "deploy --app v1")
@@ -65,7 +65,7 @@ func TestOldStateRejectsOtherRepositoryAndMissingBehaviorVersion(t *testing.T) {
 	})
 }
 
-func TestDestroyedStackCanBeDeployedAgain(t *testing.T) {
+func TestStackDestroyedByEarlierReleaseCanBeDeployedAgain(t *testing.T) {
 	forBuckets(t, "destroyed", "deployments/", func(a *account) {
 		a.inWorkflow("c1")
 		a.wantExit(0, "deploy --app v1")
@@ -77,7 +77,7 @@ func TestDestroyedStackCanBeDeployedAgain(t *testing.T) {
 	})
 }
 
-func TestPasswordHashFromEarlierReleaseStillWorks(t *testing.T) {
+func TestPasswordIsResentOnlyIfItDiffersFromHashSavedByEarlierRelease(t *testing.T) {
 	const deploy = "deploy --app password --behavior-version 2 --parameters Password="
 	forBuckets(t, "password", "cdkd-password-hashes/", func(a *account) {
 		a.wantExit(0, deploy+"the-first-password")
@@ -135,7 +135,7 @@ func (a *account) wantOwner(inCloudFormation bool) {
 	}
 }
 
-func TestUnfinishedExportResumesAfterUpgrade(t *testing.T) {
+func TestUnfinishedExportToCloudFormationResumesAfterUpgrade(t *testing.T) {
 	const export = "export App --app queue --yes"
 	forBuckets(t, "exporting", "handover.json --", func(a *account) {
 		a.wantExit(0, "deploy --app queue")
@@ -148,7 +148,7 @@ func TestUnfinishedExportResumesAfterUpgrade(t *testing.T) {
 	})
 }
 
-func TestUnfinishedImportResumesAfterUpgrade(t *testing.T) {
+func TestUnfinishedMigrationFromCloudFormationResumesAfterUpgrade(t *testing.T) {
 	const migrate = "import App --app queue --migrate-from-cloudformation --yes"
 	forBuckets(t, "importing", "handover.json --", func(a *account) {
 		a.wantExit(0, "deploy --app queue")

@@ -88,7 +88,7 @@ func testWorkflows(t *testing.T) {
 	// Count this workflow as tested, because init generates the same file and testPreviews runs it.
 	w.ran = append(w.ran, "pull-request-environments.yml")
 	if err != nil || len(all) != len(w.ran) {
-		t.Errorf("of %d workflows %d ran: %q, %v; want all", len(all), len(w.ran), w.ran, err)
+		t.Errorf("found %d workflows, but %d ran: %q, %v; want all", len(all), len(w.ran), w.ran, err)
 	}
 }
 

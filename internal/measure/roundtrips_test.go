@@ -92,7 +92,7 @@ func TestNameConflictCheckAddsAtMostOneRoundTripToCreates(t *testing.T) {
 	}
 }
 
-func TestCancelledDeployReleasesItsLockInTime(t *testing.T) {
+func TestCancelledDeploySavesPendingOperationsAndUnlocksWithinSeconds(t *testing.T) {
 	for action, limit := range map[string]time.Duration{"GetResourceRequestStatus": time.Second, "CreateResource": signals.SealTarget} {
 		t.Run(action, func(t *testing.T) {
 			c := cancel
@@ -116,7 +116,7 @@ func TestDeploySavesDriftBaseline(t *testing.T) {
 	}
 }
 
-func TestDeniedDriftBaselineReadsAreNotRepeated(t *testing.T) {
+func TestDeployWithoutChangesDoesNotRetryDeniedReadsForDriftBaseline(t *testing.T) {
 	if n := len(playAll(t, deniedReads...)[1].log); n > 10 {
 		t.Errorf("a deploy without changes sent %d requests, want at most 10", n)
 	}
@@ -144,6 +144,6 @@ func TestAssetBucketIsCheckedConcurrentlyWithStateRead(t *testing.T) {
 	}
 	checked, confirmed := starts["HeadBucket "+assetBucket], starts["GetObject "+bucket+"/cdkd/Service9/us-east-1/state.json"]
 	if n := count(push, "HeadBucket"); n != 1 || checked.After(confirmed) {
-		t.Errorf("%d checks, the last %s after the state was read, want one at the same time", n, checked.Sub(confirmed))
+		t.Errorf("got %d HeadBucket calls, the last %s after the state read; want one, no later than that read", n, checked.Sub(confirmed))
 	}
 }

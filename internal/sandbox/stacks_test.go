@@ -71,10 +71,10 @@ func TestInvalidCloudFormationImportsAreRejected(t *testing.T) {
 	if _, err := cfn.CreateChangeSet(t.Context(), &cloudformation.CreateChangeSetInput{
 		StackName: aws.String("T"), ChangeSetName: aws.String("set"), ChangeSetType: types.ChangeSetTypeImport, TemplateBody: aws.String(good), ResourcesToImport: []types.ResourceToImport{group},
 	}); err == nil || !strings.Contains(err.Error(), "already exists in stack") {
-		t.Errorf("in two stacks: %v; want an already exists error", err)
+		t.Errorf("importing the resource into a second stack: %v; want an already exists error", err)
 	}
 	if _, err := cfn.UpdateStack(t.Context(), &cloudformation.UpdateStackInput{StackName: aws.String("S"), TemplateBody: aws.String(good)}); err == nil || !strings.Contains(err.Error(), "No updates are to be performed") {
-		t.Errorf("the same again: %v; want a no updates error", err)
+		t.Errorf("update with an unchanged template: %v; want a no updates error", err)
 	}
 	// Deleting the stack keeps the work group, because its DeletionPolicy is Retain.
 	if _, err := cfn.DeleteStack(t.Context(), &cloudformation.DeleteStackInput{StackName: aws.String("S")}); err != nil {

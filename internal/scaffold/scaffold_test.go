@@ -123,9 +123,9 @@ func TestRepositoryIsParsedFromGitRemote(t *testing.T) {
 	}
 }
 
-func TestLongRepositoryNameFitsRoleName(t *testing.T) {
+func TestRoleNameForLongRepositoryNameIsShortenedTo64Characters(t *testing.T) {
 	p := project{repository: repository{Owner: "acme", Name: strings.Repeat("x", 100)}}
 	if name := p.prefix() + "-deploy"; len(name) != 64 {
-		t.Errorf("%s has %d characters", name, len(name))
+		t.Errorf("role name %s has %d characters, want 64", name, len(name))
 	}
 }

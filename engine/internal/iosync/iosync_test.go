@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestWriterExcludesReaders(t *testing.T) {
+func TestMutexAllowsManyReadersOrOneWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var m Mutex
 		var wg sync.WaitGroup

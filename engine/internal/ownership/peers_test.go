@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-func TestNameStaysReservedUntilTheStacksLastOperationEnds(t *testing.T) {
+func TestResourceNameStaysReservedForAStackUntilItsLastOperationEnds(t *testing.T) {
 	peers, key := NewPeers(nil, nil), resourceKey{name: "orders"}
 	owner, other := state.Ref{Stack: "Shop"}, state.Ref{Stack: "Billing"}
 	const operations = 2

@@ -196,7 +196,7 @@ func TestSavedSequencesKeepInvariants(t *testing.T) {
 			}
 			for _, p := range w.processes {
 				if p.fault.kind != "" && p.faultedCall == nil {
-					t.Errorf("the fault of %q did not strike", p.step)
+					t.Errorf("the fault of step %q was never injected", p.step)
 				}
 			}
 		})

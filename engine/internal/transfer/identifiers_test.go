@@ -145,7 +145,7 @@ func TestEverySDKTypeCanBeImportedAndExported(t *testing.T) {
 	t.Logf("%d types", len(rows))
 }
 
-func TestExportFindsIdentifierThatEmbeddedSchemaLacks(t *testing.T) {
+func TestExportToCloudFormationIdentifiesCertificateByItsARN(t *testing.T) {
 	const arn = "arn:aws:acm:us-east-1:123456789012:certificate/1"
 	if got := importIdentifier(requestFor("AWS::CertificateManager::Certificate", arn, nil), nil, []string{"CertificateArn"}); got["CertificateArn"] != arn {
 		t.Errorf("got %v; want the certificate's ARN", got)

@@ -15,11 +15,11 @@ func TestTypeDefinitionsAreUniqueAndComplete(t *testing.T) {
 	seen := map[string]bool{}
 	for _, r := range Resources() {
 		if seen[r.Type] {
-			t.Errorf("%s is described twice", r.Type)
+			t.Errorf("%s is defined twice", r.Type)
 		}
 		seen[r.Type] = true
 		if typ, _ := schema.Lookup(r.Type); r.Read == nil && !typ.Provisionable {
-			t.Errorf("%s has no reader, and Cloud Control has none either", r.Type)
+			t.Errorf("%s has no Read function, and Cloud Control cannot read it either", r.Type)
 		}
 		if len(r.Gone) == 0 {
 			t.Errorf("%s has no not-found codes in Gone", r.Type)
@@ -35,7 +35,7 @@ func TestTypesWhoseCreateReusesExistingResourcesHaveNameLookup(t *testing.T) {
 		"AWS::ECS::Cluster", "AWS::ElasticLoadBalancingV2::LoadBalancer", "AWS::ElasticLoadBalancingV2::TargetGroup", "AWS::StepFunctions::StateMachine",
 	} {
 		if !slices.ContainsFunc(Resources(), func(r provider.Resource) bool { return r.Type == typ && r.Lookup != nil }) {
-			t.Errorf("%s has no look-up of its name", typ)
+			t.Errorf("%s has no lookup by name", typ)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func TestEveryCreateCanBeFoundOrRepeatedAfterLostResponse(t *testing.T) {
 		_, known := lost[r.Type]
 		found := r.Find != nil && !r.Idempotent || r.Holder != nil || r.Candidates != nil && !again
 		if n := count(found, again, known); n != 1 {
-			t.Errorf("%s: Find %t, repeatable %t, known to be lost %t: want one of them", r.Type, found, again, known)
+			t.Errorf("%s: findable %t, repeatable %t, listed as unrecoverable %t; want exactly one to be true", r.Type, found, again, known)
 		}
 	}
 }

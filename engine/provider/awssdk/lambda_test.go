@@ -105,7 +105,7 @@ func TestRemovedLambdaSettingsAreReset(t *testing.T) {
 		t.Fatal(err)
 	}
 	if url.Cors == nil || url.Cors.AllowOrigins != nil {
-		t.Errorf("Cors is %+v, want it empty: an absent one is kept", url.Cors)
+		t.Errorf("Cors is %+v, want an empty value, because omitting Cors keeps the old setting", url.Cors)
 	}
 	code, err := updateCodeInput.Input(r)
 	if err != nil {

@@ -195,12 +195,12 @@ func TestBucketIsFoundByName(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h, err := d.Lookup(t.Context(), r); err != nil || h == nil || h.PhysicalID != "shop-held" {
-		t.Errorf("holder is %+v, %v, want shop-held", h, err)
+		t.Errorf("lookup returned %+v, %v, want shop-held", h, err)
 	}
 }
 
 // A bucket has its ownership tag from creation, and keeps it alongside the template's tags.
-func TestBucketIsCreatedWithOwnerTag(t *testing.T) {
+func TestBucketHasOwnershipTagAsSoonAsItExists(t *testing.T) {
 	s := emulated(t)
 	d := provider.Drive(resourceDefinition(t, "AWS::S3::Bucket"), nil)
 	for name, properties := range map[string]string{
@@ -210,7 +210,7 @@ func TestBucketIsCreatedWithOwnerTag(t *testing.T) {
 		r := &provider.Request{Session: s, Stack: stack, LogicalID: "B", Type: "AWS::S3::Bucket", Name: name, OwnerTag: "mine", Properties: object(t, properties)}
 		r.Made = func(provider.Created) {
 			if h, err := d.Lookup(t.Context(), r); err != nil || h == nil || h.Tags[provider.OwnerTagKey] != "mine" {
-				t.Errorf("%s: as soon as it exists its holder is %+v, %v; want the ownership tag", name, h, err)
+				t.Errorf("%s: a lookup right after creation returned %+v, %v; want the ownership tag", name, h, err)
 			}
 		}
 		if _, err := d.Create(t.Context(), r); err != nil {
@@ -282,7 +282,7 @@ func TestBucketConfigurationListsAreConvertedToAPIFormat(t *testing.T) {
 		t.Errorf("metrics filter is %+v; want access point arn:ap", m.Filter)
 	}
 	if m, err = metrics(object(t, `{"Id": "m"}`)); err != nil || m.Filter != nil {
-		t.Errorf("metrics of everything: %+v, %v; want no filter", m.Filter, err)
+		t.Errorf("metrics for the whole bucket: %+v, %v; want no filter", m.Filter, err)
 	}
 	tiering := provider.Shape[types.IntelligentTieringConfiguration](intelligentTieringConfiguration)
 	i, err := tiering(object(t, `{"Id": "i", "Status": "Enabled", "TagFilters": [{"Key": "k", "Value": "v"}], "Tierings": [{"AccessTier": "ARCHIVE_ACCESS", "Days": "90"}]}`))

@@ -138,7 +138,7 @@ func (a *app) wantRead(want string) {
 		a.Fatal(err)
 	}
 	if got := *out.Parameter.Value; got != want {
-		a.Errorf("the reader got %q, want %q", got, want)
+		a.Errorf("SSM parameter /reader is %q, want %q", got, want)
 	}
 }
 
@@ -263,7 +263,7 @@ func TestNextRunFinishesOrDeletesStackOfInterruptedCreate(t *testing.T) {
 	}
 }
 
-func TestDeployRestoresResourceAfterCancelledUpdateReplaceOrDelete(t *testing.T) {
+func TestDeployOfOldTemplateUndoesCancelledUpdateReplacementOrDeletion(t *testing.T) {
 	for status, resource := range map[string]string{
 		"UPDATE_IN_PROGRESS": mesh("one", "v2"), "CREATE_IN_PROGRESS": mesh("two", "v2"), "DELETE_IN_PROGRESS": unrelated,
 	} {

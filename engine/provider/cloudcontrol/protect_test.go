@@ -26,7 +26,7 @@ func TestEveryDeletionProtectionPropertyCanBeDisabled(t *testing.T) {
 				continue
 			}
 			if p := catalog.Of(name).Protection; p.Property != property || p.Off.Value() == nil || !Protects(name) {
-				t.Errorf("%s %s: nothing switches it off", name, property)
+				t.Errorf("%s %s: the catalog has no value that disables this protection", name, property)
 			}
 		}
 	}

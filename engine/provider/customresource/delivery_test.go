@@ -36,7 +36,7 @@ func TestInvocationWaitsForNewRolePoliciesToPropagate(t *testing.T) {
 	}
 }
 
-func TestEventIsResentOnlyAfterTemporaryStartOrAccessErrors(t *testing.T) {
+func TestLambdaIsInvokedAgainOnlyAfterTemporaryStartupOrPermissionErrors(t *testing.T) {
 	const deployer = "arn:aws:sts::123456789012:assumed-role/deploy/ci"
 	denied := func(id string) reply {
 		return reply{payload: fmt.Sprintf(`{"Status":"FAILED","Reason":"not authorized to perform: ssm:PutParameter","PhysicalResourceId":%q}`, id)}

@@ -65,7 +65,7 @@ func TestLogRetentionShortenedAfterApprovalIsRejected(t *testing.T) {
 	s.WantOnce("PutRetentionPolicy")
 }
 
-func TestApprovedDeployCanMoveAnExportToALaterStack(t *testing.T) {
+func TestApprovedDeployCanMoveAnExportToAStackThatDeploysLater(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	const stack = `"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": `
@@ -79,7 +79,7 @@ func TestApprovedDeployCanMoveAnExportToALaterStack(t *testing.T) {
 		s.Write(tt.from+".json", `{"Resources": {`+enginetest.NoResource+`}}`)
 		s.Write(tt.to+".json", `{"Resources": {`+enginetest.NoResource+`}, "Outputs": {"O": {"Value": "v", "Export": {"Name": "it"}}}}`)
 		if run, _ := s.Process().Engine.Deploy(t.Context(), opt); run.Outcome != tt.want || run.Changed() != (tt.want == result.Success) {
-			t.Fatalf("to %s: %s, changed: %t\n%s", tt.to, run.Outcome, run.Changed(), &s.Output)
+			t.Fatalf("moving the export to stack %s: unexpected result %s, changed: %t\n%s", tt.to, run.Outcome, run.Changed(), &s.Output)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestDestroyFollowsDeletionPolicy(t *testing.T) {
 			}
 			retained, ok := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"retained.json")
 			if ok == (tt.want == result.Partial) || strings.Contains(string(retained.Body), `"Q"`) != (tt.left != "") {
-				t.Errorf("kept by the list: %s, want %q", retained.Body, tt.left)
+				t.Errorf("retained.json is %s, want %q", retained.Body, tt.left)
 			}
 			events, _ := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"deployments/"+run.RunID+".jsonl")
 			if failed := strings.Contains(string(events.Body), `"result":"FAILED"`); failed != (tt.want == result.Partial) {
@@ -149,7 +149,7 @@ func TestDestroyExplainsUndeletedResources(t *testing.T) {
 			}
 			u := run.Stacks[0].Unaddressed[0]
 			if !strings.Contains(u.Remedy, tt.want) || !strings.Contains(u.Remedy, "state orphan Shop --stack-region us-east-1 --resource R") {
-				t.Errorf("the remedy is %q, want %q and the command that forgets it", u.Remedy, tt.want)
+				t.Errorf("the remedy is %q, want %q and the state orphan command", u.Remedy, tt.want)
 			}
 			if beside := run.Stacks[0].FailuresBesideLeft(); len(beside) > 0 {
 				t.Errorf("the failure is reported twice: %+v", beside)

@@ -61,12 +61,12 @@ func TestSwappingARetainedTableForAnEmptyOneNeedsConfirmation(t *testing.T) {
 			r.wantMessage(run, fmt.Sprintf("%q: %q", c.from, c.to))
 			r.wantMessage(run, fmt.Sprintf(`add %q to "delete"`, c.from))
 			if text := messagesOf(r.deployNewest(c.after, mapping{c.from: c.to}, 0, onlyPlan)); strings.Contains(text, "exchanged") {
-				t.Errorf("with the mapping: %s", text)
+				t.Errorf("the plan reports a switch to an empty data store despite the mapping: %s", text)
 			}
 			r.deletions = []string{c.from}
 			r.deployNewest(c.after, nil, 0)
 			if r.sent("DeleteTable") != 0 {
-				t.Error("consent overrode Retain")
+				t.Error("confirming data loss overrode the Retain policy")
 			}
 		})
 		t.Run(name+"/warned", func(t *testing.T) {
@@ -151,7 +151,7 @@ func TestReplacingATableFromItsOriginalBackupWarnsOfDataLoss(t *testing.T) {
 	r := newRefactoring(t, from(declare("T"), "old"))
 	for bucket, want := range map[string]bool{"old": true, "current": false} {
 		if text := messagesOf(r.deployNewest(from(tableWithNewKey, bucket), nil, 0, onlyPlan)); strings.Contains(text, "without the data written since") != want {
-			t.Errorf("backup %s: %s", bucket, text)
+			t.Errorf("backup %s: want a data-loss warning only for the old backup, got: %s", bucket, text)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 // One run has found that an export has no consumers and is removing it. A stack that starts to
 // import the export at that moment must wait for that run, and then check whether the export still
 // exists.
-func TestNewImportWaitsForRunThatRemovesExport(t *testing.T) {
+func TestDeployThatAddsFnImportValueWaitsForRunThatIsRemovingTheExport(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const (
@@ -101,7 +101,7 @@ func TestNewImportWaitsForRunThatRemovesExport(t *testing.T) {
 			case text := <-waiting:
 				t.Log(text)
 			case st := <-importer:
-				t.Fatalf("did not wait: %+v", st)
+				t.Fatalf("the consumer did not wait for the other run: %+v", st)
 			}
 			cloud.Release(held)
 			cloud.RemoveFault(held)
@@ -176,7 +176,7 @@ func TestDeploysThatImportFromEachOtherDoNotDeadlock(t *testing.T) {
 	}
 }
 
-func TestImportIgnoresStaleExportIndex(t *testing.T) {
+func TestFnImportValueGetsNewValueEvenIfExportIndexCannotBeUpdated(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	for _, v := range []string{"old", "new"} {

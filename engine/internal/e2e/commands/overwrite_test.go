@@ -101,7 +101,7 @@ func TestBucketPolicyIsOverwrittenIfUnreadableOrWrittenByTheSameApp(t *testing.T
 			setUp(v)
 			wantRun(t, v.Deploy(stacks{"Web": policyOnX("P", "Ours"), "Other<Web": queueNamed("q")}), result.Success)
 			if wantPolicyOnX(v, "Ours"); (v.CountEvents("overwrites") > 0) != (name == "unreadable") {
-				t.Errorf("%d warnings", v.CountEvents("overwrites"))
+				t.Errorf("got %d overwrite warnings; want a warning only if the policy is unreadable", v.CountEvents("overwrites"))
 			}
 		})
 	}
@@ -126,7 +126,7 @@ func TestBucketPolicyLeftByAKilledDeployIsOverwritten(t *testing.T) {
 
 // In each case, the resource that the deploy would overwrite belongs to another stack. That stack
 // keeps its state under another prefix, so the deploy cannot see that state.
-func TestOverwritingPolicyOrFilterOfAnotherOwnerFailsOrWarns(t *testing.T) {
+func TestDeployFailsOrWarnsIfItWouldOverwriteAnotherStacksPolicyOrSetting(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	const (
 		grant = `{"Version": "2012-10-17", "Statement": [{"Sid": "WHO", "Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`
@@ -172,7 +172,7 @@ func TestOverwritingPolicyOrFilterOfAnotherOwnerFailsOrWarns(t *testing.T) {
 				return `"P": {"Type": "AWS::` + typ + `", "Properties": {` + strings.NewReplacer("WHO", who, "NUMBER", fmt.Sprint(100*len(who)), "HOST", `"`+id+`"`).Replace(tt.properties) + `}}`
 			}
 			if s := deploy(engine.New(config), "Owner", declare("Owner")+","+host); s.Outcome != result.Success || s.Warnings != nil {
-				t.Fatal("on an empty host:", s.Message, s.Warnings)
+				t.Fatal("want success without warnings when there is nothing to overwrite:", s.Message, s.Warnings)
 			}
 			s := deploy(e, "Web", declare("Web"))
 			if (s.Outcome == result.Failed) != tt.refused || !strings.Contains(fmt.Sprint(s.Failures, s.Warnings), "already exists with different content") {
@@ -182,7 +182,7 @@ func TestOverwritingPolicyOrFilterOfAnotherOwnerFailsOrWarns(t *testing.T) {
 				return
 			}
 			if s := deploy(e, "Web", declare("Owner")); s.Outcome != result.Failed || !s.Failures[0].Refused {
-				t.Error("identical content on another stack's host must be refused:", s.Outcome, s.Failures)
+				t.Error("identical content on another stack's resource must be refused:", s.Outcome, s.Failures)
 			}
 		})
 	}

@@ -15,7 +15,7 @@ import (
 // handlers empty the bucket and clear its notifications. They must get no Delete event that would
 // empty a bucket that survives, for example under a new logical ID, or clear notifications that
 // another resource configured.
-func TestCDKBucketHandlersGetNoDeleteEventIfTheBucketStays(t *testing.T) {
+func TestBucketCustomResourcesGetNoDeleteEventIfTheBucketIsKept(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	app := func(id string, types ...string) []string {
@@ -74,7 +74,7 @@ func TestCDKBucketHandlersGetNoDeleteEventIfTheBucketStays(t *testing.T) {
 			s.Declare(tt.after...)
 			tt.run(s)
 			if _, there := s.S3.Object("things", "thing"); there != tt.stays || deletes.Load() != tt.deletes {
-				t.Errorf("%d deletes, and the object is there: %t\n%s", deletes.Load(), there, &s.Output)
+				t.Errorf("unexpected result: %d Delete events, S3 object exists: %t\n%s", deletes.Load(), there, &s.Output)
 			}
 		})
 	}

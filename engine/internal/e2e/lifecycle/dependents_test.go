@@ -41,7 +41,7 @@ func TestDependentIsUpdatedWhenAnUpdateChangesTheRefValue(t *testing.T) {
 	st := s.Process().Deploy()
 	s.Want(st, result.Success)
 	if got := st.Plan.Change("Reader").Action; got != plan.Update {
-		t.Errorf("the plan has %s for the reader", got)
+		t.Errorf("the planned action for Reader is %s, want an update", got)
 	}
 	wantProperty(s, "Reader", "Value", revision)
 }

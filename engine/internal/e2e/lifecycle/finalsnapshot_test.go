@@ -91,7 +91,7 @@ func TestVolumeIsDeletedAfterFinalSnapshot(t *testing.T) {
 	r.Signals <- syscall.SIGINT
 	s.Want(<-done, result.Cancelled)
 	if s.CountRequests("DeleteResource") != 0 || len(s.WorkGroups()) != 1 {
-		t.Errorf("it was deleted before its snapshot was complete\n%s", s.Output.String())
+		t.Errorf("the volume was deleted before its snapshot was complete\n%s", s.Output.String())
 	}
 	if body := s.Object(enginetest.SlowPending); body != "" {
 		t.Errorf("an unsent delete is pending:\n%s", body)
@@ -113,7 +113,7 @@ func TestVolumeIsDeletedAfterFinalSnapshot(t *testing.T) {
 
 // A snapshot that was started before the last deploy may lack data written since, so it cannot
 // serve as the final snapshot.
-func TestStaleSnapshotIsNotReused(t *testing.T) {
+func TestSnapshotOlderThanTheLastDeployIsNotUsedAsFinalSnapshot(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
 		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)

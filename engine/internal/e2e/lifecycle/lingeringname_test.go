@@ -87,11 +87,11 @@ func TestDeployWaitsAMinuteForATakenBucketNameToBecomeFree(t *testing.T) {
 				}
 			}
 			if looks != tt.looks {
-				t.Errorf("looked %d times, want %d", looks, tt.looks)
+				t.Errorf("looked up the bucket %d times, want %d", looks, tt.looks)
 			}
 			record, _ := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"state.json")
 			if !strings.Contains(string(record.Body), `"Pool"`) || strings.Contains(string(record.Body), `"Data"`) != (tt.want == result.Success) {
-				t.Errorf("recorded: %s; want Pool, and Data only on success", record.Body)
+				t.Errorf("state: %s; want Pool, and Data only on success", record.Body)
 			}
 		})
 	}

@@ -42,7 +42,7 @@ func wantRoutes(s *enginetest.Stack, want ...string) {
 
 // A run is killed before it gets the response to CreateRoute. The next deploy must find that route
 // by the RouteKey that was sent, even if the app now has a different key or logical ID.
-func TestRouteOfAKilledCreateIsFoundAfterItsKeyOrIDChanges(t *testing.T) {
+func TestAPIRouteCreatedByKilledRunIsFoundAfterRouteKeyOrLogicalIDChanges(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ now, want []string }{
 		"another key": {[]string{httpAPI, integration("I"), httpRoute("R", "GET /b")}, []string{"GET /b"}},
@@ -110,7 +110,7 @@ func TestPreexistingIdenticalResourceIsNotAdopted(t *testing.T) {
 // After a kill, the next deploy finds the integration by its identifying properties. The killed
 // create also set a timeout that the app no longer declares, so the deploy must remove that
 // setting.
-func TestIntegrationOfAKilledCreateLosesSettingsThatTheAppDropped(t *testing.T) {
+func TestDeployResetsUndeclaredTimeoutOfAPIIntegrationCreatedByKilledRun(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(httpAPI, strings.Replace(integration("I"), `"IntegrationMethod"`, `"TimeoutInMillis": 5000, "IntegrationMethod"`, 1))
@@ -119,11 +119,11 @@ func TestIntegrationOfAKilledCreateLosesSettingsThatTheAppDropped(t *testing.T) 
 	s.Want(s.Process().Deploy(), result.Success)
 	c, api := s.HTTPAPI()
 	if all := enginetest.Must(c.GetIntegrations(t.Context(), &apigatewayv2.GetIntegrationsInput{ApiId: api})).Items; len(all) != 1 || aws.ToInt32(all[0].TimeoutInMillis) == 5000 {
-		t.Errorf("got %d, the first waits %d ms; want one without the old timeout\n%s", len(all), aws.ToInt32(all[0].TimeoutInMillis), &s.Output)
+		t.Errorf("got %d integrations, the first with a timeout of %d ms; want one without the old timeout\n%s", len(all), aws.ToInt32(all[0].TimeoutInMillis), &s.Output)
 	}
 }
 
-func TestIngressRuleOfAKilledRunIsKeptOnceDeclaredInline(t *testing.T) {
+func TestIngressRuleCreatedByKilledRunIsKeptIfTheAppNowDeclaresItInline(t *testing.T) {
 	t.Parallel()
 	const rule = `"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"`
 	group := func(more string) string {
@@ -141,7 +141,7 @@ func TestIngressRuleOfAKilledRunIsKeptOnceDeclaredInline(t *testing.T) {
 
 // The create-token ledger stores properties that a create sent. If the app later replaces such a
 // value with a secret reference, scrub must remove the plaintext from every version of the ledger.
-func TestScrubRemovesSecretsFromRecordedCreates(t *testing.T) {
+func TestScrubRemovesSecretsFromPropertiesStoredWithCreateTokens(t *testing.T) {
 	t.Parallel()
 	for _, property := range []string{"Description", "IntegrationUri", "CredentialsArn"} {
 		t.Run(property, func(t *testing.T) { scrubLedger(t, property) })
@@ -186,7 +186,7 @@ func scrubLedger(t *testing.T, property string) {
 // A killed run recorded in the create-token ledger that it was going to create a route. That record
 // must not make the next deploy adopt an existing route if the record has a different RouteKey, or
 // if another stack's state lists the route.
-func TestDeployAfterAKillAdoptsOnlyTheRouteThatTheRunCreated(t *testing.T) {
+func TestDeployAdoptsExistingAPIRouteOnlyIfTheKilledRunCreatedIt(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		planned  string
@@ -232,7 +232,7 @@ func TestDeployAfterAKillAdoptsOnlyTheRouteThatTheRunCreated(t *testing.T) {
 
 // An API Gateway deployment is a snapshot of the API. The one that a killed run created may be of a
 // different API definition, so the next deploy replaces it instead of adopting it.
-func TestRESTDeploymentOfAKilledRunIsReplaced(t *testing.T) {
+func TestAPIGatewayDeploymentCreatedByKilledRunIsReplaced(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	const definition = `"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "api"}},
@@ -255,7 +255,7 @@ func TestRESTDeploymentOfAKilledRunIsReplaced(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestRevertDeletesRuleOrPermissionOfAnInterruptedCreate(t *testing.T) {
+func TestDeployOfOldTemplateDeletesRuleOrPermissionThatInterruptedRunCreated(t *testing.T) {
 	t.Parallel()
 	function := fmt.Sprintf(enginetest.Role, "") + `, "It": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]},
 		"Runtime": "nodejs22.x", "Handler": "index.handler", "Code": {"ZipFile": "exports.handler = async () => {}"}}}`

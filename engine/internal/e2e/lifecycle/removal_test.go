@@ -147,7 +147,7 @@ func (n *nestedApp) failParentUpdate() {
 
 // Removed and replaced resources at any depth survive until the top-level stack succeeds, so that a
 // rollback restores the same resources.
-func TestNestedDeletesWaitForTopLevelStack(t *testing.T) {
+func TestNestedStacksDeleteOldResourcesOnlyAfterTopLevelStackSucceeds(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	n := newNestedApp(t)
@@ -234,7 +234,7 @@ func TestRemovedNestedStackIsDeletedLast(t *testing.T) {
 	n.write("Mid", fmt.Sprintf(removedBucket+","+replacedQueue, "mid", "mid", "one"))
 	n.failParentUpdate()
 	if s := n.deploy(result.Failed); !s.RolledBack || n.mutations() != nil {
-		t.Errorf("rolled back %t, asked for %s; want a rollback without creates or deletes", s.RolledBack, n.mutations())
+		t.Errorf("rolled back %t, requests %s; want a rollback without creates or deletes", s.RolledBack, n.mutations())
 	}
 	n.aws.RemoveFault("roof")
 	n.deploy(result.Success)
@@ -248,7 +248,7 @@ func TestRemovedNestedStackIsDeletedLast(t *testing.T) {
 
 // If a nested stack cannot delete a removed or replaced resource, the deploy does not roll back,
 // and unrelated deletes proceed. The next deploy retries the delete, even if the app is unchanged.
-func TestFailedNestedCleanupIsRetriedByNextDeploy(t *testing.T) {
+func TestNextDeployRetriesADeleteThatFailedInANestedStack(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	n := newNestedApp(t)
@@ -283,7 +283,7 @@ func TestFailedNestedCleanupIsRetriedByNextDeploy(t *testing.T) {
 
 // A deploy that fails while deleting removed resources cannot be rolled back, because some of them
 // are already gone.
-func TestFailedCleanupDoesNotRollBack(t *testing.T) {
+func TestFailureToDeleteARemovedResourceDoesNotRollBackTheDeploy(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)

@@ -33,7 +33,7 @@ func wantNotStored(s *enginetest.Stack, secret string) {
 	}
 }
 
-func TestSecretIsWrittenOnlyWhenItsSourceChanges(t *testing.T) {
+func TestRotatedSecretIsOverwrittenOnlyWhenItsDeclaredValueChanges(t *testing.T) {
 	t.Parallel()
 	const generated = `"GenerateSecretString": {"GenerateStringKey": "password", "SecretStringTemplate": `
 	s := enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto}, "")
@@ -80,7 +80,7 @@ func TestSecretIsWrittenOnlyWhenItsSourceChanges(t *testing.T) {
 	wantNotStored(s, "-username")
 }
 
-func TestRollbackReportsOnlyChangedNoEchoSecrets(t *testing.T) {
+func TestRollbackReportsNoEchoSecretAsUnrestoredOnlyIfItsValueChanged(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto}, `{"Parameters": {"Key": {"Type": "String", "NoEcho": true}},
 		"Resources": {"Secret": {"Type": "AWS::SecretsManager::Secret", "Properties": {"SecretString": {"Ref": "Key"}}}}}`)
@@ -95,14 +95,14 @@ func TestRollbackReportsOnlyChangedNoEchoSecrets(t *testing.T) {
 	s.Edit(`"Secret":`, `"Broken": {"Type": "AWS::SQS::Queue", "DependsOn": "Secret"}, "Secret":`)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeValue"})
 	if st := deploy("first-key", result.Failed); len(st.Unaddressed) > 0 {
-		t.Errorf("same value: got %+v, want nothing left", st.Unaddressed)
+		t.Errorf("same value: got %+v, want no unaddressed resources", st.Unaddressed)
 	}
 	if st := deploy("second-key", result.Failed); len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "Secret" {
-		t.Errorf("new value: got %+v, want the secret", st.Unaddressed)
+		t.Errorf("new value: got %+v, want only Secret to be unaddressed", st.Unaddressed)
 	}
 }
 
-func TestPasswordIsSentOnlyWhenItsSourceChanges(t *testing.T) {
+func TestUpdateSendsPasswordOnlyWhenItsSecretReferenceChanges(t *testing.T) {
 	t.Parallel()
 	const template = `{"Resources": {
 		"User": {"Type": "AWS::IAM::User", "Properties": {"LoginProfile": {"Password": "PASSWORD", "PasswordResetRequired": FLAG}}},
@@ -170,7 +170,7 @@ func TestUpdatePreservesDeployedSecretThatStateDoesNotStore(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 	function := enginetest.Must(lambda.NewFromConfig(s.Config()).GetFunctionConfiguration(t.Context(), &lambda.GetFunctionConfigurationInput{FunctionName: new("reader")}))
 	if got := function.Environment.Variables; got["TOKEN"] != "Bearer "+token || got["LEVEL"] != "debug" || secretValue(s, "Secret") != token {
-		t.Errorf("variables %v, secret %q", got, secretValue(s, "Secret"))
+		t.Errorf("got variables %v and secret %q; want LEVEL=debug and the token preserved in both", got, secretValue(s, "Secret"))
 	}
 	wantNotStored(s, token)
 

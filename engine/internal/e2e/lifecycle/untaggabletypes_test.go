@@ -91,12 +91,12 @@ func TestInterruptedCreateOfUntaggableTypeLeavesNoDuplicate(t *testing.T) {
 				}
 				sent := s.CountRequests(tt.create)
 				if st := s.Process().Deploy(); st.Outcome != result.Success && st.Outcome != result.NoChange || tt.count() != 1 {
-					t.Fatalf("got %s %+v, and there are %d; want success and one resource\n%s", st.Outcome, st.Failures, tt.count(), &s.Output)
+					t.Fatalf("got %s %+v and %d resources; want success and one resource\n%s", st.Outcome, st.Failures, tt.count(), &s.Output)
 				}
 				// A layer is published again after a kill, because the killed run's version may
 				// contain different code.
 				if s.CountRequests(tt.create) > sent && (!killed || tt.create != "PublishLayerVersion") {
-					t.Errorf("it was sent again\n%s", &s.Output)
+					t.Errorf("the create request was sent again\n%s", &s.Output)
 				}
 				if s.Want(s.Process().Destroy(), result.Success); tt.count() != 0 {
 					t.Errorf("got %d; want none after the destroy\n%s", tt.count(), &s.Output)
@@ -106,7 +106,7 @@ func TestInterruptedCreateOfUntaggableTypeLeavesNoDuplicate(t *testing.T) {
 	}
 }
 
-func TestDeclaredNameDoesNotProveOwnership(t *testing.T) {
+func TestSomeoneElsesIAMGroupIsNotAdoptedAfterCancelledCreateOfTheSameName(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"R": {"Type": "AWS::IAM::Group", "Properties": {"GroupName": "ops"}}}}`)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateGroup", Hold: true, Drop: true})
@@ -133,7 +133,7 @@ func TestTwoIdenticalIntegrationsAreBothCreatedAfterAKill(t *testing.T) {
 	}
 }
 
-func TestIntegrationOfAKilledCreateIsDeletedIfTheAppChanges(t *testing.T) {
+func TestAPIIntegrationCreatedByKilledRunIsDeletedIfTheAppChangesOrRemovesIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	empty := enginetest.Must(s.Snapshot(t.Context()))
@@ -165,7 +165,7 @@ func TestIntegrationOfAKilledCreateIsDeletedIfTheAppChanges(t *testing.T) {
 // A run is killed after it creates a schedule in the default group, and the app then moves the
 // schedule to another group. Schedules of the same name in two groups are different resources, so
 // the first schedule must be deleted.
-func TestScheduleOfAKilledCreateIsDeletedIfItsGroupChanges(t *testing.T) {
+func TestScheduleCreatedByKilledRunIsDeletedIfTheAppChangesItsGroup(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+hourlySchedule("")+`}}`)
 	s.KillAfter("CreateSchedule", s.Process().Deploy, "@properties")
@@ -205,7 +205,7 @@ func TestSecretPropertiesAreNotStoredWithCreateTokens(t *testing.T) {
 
 // A create is interrupted, and the app then changes the resource's properties. The next deploy must
 // first find the resource that was created with the original client token, and then update it.
-func TestClientTokenIsNotReusedWithNewProperties(t *testing.T) {
+func TestPropertyChangeAfterCancelledCreateIsAppliedWithoutCreatingADuplicate(t *testing.T) {
 	t.Parallel()
 	for name, declared := range map[string]string{"found by its token": "", "sent again as it was": `"LaunchTemplateName": "web",`} {
 		t.Run(name, func(t *testing.T) {
@@ -221,13 +221,13 @@ func TestClientTokenIsNotReusedWithNewProperties(t *testing.T) {
 			}
 			latest := enginetest.Must(c.DescribeLaunchTemplateVersions(t.Context(), &ec2.DescribeLaunchTemplateVersionsInput{LaunchTemplateId: all[0].LaunchTemplateId, Versions: []string{"$Latest"}}))
 			if got := latest.LaunchTemplateVersions[0].LaunchTemplateData.InstanceType; got != "t3.large" {
-				t.Errorf("it has %s; want t3.large\n%s", got, &s.Output)
+				t.Errorf("the instance type is %s; want t3.large\n%s", got, &s.Output)
 			}
 		})
 	}
 }
 
-func TestSecretNameIsNeitherStoredNorLookedUp(t *testing.T) {
+func TestResourceNameFromNoEchoParameterIsNotStoredAfterCancelledCreate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Parameters": {"P": {"Type": "String", "NoEcho": true, "Default": "hunter2hunter2"}},
 		"Resources": {"R": {"Type": "AWS::IAM::Group", "Properties": {"GroupName": {"Ref": "P"}}}}}`)
@@ -240,7 +240,7 @@ func TestSecretNameIsNeitherStoredNorLookedUp(t *testing.T) {
 
 // The error identifies the access key by its last four characters, because the log masks complete
 // access key IDs.
-func TestAccessKeyOfAKilledCreateIsReportedByItsLastCharacters(t *testing.T) {
+func TestAccessKeyCreatedByKilledRunIsReportedByItsLastFourCharacters(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"User": {"Type": "AWS::IAM::User"}, "R": {"Type": "AWS::IAM::AccessKey", "Properties": {"UserName": {"Ref": "User"}}}}}`)
 	s.KillAfter("CreateAccessKey", s.Process().Deploy)

@@ -60,7 +60,7 @@ func TestCreateThatFailsAfterCancelIsResent(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestHandlerThatFailsAfterCancelGetsDeleteThenCreate(t *testing.T) {
+func TestCustomResourceWhoseCreateFailsAfterCancelIsDeletedAndCreatedAgain(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	s.Want(s.CancelAfter("Invoke"), result.Cancelled)
@@ -79,7 +79,7 @@ func TestHandlerThatFailsAfterCancelGetsDeleteThenCreate(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestCancelledUpdateAndDeleteResume(t *testing.T) {
+func TestNextDeployFinishesCancelledUpdateOrDeleteWithoutResendingIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.SetDelay(0)
@@ -146,7 +146,7 @@ func TestCreateWithoutResponseIsResentWithSameClientToken(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 	s.WantSettled()
 	if got := s.WorkGroups(); len(got) != 1 {
-		t.Errorf("made: %v; want one work group\n%s", got, s.Output.String())
+		t.Errorf("created %v; want one work group\n%s", got, s.Output.String())
 	}
 	s.WantOnce("UpdateResource")
 }
@@ -169,7 +169,7 @@ func TestDestroyAfterCancelLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestUnchangedParentResumesCancelledNestedStack(t *testing.T) {
+func TestNextDeployResumesCancelledNestedStackEvenIfItsParentIsUnchanged(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
@@ -220,7 +220,7 @@ func TestCreateWithUnknownOutcomeDoesNotBlockOtherResources(t *testing.T) {
 	}
 }
 
-func TestResumingDoesNotInvalidateApproval(t *testing.T) {
+func TestResumingACancelledCreateDoesNotInvalidateTheApprovedPlan(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CancelAfter("CreateResource")

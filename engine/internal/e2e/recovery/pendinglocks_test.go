@@ -68,6 +68,6 @@ func TestCancelledFirstDeployKeepsCreateTokenAndStackRegistryEntry(t *testing.T)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.WantOnce("CreateResource")
 	if strings.Contains(s.Object(ledger), `"Group"`) {
-		t.Errorf("the ledger still has it: %s", s.Object(ledger))
+		t.Errorf("the create-token ledger still lists Group: %s", s.Object(ledger))
 	}
 }

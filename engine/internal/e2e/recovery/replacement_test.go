@@ -71,7 +71,7 @@ func TestRollbackChecksThatOldResourceExistsBeforeDeletingReplacement(t *testing
 				tt.since(s)
 				s.Want(s.Process().Rollback(), tt.want)
 				if tt.want == result.Failed && strings.Contains(s.Output.String(), "rollback-started") {
-					t.Errorf("it was refused too late\n%s", s.Output.String())
+					t.Errorf("the rollback was refused only after it had started\n%s", s.Output.String())
 				}
 				id := enginetest.Must(s.Process().Engine.StateShow(t.Context(), stack, "us-east-1")).Record.Row("It").PhysicalID
 				_, err := sns.NewFromConfig(s.Config()).GetTopicAttributes(t.Context(), &sns.GetTopicAttributesInput{TopicArn: &id})
@@ -79,7 +79,7 @@ func TestRollbackChecksThatOldResourceExistsBeforeDeletingReplacement(t *testing
 					_, err = dynamodb.NewFromConfig(s.Config()).DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: &id})
 				}
 				if err != nil || !strings.HasSuffix(id, tt.recorded) {
-					t.Errorf("%s is recorded (%v), want the %s copy\n%s", id, err, tt.recorded, s.Output.String())
+					t.Errorf("state lists %s (read error: %v), want the %s resource\n%s", id, err, tt.recorded, s.Output.String())
 				}
 			})
 		}
@@ -94,11 +94,11 @@ func TestReplacementRetainedByRollbackIsNotDeletedLater(t *testing.T) {
 	s.FailDeploy()
 	s.Want(s.Process().Rollback(), result.Partial)
 	if ledger := s.Object(enginetest.SlowKey + "create-tokens.json"); strings.Contains(ledger, `"It"`) {
-		t.Errorf("the ledger still lists its create:\n%s", ledger)
+		t.Errorf("the create-token ledger still lists the replacement topic:\n%s", ledger)
 	}
 	s.Write("Slow.template.json", app)
 	if s.Want(s.Process().Deploy(), result.NoChange); s.CountRequests("DeleteTopic") > 0 {
-		t.Errorf("it was deleted\n%s", s.Output.String())
+		t.Errorf("the retained topic was deleted\n%s", s.Output.String())
 	}
 }
 
@@ -116,7 +116,7 @@ func TestRollbackRefusesIfOldResourceAndItsDependencyAreBothDeleted(t *testing.T
 	}
 }
 
-func TestRollbackRefusesToDeleteNeededResource(t *testing.T) {
+func TestRollbackRefusesToDeleteResourceThatPredatesTheDeployOrIsStillReferenced(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`

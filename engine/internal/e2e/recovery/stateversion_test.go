@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestStateKeepsItsSchemaVersion(t *testing.T) {
+func TestStateKeepsOldSchemaVersionUntilANoEchoValueRequiresAnUpgrade(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, `{"Parameters": {"Secret": {"Type": "String", "NoEcho": true, "Default": "hidden-value"}},
 		"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}},
@@ -23,7 +23,7 @@ func TestStateKeepsItsSchemaVersion(t *testing.T) {
 		st := s.Process().Deploy()
 		s.Want(st, outcome)
 		if got := s.SavedState().Version; got != version || strings.Count(strings.Join(st.Warnings, "\n"), "schema version 8 to 11") != warnings {
-			t.Errorf("version %d with warnings %q, want %d with %d", got, st.Warnings, version, warnings)
+			t.Errorf("got schema version %d and warnings %q, want version %d and %d upgrade warnings", got, st.Warnings, version, warnings)
 		}
 	}
 	before := s.Object(enginetest.SlowKey + "state.json")

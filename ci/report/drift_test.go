@@ -67,7 +67,7 @@ func TestDriftReportShowsDifferencesAndHidesSecrets(t *testing.T) {
 }
 
 // show-values applies to drift, but known secrets stay hidden.
-func TestDriftHonorsShowValues(t *testing.T) {
+func TestDriftReportRevealsOnlyValuesListedInTheShowValuesInput(t *testing.T) {
 	run := driftRun()
 	run.ShowValues = []string{"Handler:Environment.Variables.TABLE", "AWS::Lambda::Function:Environment.Variables.DB"}
 	json, err := DriftJSON(run)
@@ -136,7 +136,7 @@ func driftRunFilledWith(text string) *result.DriftRun {
 	return run
 }
 
-func TestDriftEscapesUntrustedText(t *testing.T) {
+func TestDriftReportEscapesUntrustedText(t *testing.T) {
 	for _, text := range hostile {
 		t.Run(fmt.Sprintf("%q", text), func(t *testing.T) {
 			run := driftRunFilledWith(text)

@@ -24,10 +24,10 @@ func TestCommentSectionsRoundTrip(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", d)
 	}
 	if d := cmp.Diff(want, Sections(strings.ReplaceAll(text, "\n", "\r\n"))); d != "" {
-		t.Errorf("GitHub's editor changes line ends (-want +got):\n%s", d)
+		t.Errorf("sections parsed with CRLF line endings (-want +got):\n%s", d)
 	}
 	if d := cmp.Diff([]Section{want[1], want[2]}, Sections(strings.Replace(text, "one\n", "two\n", 1))); d != "" {
-		t.Errorf("a section that somebody edited is none (-want +got):\n%s", d)
+		t.Errorf("sections parsed after one was edited, which must be skipped (-want +got):\n%s", d)
 	}
 	for i := range len(text) {
 		Sections(text[:i]) // a truncated comment must not cause a panic
@@ -49,7 +49,7 @@ func FuzzSections(f *testing.F) {
 		}
 		got := Sections(around + "\n" + compose([]Section{s}, "abc") + around)
 		if len(got) != 1 || got[0].Body != body {
-			t.Errorf("got %q became %+v; want an unchanged body", body, got)
+			t.Errorf("body %q was parsed back as %+v; want an unchanged body", body, got)
 		}
 	})
 }
@@ -98,7 +98,7 @@ func TestSectionsWithoutChangesAreOneLine(t *testing.T) {
 	}
 	sections := Sections(text)
 	if len(sections) != 3 {
-		t.Fatalf("got %d sections are read back; want 3", len(sections))
+		t.Fatalf("parsed %d sections; want 3", len(sections))
 	}
 	if got := Compose(sections[1:2], "abc", CommentLimit, ""); !strings.Contains(got, "-->\n### No changes in `N`\n<!-- end") {
 		t.Errorf("want a heading for the only section, got %q", got)
@@ -121,7 +121,7 @@ func TestComposeTruncatesOnlyLongSections(t *testing.T) {
 	}
 	got := Sections(text)
 	if len(got) != 40 {
-		t.Fatalf("got %d sections are left; want 40", len(got))
+		t.Fatalf("got %d sections after truncation; want 40", len(got))
 	}
 	for i, s := range got {
 		if long := strings.HasPrefix(s.Body, "### long"); s.Truncated != long || long != strings.Contains(s.Body, "See there.") {

@@ -93,14 +93,14 @@ func TestChangesMissingFromReviewedPlansAreListed(t *testing.T) {
 	}
 }
 
-func TestReviewedChangesCountOnlyForTheirPullRequestAndKey(t *testing.T) {
+func TestReviewedPlanIsValidOnlyWithItsOwnPullRequestAndReviewKey(t *testing.T) {
 	reviewed, now := queuePlan(t, "'A':1 > 'A':3"), queuePlan(t, "'A':2 > 'A':3")
 	pull := show(t, reviewed, "acme/shop#1")
 	if got := fmt.Sprintf("%x", pull.Plans[0].Fingerprints); got != "98b32b1cf178437cb233" {
 		t.Errorf("comments of earlier releases would no longer match: %s", got)
 	}
 	if unreviewed(t, now, Shown{"acme/shop#2", pull.Plans}) == "" {
-		t.Error("a plan copied to another pull request counts")
+		t.Error("a plan copied to another pull request counts as reviewed")
 	}
 	now.Stacks[0].Deployments = now.Stacks[0].Deployments.With(state.Deployment{})
 	if unreviewed(t, now, pull) == "" {

@@ -132,7 +132,7 @@ func TestSelectReturnsMatchingStacksAndTheirDependencies(t *testing.T) {
 	}
 	one := read(t, map[string]string{"manifest.json": manifest(stack("Only", "")), "Only.json": empty})
 	if got, err := one.Select(assembly.Selection{}); err != nil || !cmp.Equal(names(got), []string{"Only"}) {
-		t.Errorf("the only stack needs no name: %v, %v", names(got), err)
+		t.Errorf("selecting without a name: got %v, %v; want the app's only stack", names(got), err)
 	}
 }
 

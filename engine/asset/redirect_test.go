@@ -25,7 +25,7 @@ func bootstrapped() *assembly.AssetManifest {
 	}
 }
 
-func TestCdkdStorageReplacesOnlyTheCDKBootstrapBucket(t *testing.T) {
+func TestOnlyAssetsBoundForTheCDKBootstrapBucketGoToCdkdStorage(t *testing.T) {
 	bucket := func(name, region, path string) *assembly.AssetManifest {
 		return &assembly.AssetManifest{Files: []assembly.FileAsset{{ID: "f", Path: path, Destinations: []assembly.FileDestination{{Bucket: name, Key: "k", Region: region}}}}}
 	}
@@ -126,7 +126,7 @@ func TestLeftoverReferenceToTheCDKBootstrapBucketIsAnError(t *testing.T) {
 	}
 	moved, _ := r.Value(props, own)
 	if err := r.Missed(moved); err != nil {
-		t.Errorf("after it was redirected: %v; want no error", err)
+		t.Errorf("after redirection: got %v; want no error", err)
 	}
 	if err := (*Redirection)(nil).Missed(props); err != nil {
 		t.Errorf("a nil Redirection returned an error: %v", err)

@@ -126,10 +126,10 @@ func TestPlanListsAddedAndRemovedAccessRules(t *testing.T) {
 func TestGrantsBroadenAccessAndRevocationsDoNot(t *testing.T) {
 	grant := &plan.Plan{Changes: []*plan.Change{change("AWS::S3::BucketPolicy", "", `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"a","Action":"s3:Get*","Resource":"b"}]}}`)}}
 	if !Broadens(grant) || !Broadens(&plan.Plan{Children: []*plan.Plan{grant}}) {
-		t.Error("a grant in a stack or nested stack must broaden")
+		t.Error("a grant in a stack or nested stack must count as broadening access")
 	}
 	if Broadens(&plan.Plan{Changes: []*plan.Change{change("AWS::S3::BucketPolicy", `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"a","Action":"s3:Get*","Resource":"b"}]}}`, `{}`)}}) {
-		t.Error("a revocation must not broaden")
+		t.Error("a revocation must not count as broadening access")
 	}
 }
 
@@ -198,7 +198,7 @@ func TestChangesThatGrantMoreAccessAreDetected(t *testing.T) {
 		"a peer read from another resource":     {changes{fed, change("AWS::SSM::Parameter", `{"Value":"10.0.0.0/8"}`, `{"Value":"0.0.0.0/0"}`)}, true},
 	} {
 		if p := (&plan.Plan{Account: "1", Changes: tt.changes}); Broadens(p) != tt.want {
-			t.Errorf("%s: want %t of\n%s", name, tt.want, text(Of(p)))
+			t.Errorf("%s: want Broadens = %t for these rules:\n%s", name, tt.want, text(Of(p)))
 		}
 	}
 }
@@ -207,7 +207,7 @@ func TestChangingAResourceTypeReportsAllItsPermissionsAsNew(t *testing.T) {
 	c := change("AWS::IAM::Role", "", `{"ManagedPolicyArns": ["arn:aws:iam::aws:policy/AdministratorAccess"]}`)
 	c.Action, c.Properties = plan.Replace, []plan.PropertyChange{{Path: "Type", Old: "AWS::SQS::Queue", New: c.Type, Replaces: true}}
 	if !Broadens(&plan.Plan{Changes: []*plan.Change{c}}) {
-		t.Error("changing a queue to an administrator role must broaden")
+		t.Error("changing a queue to an administrator role must count as broadening access")
 	}
 }
 
@@ -220,12 +220,12 @@ func TestPrincipalFromAChangingNestedOutputIsUnknown(t *testing.T) {
 	for output, want := range map[string]bool{"Who": true, "Other": false} {
 		p := &plan.Plan{Stack: "S", Changes: []*plan.Change{reader}, Children: []*plan.Plan{{Stack: "S~Inner", Outputs: []plan.OutputChange{{Name: output}}}}}
 		if Broadens(p) != want {
-			t.Errorf("when %s changes: want %t of\n%s", output, want, text(Of(p)))
+			t.Errorf("when output %s changes: want Broadens = %t for these rules:\n%s", output, want, text(Of(p)))
 		}
 	}
 }
 
-func TestRemovedSettingIsNotReportedIfAWSKeepsTheProtection(t *testing.T) {
+func TestRemovedSecuritySettingIsNotAnAccessChangeIfAWSKeepsTheSetting(t *testing.T) {
 	for _, c := range []*plan.Change{
 		change("AWS::S3::Bucket", `{"PublicAccessBlockConfiguration":{"BlockPublicAcls":true,"BlockPublicPolicy":true,"IgnorePublicAcls":true,"RestrictPublicBuckets":true}}`, `{}`),
 		change("AWS::ApiGatewayV2::Route", `{"AuthorizationType":"JWT"}`, `{}`),

@@ -97,7 +97,7 @@ func TestDeletionPolicyDefaultsToDeleteOrToSnapshotForDatabases(t *testing.T) {
 	}
 	for policy, want := range map[string]bool{"Retain": true, "RetainExceptOnCreate": true, "Snapshot": false, "Delete": false, "": false} {
 		if Keeps(policy) != want {
-			t.Errorf("%q keeps: %v; want the opposite", policy, !want)
+			t.Errorf("Keeps(%q) = %v; want the opposite", policy, !want)
 		}
 	}
 }
@@ -128,14 +128,14 @@ func TestFinalSnapshotNamesAreValidAndTimestamped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := FinalSnapshotName(test.typ, test.id, at); got != test.want {
-				t.Errorf("%s is named %s, want %s", test.id, got, test.want)
+				t.Errorf("final snapshot name of %s = %s, want %s", test.id, got, test.want)
 			}
 		})
 	}
 }
 
 // Changing a table's stream type creates a new stream, which affects its consumers.
-func TestStreamChangePropagatesToConsumers(t *testing.T) {
+func TestChangingATableStreamMayReplaceItsEventSourceMapping(t *testing.T) {
 	current := recordOf(t, "Table", "AWS::DynamoDB::Table", `{"StreamSpecification":{"StreamViewType":"KEYS_ONLY"}}`)
 	current.Set("Reader", recordOf(t, "Reader", "AWS::Lambda::EventSourceMapping", `{"EventSourceArn":"s"}`).Row("Reader"))
 	p := compute(t, Input{Current: current, Desired: []Resource{
@@ -144,6 +144,6 @@ func TestStreamChangePropagatesToConsumers(t *testing.T) {
 			References: map[string][]Reference{"EventSourceArn": {{LogicalID: "Table", Attribute: "StreamArn"}}}},
 	}})
 	if got := p.Change("Reader").Action; got != MayReplace {
-		t.Errorf("its reader: %s; want may-replace", got)
+		t.Errorf("action for the event source mapping: %s; want may-replace", got)
 	}
 }

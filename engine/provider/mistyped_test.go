@@ -53,7 +53,7 @@ func TestPropertyValuesOfTheWrongTypeAreRejected(t *testing.T) {
 }
 
 // The error must not quote the mistyped value, which may be a secret.
-func TestMistypedErrorOmitsValue(t *testing.T) {
+func TestPropertyTypeErrorDoesNotRevealTheValue(t *testing.T) {
 	r := NewRouter(RouterOptions{}, nil, nil, nil, []Resource{{Type: "AWS::SQS::Queue", Handled: []string{"DelaySeconds"}}})
 	_, err := r.Route(Want{LogicalID: "Q", Type: "AWS::SQS::Queue", Properties: value.NewObject("DelaySeconds", "hunter2")})
 	if fault, ok := errors.AsType[*MistypedError](err); !ok || cmp.Diff(`Q (AWS::SQS::Queue): DelaySeconds: expected a number, got a string`, fault.Error()) != "" {

@@ -101,7 +101,7 @@ func TestTemplateRevisionsAreComparedWithoutAWS(t *testing.T) {
 	}
 }
 
-func TestNestedStacksAreCompared(t *testing.T) {
+func TestComparingTemplateRevisionsListsChangesInNestedStacks(t *testing.T) {
 	const parent = `{"Resources": {"Net": {"Type": "AWS::CloudFormation::Stack", "Properties": {"TemplateURL": "%s"}}}}`
 	base, head := parse(t, fmt.Sprintf(parent, "1")), parse(t, fmt.Sprintf(parent, "1"))
 	base.Nested = map[string]*assembly.Nested{"Net": parse(t, `{"Resources": {"A": {"Type": "AWS::SQS::Queue"}}}`)}

@@ -187,7 +187,7 @@ func TestEachSecretIsAnnouncedOnceForLogMasking(t *testing.T) {
 	}
 }
 
-func TestSetIsSafeForConcurrentUse(t *testing.T) {
+func TestSecretSetIsSafeForConcurrentUse(t *testing.T) {
 	s := &secret.Set{}
 	var wg sync.WaitGroup
 	for i := range 8 {
@@ -218,7 +218,7 @@ func FuzzRedact(f *testing.F) {
 		got, _ := s.Redact(parsed, from)
 		for _, leaf := range leaves(got) {
 			if len(plaintext) >= 4 && strings.Contains(leaf, plaintext) && !strings.Contains("{{resolve:ssm-secure:/x}}***", plaintext) && !slices.Contains(leaves(from), leaf) && !strings.Contains(leaf, "{{resolve:") {
-				t.Errorf("%q is left in %q", plaintext, leaf)
+				t.Errorf("secret %q remains in redacted value %q", plaintext, leaf)
 			}
 		}
 	})
@@ -256,12 +256,12 @@ func FuzzMask(f *testing.F) {
 		s := &secret.Set{}
 		s.AddDerived(plaintext)
 		if got := s.Mask(before + plaintext + after); strings.Contains(got, plaintext) {
-			t.Errorf("%q is in %q", plaintext, got)
+			t.Errorf("secret %q remains in masked text %q", plaintext, got)
 		}
 		code := base64.StdEncoding.EncodeToString([]byte(before + plaintext + after))
 		from, to := (8*len(before)+5)/6, 8*(len(before)+len(plaintext))/6 // code[from:to] encodes only bytes of the secret
 		if got := s.Mask(code); strings.Contains(got, code[from:to]) {
-			t.Errorf("%q of %q is in %q", code[from:to], plaintext, got)
+			t.Errorf("base64 form %q of secret %q remains in masked text %q", code[from:to], plaintext, got)
 		}
 	})
 }

@@ -48,7 +48,7 @@ func FuzzObjects(f *testing.F) {
 			t.Fatalf("the error does not name %s: %v", o.key, err)
 		}
 		if now, there := c.Object(bucket, o.key); !there || string(now.Body) != string(body) {
-			t.Fatalf("it was written over: %s", now.Body)
+			t.Fatalf("the unreadable object was overwritten: %s", now.Body)
 		}
 	})
 }

@@ -85,14 +85,14 @@ func TestLockShowsThatADeployIsChangingExports(t *testing.T) {
 		}
 		time.Sleep(LockInterval + time.Second)
 		if r := says(); !r.Withdraws() || r.Expires.Before(time.Now().Add(LockTTL-2*time.Second)) {
-			t.Errorf("a renewal says %+v; want Withdrawing and a later expiry", r)
+			t.Errorf("lock after renewal = %+v; want Withdrawing and a later expiry", r)
 		}
 		c.putLock("other", at(time.Hour))
 		if err := l.Announce(t.Context(), "deploy"); !errors.Is(err, ErrLost) {
-			t.Errorf("announced in another's lock: %v; want ErrLost", err)
+			t.Errorf("Announce after another run took the lock: %v; want ErrLost", err)
 		}
 		if err := l.Announce(t.Context(), "deploy"); !errors.Is(err, ErrLost) {
-			t.Errorf("announced in a lock that is lost: %v; want ErrLost", err)
+			t.Errorf("Announce on a lost lock: %v; want ErrLost", err)
 		}
 		if err := l.Release(t.Context()); err != nil || says().Owner != "other" {
 			t.Errorf("got %v, %+v; want the other run's lock kept", err, says())
@@ -189,12 +189,12 @@ func TestWaitingRunAcquiresTheLockOnceItIsReleased(t *testing.T) {
 		}
 		defer l.Release(t.Context())
 		if d := time.Since(start); d != 6*time.Second {
-			t.Errorf("taken after %s, want 6s", d)
+			t.Errorf("lock acquired after %s, want 6s", d)
 		}
 	})
 }
 
-func TestLockWaitNamesTheHolder(t *testing.T) {
+func TestRunWaitingForALockPeriodicallyReportsWhoHoldsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		c.putLock("other", at(time.Hour))
@@ -205,13 +205,13 @@ func TestLockWaitNamesTheHolder(t *testing.T) {
 		opt.Waiting = func(h *HeldError) {
 			told = append(told, time.Since(start))
 			if h.Owner != "other" {
-				t.Errorf("told owner %q; want other", h.Owner)
+				t.Errorf("Waiting received owner %q; want other", h.Owner)
 			}
 		}
 		_, err := k.Lock(t.Context(), opt)
 		as[*HeldError](t, err)
 		if diff := cmp.Diff([]time.Duration{6 * time.Second, 36 * time.Second, 66 * time.Second}, told); diff != "" {
-			t.Errorf("told at (-want +got):\n%s", diff)
+			t.Errorf("times of Waiting calls (-want +got):\n%s", diff)
 		}
 	})
 }
@@ -238,7 +238,7 @@ func TestLockingIsNotRetriedIfAccessIsDenied(t *testing.T) {
 		_, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 		denied := as[*AccessError](t, err)
 		if denied.Permission != "s3:PutObject" || time.Since(start) != 0 {
-			t.Errorf("permission %s after %s; want s3:PutObject immediately", denied.Permission, time.Since(start))
+			t.Errorf("missing permission %s was reported after %s; want s3:PutObject immediately", denied.Permission, time.Since(start))
 		}
 	})
 }
@@ -339,7 +339,7 @@ func TestLockIsTakenOverOnlyIfExpiredAndSafelyDeletable(t *testing.T) {
 						t.Error("want no lock in the bucket")
 					}
 				} else if got, _ := parseLock([]byte(c.body(t, lockKey))); got.Owner != tt.owner {
-					t.Errorf("the lock is %q's, want %q's", got.Owner, tt.owner)
+					t.Errorf("lock owner = %q, want %q", got.Owner, tt.owner)
 				}
 				if got := strings.Join(n.all(), "\n"); !strings.Contains(got, tt.warns) || (tt.warns == "") != (got == "") {
 					t.Errorf("warned %q, want %q", got, tt.warns)
@@ -386,7 +386,7 @@ func TestLockIsAcquiredDespiteALostResponse(t *testing.T) {
 					t.Fatal(err)
 				}
 				if err := l.Release(t.Context()); err != nil || c.has(lockKey) {
-					t.Errorf("released with %v, lock there: %v; want the lock removed", err, c.has(lockKey))
+					t.Errorf("released with %v, lock exists: %v; want the lock removed", err, c.has(lockKey))
 				}
 			})
 		})
@@ -413,7 +413,7 @@ func TestLockIsNotRenewedOrTakenOverIfS3ReturnsNoETags(t *testing.T) {
 		opt.FailFast = true
 		_, err := k.Lock(t.Context(), opt)
 		if held := as[*HeldError](t, err); held.Refused == "" || !c.has(lockKey) {
-			t.Errorf("got %+v, lock there: %v; want a refused takeover and the lock kept", held, c.has(lockKey))
+			t.Errorf("got %+v, lock exists: %v; want a refused takeover and the lock kept", held, c.has(lockKey))
 		}
 		c.removeLock(t, k)
 		l, err := k.Lock(t.Context(), opt)
@@ -424,7 +424,7 @@ func TestLockIsNotRenewedOrTakenOverIfS3ReturnsNoETags(t *testing.T) {
 		time.Sleep(time.Hour)
 		c.wantRequests(t)
 		if err := l.Release(t.Context()); err != nil || c.has(lockKey) {
-			t.Errorf("got %v, lock there: %v; want the lock removed", err, c.has(lockKey))
+			t.Errorf("got %v, lock exists: %v; want the lock removed", err, c.has(lockKey))
 		}
 	})
 }
@@ -476,7 +476,7 @@ func TestLockIsRenewedEveryTwoMinutesUntilReleased(t *testing.T) {
 			t.Errorf("%d requests in an hour, want the first and 30 renewals", got)
 		}
 		if err := l.Release(t.Context()); err != nil || c.has(lockKey) || len(n.all()) > 0 {
-			t.Errorf("release: %v, lock there: %v, warnings %q; want the lock removed without warnings", err, c.has(lockKey), n.all())
+			t.Errorf("release: %v, lock exists: %v, warnings %q; want the lock removed without warnings", err, c.has(lockKey), n.all())
 		}
 		time.Sleep(time.Hour)
 		c.wantRequests(t, "DeleteObject "+lockKey)
@@ -569,10 +569,10 @@ func TestLockIsLostByTakeoverOrRemovalButNotByFailedRenewals(t *testing.T) {
 					t.Error(err)
 				}
 				if tt.lost && len(c.requests()) > 0 {
-					t.Error("a lost lock was touched at the end")
+					t.Error("releasing a lost lock sent requests")
 				}
 				if c.has(lockKey) != tt.left {
-					t.Errorf("lock there: %v, want %v", c.has(lockKey), tt.left)
+					t.Errorf("lock exists: %v, want %v", c.has(lockKey), tt.left)
 				}
 			})
 		})
@@ -581,7 +581,7 @@ func TestLockIsLostByTakeoverOrRemovalButNotByFailedRenewals(t *testing.T) {
 
 // If a lock expired because its renewals failed, the run checks that it still holds the lock before
 // it changes anything.
-func TestExpiredLockIsVerifiedBeforeAChange(t *testing.T) {
+func TestRunRenewsOrGivesUpItsExpiredLockBeforeChangingAnything(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
 		away     time.Duration // how long writes fail
@@ -632,7 +632,7 @@ func TestExpiredLockIsVerifiedBeforeAChange(t *testing.T) {
 				for range 3 {
 					wg.Go(func() {
 						if err := l.Assure(t.Context()); errors.Is(err, ErrLost) != tt.lost || !tt.lost && err != nil {
-							t.Errorf("got %v, want it lost: %t", err, tt.lost)
+							t.Errorf("got %v, want ErrLost: %t", err, tt.lost)
 						}
 					})
 				}
@@ -706,7 +706,7 @@ func TestReleaseDeletesTheLockOnlyIfThisRunStillHoldsIt(t *testing.T) {
 					t.Errorf("got %v, want %q", err, tt.err)
 				}
 				if c.has(lockKey) != tt.left {
-					t.Errorf("lock there: %v, want %v", c.has(lockKey), tt.left)
+					t.Errorf("lock exists: %v, want %v", c.has(lockKey), tt.left)
 				}
 			})
 		})
@@ -736,7 +736,7 @@ func TestLockReleaseDoesNotWaitForARenewal(t *testing.T) {
 				time.Sleep(LockInterval + time.Second)
 				start := time.Now()
 				if err := l.Release(t.Context()); err != nil || c.has(lockKey) {
-					t.Errorf("got %v, lock there: %v; want the lock removed", err, c.has(lockKey))
+					t.Errorf("got %v, lock exists: %v; want the lock removed", err, c.has(lockKey))
 				}
 				if d := time.Since(start); d != renewalGrace {
 					t.Errorf("released after %s, want %s", d, renewalGrace)
@@ -798,7 +798,7 @@ func TestOnlyOneConcurrentRunAcquiresTheLock(t *testing.T) {
 		}
 	}
 	if len(winners) != 1 {
-		t.Fatalf("got %d of %d have the lock; want exactly one", len(winners), runs)
+		t.Fatalf("%d of %d runs acquired the lock; want exactly one", len(winners), runs)
 	}
 	if err := winners[0].Release(t.Context()); err != nil {
 		t.Error(err)
@@ -909,21 +909,21 @@ func TestRunCancelledWhileLockingLearnsWhetherItHoldsTheLock(t *testing.T) {
 				start := time.Now()
 				l, err := k.Lock(ctx, lockOptions(n))
 				if d := time.Since(start); d > tt.after {
-					t.Errorf("known after %s, want %s at most", d, tt.after)
+					t.Errorf("Lock returned after %s, want %s at most", d, tt.after)
 				}
 				if (l != nil) != tt.held || (err == nil) != tt.held || err != nil && !errors.Is(err, stopped) && !errors.Is(err, context.Canceled) {
 					t.Errorf("held: %v, want %v (%v)", l != nil, tt.held, err)
 				}
 				object, _ := c.Object(bucket, lockKey)
 				if got, _ := parseLock(object.Body); got.Owner != tt.owner {
-					t.Errorf("the lock is %q's, want %q's", got.Owner, tt.owner)
+					t.Errorf("lock owner = %q, want %q", got.Owner, tt.owner)
 				}
 				if got := strings.Join(n.all(), "\n"); !strings.HasPrefix(got, tt.warns) || (tt.warns == "") != (got == "") {
 					t.Errorf("warned %q, want %q", got, tt.warns)
 				}
 				if l != nil {
 					if err := l.Release(t.Context()); err != nil || c.has(lockKey) {
-						t.Errorf("released with %v, lock there: %v; want the lock removed", err, c.has(lockKey))
+						t.Errorf("released with %v, lock exists: %v; want the lock removed", err, c.has(lockKey))
 					}
 				}
 			})
@@ -931,7 +931,7 @@ func TestRunCancelledWhileLockingLearnsWhetherItHoldsTheLock(t *testing.T) {
 	}
 }
 
-func TestAnnouncedOperationSurvivesAnOverlappingRenewal(t *testing.T) {
+func TestConcurrentLockRenewalDoesNotOverwriteTheOperationShownInTheLock(t *testing.T) {
 	for name, renewal := range map[string]func(http.ResponseWriter, *http.Request, http.Handler){
 		"in progress": beforeRequest(func() { time.Sleep(2 * time.Second) }),
 		"response lost": func(w http.ResponseWriter, r *http.Request, next http.Handler) {

@@ -111,7 +111,7 @@ func TestMalformedStateFileIsRejected(t *testing.T) {
 				t.Errorf("got %q, want %q", e, tt.problem)
 			}
 			if strings.Contains(e.Error(), "secret") {
-				t.Errorf("a value is shown: %q", e)
+				t.Errorf("the error reveals a value from the state file: %q", e)
 			}
 		})
 	}
@@ -201,11 +201,11 @@ func TestChangingClonedStateLeavesTheOriginalUnchanged(t *testing.T) {
 		t.Errorf("the original changed:\n%s", cmp.Diff(string(before), string(after)))
 	}
 	if b, _ := c.Marshal(); bytes.Contains(b, []byte("skippedOutputs")) {
-		t.Error("a dropped member is written")
+		t.Error("the removed field skippedOutputs was still written")
 	}
 }
 
-func TestNewStateFileFormat(t *testing.T) {
+func TestNewStateFileMatchesTheGoldenFile(t *testing.T) {
 	r := NewRecord("Shop", "eu-west-1")
 	r.Set("B", &Resource{
 		PhysicalID: "b", ResourceType: "T::B::B", ProvisionedBy: BySDK, Properties: value.NewObject("Html", "<&>"),
@@ -249,7 +249,7 @@ func FuzzRecord(f *testing.F) {
 		}
 		again, err := ParseRecord(key, out)
 		if err != nil {
-			t.Fatalf("%v, after\n%s", err, out)
+			t.Fatalf("parse the rewritten state file: %v\n%s", err, out)
 		}
 		twice, err := again.Marshal()
 		if err != nil || !bytes.Equal(out, twice) {
@@ -303,7 +303,7 @@ func TestChangedCrossStackReferencesAreSaved(t *testing.T) {
 		t.Errorf("reads %v, imports (-want +got):\n%s", again.OutputReads, diff)
 	}
 	if bytes.Contains(b, []byte("outputReads")) {
-		t.Error("an empty list is written")
+		t.Error("the empty outputReads list was written; want it omitted")
 	}
 }
 
@@ -337,7 +337,7 @@ func TestStateKeepsResourceOrder(t *testing.T) {
 	}
 }
 
-func TestExplicitFalseMembersArePreserved(t *testing.T) {
+func TestExplicitFalseFieldInAStateEntryIsWrittenBack(t *testing.T) {
 	const row = `{"physicalId":"p","resourceType":"T","properties":{},"observedBaselineRefused":false}`
 	r, err := ParseRecord("k", []byte(`{"resources":{"A":`+row+`}}`))
 	if err != nil {

@@ -30,7 +30,7 @@ func TestTemplateErrorsAreFoundWithoutAWS(t *testing.T) {
 	}
 }
 
-func TestOfflineRejectsCircularConditions(t *testing.T) {
+func TestOfflineValidationRejectsCircularConditions(t *testing.T) {
 	_, err := parse(t, `{"Parameters": {"P": {"Type": "String"}}, "Resources": {"R": {"Type": "T::T::T", "Condition": "A"}},
 		"Conditions": {"A": {"Fn::Not": [{"Condition": "B"}]}, "B": {"Fn::Or": [{"Fn::Equals": [{"Ref": "P"}, 1]}, {"Condition": "A"}]}}}`).Offline(t.Context(), "S", "", "")
 	if err == nil || !strings.Contains(err.Error(), "circular dependency between conditions: A -> B -> A") {
@@ -39,7 +39,7 @@ func TestOfflineRejectsCircularConditions(t *testing.T) {
 }
 
 // Anything that depends on the environment or parameters is left to the deploy.
-func TestOfflineSkipsUnknownValues(t *testing.T) {
+func TestOfflineValidationSkipsValuesThatAreKnownOnlyAtDeployTime(t *testing.T) {
 	s, err := parse(t, `{"Transform": "AWS::LanguageExtensions",
 		"Parameters": {"P": {"Type": "String"}, "L": {"Type": "CommaDelimitedList"}},
 		"Mappings": {"M": {"eu-west-1": {"a": "b"}}},

@@ -27,7 +27,7 @@ func TestSIGINTReleasesLocksAndRerunSucceeds(t *testing.T) {
 			return false, false
 		}
 		if held := append(w.locks(), w.staleRegistryKeys()...); len(held) > 0 {
-			w.t.Errorf("left behind: %s", strings.Join(held, ", "))
+			w.t.Errorf("locks or stale registry entries remain: %s", strings.Join(held, ", "))
 		} else {
 			free[i].free.Add(1)
 		}

@@ -73,10 +73,10 @@ func props(pairs ...any) map[string]any {
 
 func after(ids ...string) map[string]any { return map[string]any{"DependsOn": ids} }
 
-// TestRollbackRestoresOrReportsEveryResource makes each resource of a deploy fail in turn, with
+// This test makes each resource of a deploy fail in turn, with
 // automatic and with manual rollback. Afterwards, a resource must differ from before in AWS or
 // state if and only if the run reports it as not rolled back. A failed delete causes no rollback.
-func TestRollbackRestoresOrReportsEveryResource(t *testing.T) {
+func TestRollbackRestoresEachResourceOrReportsItAsNotRolledBack(t *testing.T) {
 	tier.Require(t, tier.Full)
 	w := newMixedWorld(t)
 	w.deploy("before")
@@ -221,7 +221,7 @@ func (w *mixedWorld) left(out []byte) (ids []string) {
 		}
 	}
 	if err := json.Unmarshal(out, &run); err != nil {
-		w.t.Fatalf("%v in:\n%s", err, out)
+		w.t.Fatalf("parse the JSON output: %v\n%s", err, out)
 	}
 	for _, s := range run.Stacks {
 		for _, u := range s.Unaddressed {

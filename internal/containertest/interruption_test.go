@@ -138,7 +138,7 @@ func play(t *testing.T, w operation, m interruption) row {
 	if !w.noLock {
 		at := <-freed
 		if at.IsZero() {
-			t.Fatalf("the lock is never free\nmain:\n%s\npost:\n%s", mainLog, post.Log)
+			t.Fatalf("the lock was never released\nmain:\n%s\npost:\n%s", mainLog, post.Log)
 		}
 		r.timeToUnlock, r.byPost = max(0, at.Sub(step.Cancelled())), held
 		if m.graceful && r.timeToUnlock > unlockLimit {
@@ -167,7 +167,7 @@ func play(t *testing.T, w operation, m interruption) row {
 	}
 	s.wantOwned()
 	if w.calledOnce != [2]string{} && s.hasCalls(2, w.calledOnce[0], w.calledOnce[1], sandbox.Open, sandbox.Done) {
-		t.Errorf("the next run asked for %s again", w.calledOnce[1])
+		t.Errorf("the next run repeated the request for %s", w.calledOnce[1])
 	}
 	if m.graceful && result.ExitCode != 130 {
 		t.Errorf("exit %d, want 130:\n%s", result.ExitCode, mainLog)
@@ -240,7 +240,7 @@ func (s *scene) wantOwned() {
 	err := filepath.WalkDir(s.job.Workspace, func(path string, _ os.DirEntry, err error) error {
 		if err == nil {
 			if uid := ownerOf(s.t, path); int(uid) != runnerUID && !strings.HasSuffix(path, "/go") {
-				s.t.Errorf("got %s belongs to %d; want the runner's user", path, uid)
+				s.t.Errorf("%s belongs to user %d; want the runner's user", path, uid)
 			}
 		}
 		return err

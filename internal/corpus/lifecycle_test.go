@@ -114,7 +114,7 @@ func TestCorpusAppsDeployUpdateAndDestroy(t *testing.T) {
 
 // The example and benchmark apps go through the same steps as the corpus of test apps: deploy,
 // verify, update and destroy.
-func TestExampleAppsDeployUpdateAndDestroy(t *testing.T) {
+func TestExampleAppsCanBeDeployedUpdatedAndDestroyed(t *testing.T) {
 	tier.Require(t, tier.Full)
 	lab := startLab(t)
 	for _, e := range bundledApps(t) {

@@ -90,7 +90,7 @@ func TestCdkdCLIStateIsUnchangedByParsingAndRewriting(t *testing.T) {
 		})
 	}
 	if kinds["state.json"] != 12 || kinds["rollback-journal.json"] != 5 || kinds["lock.json"] != 1 || kinds["exports.json"] != 12 {
-		t.Errorf("looked at %v; want 12 states, 5 journals, 1 lock and 12 export indexes", kinds)
+		t.Errorf("checked objects: %v; want 12 states, 5 journals, 1 lock and 12 export indexes", kinds)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestDeployContinuesFromCdkdState(t *testing.T) {
 			}
 			sameObjects(t, aws, app, bucket, nil)
 			if run := deploy(t, e, withOutput(t, app, tt.stack+".template.json")); run.Outcome != result.Success {
-				t.Errorf("the deploy with one output more ended %s: %+v; want success", run.Outcome, run.Stacks)
+				t.Errorf("the deploy that adds an output ended with %s: %+v; want success", run.Outcome, run.Stacks)
 			}
 			sameObjects(t, aws, app, bucket, map[string]any{"Added": "here"})
 		})
@@ -309,7 +309,7 @@ func object(t *testing.T, b []byte) (o map[string]any) {
 
 // A change to only the removal policies updates state without calling the service, and counts as an
 // update.
-func TestRemovalPolicyChangeMakesNoCalls(t *testing.T) {
+func TestChangingOnlyTheRemovalPolicyUpdatesStateWithoutCallingTheService(t *testing.T) {
 	root := outside.Interop(t)
 	e, aws := engineWithBucket(t, filepath.Join(root, "mutate/53-bucket"))
 	run := deploy(t, e, filepath.Join(root, "mutate/assembly-4rp"))

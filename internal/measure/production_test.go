@@ -23,7 +23,7 @@ func productionPreviews(t *testing.T) []preview {
 	return all
 }
 
-func TestProfiledPullRequestDeploysStayWithinRoundTripBudget(t *testing.T) {
+func TestProfiledDeploysOfALambdaCodeChangeStayWithinRoundTripBudget(t *testing.T) {
 	tier.Require(t, tier.Full)
 	figures := table.NewWriter()
 	figures.AppendHeader(table.Row{"Scenario", "Time", "Requests", "Serial round trips"})

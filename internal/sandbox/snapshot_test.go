@@ -96,7 +96,7 @@ func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
 		want("a", "b")
 	}
 	if n := len(s.Log()); n != 1 {
-		t.Errorf("%d requests in the log, want that of the last look", n)
+		t.Errorf("%d requests in the log, want 1", n)
 	}
 }
 

@@ -48,7 +48,7 @@ func TestUpdateDoesNotHideExistingDrift(t *testing.T) {
 	}
 }
 
-func TestRemovedSettingThatStaysInAWSIsNotReportedTwice(t *testing.T) {
+func TestRemovedPropertyThatAWSKeepsCausesNoDriftNoticeAfterUpdate(t *testing.T) {
 	const recovery = `{"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`
 	previous, row := staterow.New("AWS::DynamoDB::Table", "t", object(t, recovery)), staterow.New("AWS::DynamoDB::Table", "t", object(t, `{}`))
 	previous.Observed, row.ProvisionedBy = object(t, recovery), state.BySDK

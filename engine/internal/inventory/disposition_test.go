@@ -70,7 +70,7 @@ func TestPoliciesAndUserApprovalDecideWhetherAResourceIsDeleted(t *testing.T) {
 	}
 }
 
-func TestSwitchToAnEmptyDataStoreNeedsApprovalForEveryType(t *testing.T) {
+func TestReplacingARetainedDataStoreWithAnEmptyOneNeedsApproval(t *testing.T) {
 	exempt := []string{"AWS::Logs::LogGroup", "AWS::SSM::Parameter", "AWS::CloudFront::Distribution"}
 	for typ := range catalog.All() {
 		row := &state.Resource{ResourceType: typ, DeletionPolicy: "Retain"}

@@ -36,7 +36,7 @@ func TestAttachmentDropsTargetsThatNoLongerExist(t *testing.T) {
 			t.Errorf("%s: got %s, %t; want %s, %t", name, got, exists, tt.want, tt.exists)
 		}
 		if got := value.JSON(row.Properties); got != tt.properties {
-			t.Errorf("%s: the row was changed to %s", name, got)
+			t.Errorf("%s: the input state entry was changed to %s", name, got)
 		}
 	}
 }

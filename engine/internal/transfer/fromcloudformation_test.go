@@ -119,7 +119,7 @@ func TestImportRejectsBusyFailedOrProtectedCloudFormationStack(t *testing.T) {
 	}
 	f.AWS.RemoveFault("gone")
 	if diff := cmp.Diff([]string{"UPDATE_COMPLETE Topic Inner", "UPDATE_COMPLETE Queue"}, []string{f.Describe("Formed"), f.Describe("Formed-Inner")}); diff != "" || f.Keys() != nil {
-		t.Errorf("CloudFormation has (-want +got):\n%s\nrecorded is %v", diff, f.Keys())
+		t.Errorf("CloudFormation has (-want +got):\n%s\nstate has %v", diff, f.Keys())
 	}
 	if i, err := f.Import(); err != nil || !i.Retired {
 		t.Errorf("import without obstacles: %v", err)
@@ -164,7 +164,7 @@ func TestMigrationRejectsOrderThatBreaksImportValue(t *testing.T) {
 	f.WantUnchanged()
 }
 
-func TestConcurrentImportFailsOnLock(t *testing.T) {
+func TestSecondConcurrentImportFailsBecauseTheStackIsLocked(t *testing.T) {
 	t.Parallel()
 	f := exportedStack(t)
 	held := f.AWS.AddFault(sandbox.Fault{Service: "cloudformation", Action: "ExecuteChangeSet", Hold: true})
@@ -178,13 +178,13 @@ func TestConcurrentImportFailsOnLock(t *testing.T) {
 	f.AWS.Release(held)
 	wg.Wait()
 	if first != nil || second == nil || !strings.Contains(second.Error(), "the lock of stack Formed in us-east-1 is held") {
-		t.Errorf("the first: %v; the second: %v; want success and a lock error", first, second)
+		t.Errorf("first import: %v; second import: %v; want success and a lock error", first, second)
 	}
 }
 
 // The import saves the parameter values, names and physical IDs that are deployed in
 // CloudFormation, so a deploy with the same parameters changes nothing.
-func TestImportRecordsDeployedValues(t *testing.T) {
+func TestDeployAfterImportChangesNothingIfParametersAreTheSame(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	f := &enginetest.Migration{T: t, Dir: t.TempDir()}
@@ -223,7 +223,7 @@ func TestImportRecordsDeployedValues(t *testing.T) {
 // An import updates the CloudFormation stack to set Retain on its resources. If an SSM parameter
 // that the template reads has changed, that update would also apply the new value. The import is
 // therefore rejected until the deployed value is restored.
-func TestImportRejectsChangedSSMParameter(t *testing.T) {
+func TestImportFailsIfAnSSMParameterChangedSinceCloudFormationReadIt(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	f := &enginetest.Migration{T: t, Dir: t.TempDir()}

@@ -66,11 +66,11 @@ func TestResourceTimeoutFollowsOverridesAndTypeDefaults(t *testing.T) {
 		"AWS::CloudFormation::CustomResource": time.Hour,
 	} {
 		if got := c.Timeout(typ); got != want {
-			t.Errorf("%s may take %s, want %s", typ, got, want)
+			t.Errorf("timeout of %s = %s, want %s", typ, got, want)
 		}
 	}
 	c.Stack().Run.Options.ResourceTimeout = 3 * time.Hour
 	if got := c.Timeout("AWS::OpenSearchService::Domain"); got != 3*time.Hour {
-		t.Errorf("a slow type may take %s, want the general limit of 3h", got)
+		t.Errorf("timeout of a slow type = %s, want the general limit of 3h", got)
 	}
 }

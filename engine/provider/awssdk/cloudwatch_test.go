@@ -61,7 +61,7 @@ func TestAlarmIsCreatedUpdatedAndDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h, err := d.Lookup(t.Context(), r); err != nil || h == nil || h.PhysicalID != r.Name {
-		t.Errorf("holder is %+v, %v; want the created alarm", h, err)
+		t.Errorf("lookup returned %+v, %v; want the created alarm", h, err)
 	}
 }
 

@@ -113,7 +113,7 @@ func TestElasticIPReportsAssociateCommandWhenWaitsAreDisabled(t *testing.T) {
 	}
 	want := "aws ec2 associate-address --allocation-id " + allocationID(&provider.Request{PhysicalID: made.PhysicalID}) + " --instance-id i-0123456789abcdef0"
 	if made.Unsettled != want {
-		t.Errorf("told %q, want %q", made.Unsettled, want)
+		t.Errorf("suggested command = %q, want %q", made.Unsettled, want)
 	}
 }
 
@@ -174,6 +174,6 @@ func TestElasticIPIsReleasedEvenIfStillAssociated(t *testing.T) {
 func TestGatewayAttachmentImportConvertsCloudFormationID(t *testing.T) {
 	r := &provider.Request{Type: "AWS::EC2::VPCGatewayAttachment", PhysicalID: "IGW|vpc-1", Properties: object(t, `{"InternetGatewayId": "igw-1", "VpcId": "vpc-1"}`)}
 	if id, err := provider.Drive(resourceDefinition(t, r.Type), nil).Adopt(t.Context(), r); id != "igw-1|vpc-1" {
-		t.Errorf("it is adopted as %q: %v; want igw-1|vpc-1", id, err)
+		t.Errorf("imported ID = %q, %v; want igw-1|vpc-1", id, err)
 	}
 }

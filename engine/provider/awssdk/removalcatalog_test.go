@@ -97,7 +97,7 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 			}
 			if row.Stays() {
 				if sent, err := writes(declared, nil, false); sent != "" || err != nil {
-					t.Errorf("%s %s is kept, but its removal sends %s%v", r.Type, name, sent, err)
+					t.Errorf("the catalog says that removing %s %s changes nothing, but the update sends %s%v", r.Type, name, sent, err)
 				}
 			}
 			if row.Effect == catalog.Keep && byDefault != nil {
@@ -174,7 +174,7 @@ func TestRemovedSettingsAreResetAsInCloudFormation(t *testing.T) {
 	}
 }
 
-func TestResettingAPropertyTakesRelatedSettingsIntoAccount(t *testing.T) {
+func TestResetValueOfARemovedPropertyDependsOnRelatedProperties(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"a database leaves its self-managed directory": {
 			typ: "RDS::DBInstance", before: `{"DomainFqdn": "f", "DomainOu": "o"}`, after: `{}`, wait: provider.WaitNone,
@@ -212,7 +212,7 @@ func TestResettingAPropertyTakesRelatedSettingsIntoAccount(t *testing.T) {
 	})
 }
 
-func TestRemovedNestedDeletionProtectionStaysOnExceptInRollback(t *testing.T) {
+func TestRemovingNestedDeletionProtectionPropertyTakesEffectOnlyInRollback(t *testing.T) {
 	const (
 		protectedTable    = `{"Replicas": [{"Region": "r", "DeletionProtectionEnabled": true, "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": true}}]}`
 		plainTable        = `{"Replicas": [{"Region": "r"}]}`

@@ -96,7 +96,7 @@ func TestQueueIsFoundByNameWithCreationTimeAndTags(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h == nil || h.PhysicalID != *out.QueueUrl || h.Created.IsZero() || h.Tags["x"] != "y" {
-		t.Errorf("holder is %+v, want %s with its time and tags", h, *out.QueueUrl)
+		t.Errorf("lookup returned %+v, want %s with its time and tags", h, *out.QueueUrl)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestQueuePolicyIsCreatedUpdatedAndDeleted(t *testing.T) {
 
 // A create reuses a queue that an earlier deploy retained, even if the queue's settings differ from
 // the template's.
-func TestRetainedQueueIsReused(t *testing.T) {
+func TestCreateReusesARetainedQueueButNotAnUnmanagedOne(t *testing.T) {
 	s := emulated(t)
 	c := sqs.NewFromConfig(s.Config)
 	d := provider.Drive(resourceDefinition(t, "AWS::SQS::Queue"), nil)

@@ -54,9 +54,9 @@ func TestOnlyListedTypesDependOnWaitMode(t *testing.T) {
 
 // The create of a Lambda function does not wait for its VPC network interface, whatever the wait
 // mode.
-func TestFunctionCreateDoesNotWait(t *testing.T) {
+func TestCreatingALambdaFunctionDoesNotWaitForItToBecomeActive(t *testing.T) {
 	if w := resourceDefinition(t, "AWS::Lambda::Function").Wait; w != nil {
-		t.Errorf("a function is waited for: %s; want no waiter", w.What)
+		t.Errorf("a function's create waits for %s; want no waiter", w.What)
 	}
 }
 
@@ -64,6 +64,6 @@ func TestFunctionCreateDoesNotWait(t *testing.T) {
 // awaited even if waits are disabled.
 func TestNATGatewayDeleteIsAwaitedEvenIfWaitsAreDisabled(t *testing.T) {
 	if w := resourceDefinition(t, "AWS::EC2::NatGateway").DeleteWait; !w.Applies(provider.WaitNone) || w.Timeout != 15*time.Minute {
-		t.Errorf("a NAT gateway is waited for: %t, for %s; want true, for 15m", w.Applies(provider.WaitNone), w.Timeout)
+		t.Errorf("NAT gateway delete: waits = %t, timeout = %s; want true, 15m", w.Applies(provider.WaitNone), w.Timeout)
 	}
 }

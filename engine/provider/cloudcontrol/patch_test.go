@@ -26,7 +26,7 @@ func TestNestedWriteOnlyPropertyAffectsPatchOnlyIfSet(t *testing.T) {
 }
 
 // Tags that are neither a map nor a list of pairs get no ownership tag.
-func TestNoOwnerTagForUnusualTagFormat(t *testing.T) {
+func TestOwnershipTagIsNotAddedIfTagsAreNeitherAMapNorKeyValuePairs(t *testing.T) {
 	typ, _ := schema.Lookup("AWS::CloudFront::AnycastIpList")
 	if got := desired(&provider.Request{OwnerTag: "ours", Properties: value.NewObject()}, typ); got.Len() > 0 {
 		t.Errorf("sent %s; want no properties", value.JSON(got))

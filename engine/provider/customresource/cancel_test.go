@@ -32,7 +32,7 @@ func (c cancellingClient) Do(r *http.Request) (*http.Response, error) {
 
 // A cancelled run must leave a request pending only if the handler may have received it. If an
 // unsent request were left pending, the next run would wait an hour for its response.
-func TestCancellationLeavesRequestPendingOnlyIfSent(t *testing.T) {
+func TestCancelledCustomResourceRequestStaysPendingOnlyIfItWasSent(t *testing.T) {
 	for _, c := range []struct {
 		rule string
 		at   func(*http.Request) bool
@@ -52,13 +52,13 @@ func TestCancellationLeavesRequestPendingOnlyIfSent(t *testing.T) {
 				p.Over = func(s Sent) { over = append(over, s) }
 				_, err := p.Create(ctx, w.request(`{"ServiceToken":"`+token+`"}`))
 				if err == nil || provider.Ambiguous(err) != c.open {
-					w.t.Errorf("want it open: %t, got %v", c.open, err)
+					w.t.Errorf("want an error with an unknown outcome: %t, got %v", c.open, err)
 				}
 				if !c.open && !slices.Equal(over, w.sent) {
 					w.t.Errorf("Over received %v; want %v", over, w.sent)
 				}
 				if left := w.objects() != 0; left != c.open {
-					w.t.Errorf("its response object is there: %t; want it kept only for a pending request", left)
+					w.t.Errorf("response object exists: %t; want it kept only for a pending request", left)
 				}
 			})
 		})
@@ -67,7 +67,7 @@ func TestCancellationLeavesRequestPendingOnlyIfSent(t *testing.T) {
 
 // If the Sending callback fails to record a custom resource request, the request is not sent, and
 // the S3 object for its response is deleted.
-func TestRequestIsNotSentIfRecordingItFails(t *testing.T) {
+func TestCustomResourceRequestIsNotSentIfItCannotBeRecordedFirst(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(2)
 		p.Sending = func(context.Context, *provider.Request, string, Sent) error { return errors.New("no bucket") }
@@ -78,7 +78,7 @@ func TestRequestIsNotSentIfRecordingItFails(t *testing.T) {
 	})
 }
 
-func TestHandlerIsNotInvokedIfResponseObjectCannotBeCreated(t *testing.T) {
+func TestCustomResourceHandlerIsNotInvokedIfS3ResponseObjectCannotBeCreated(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(0)
 		p.Responses = Bucket{Client: s3.NewFromConfig(w.session.Config), Name: "elsewhere"}
@@ -91,7 +91,7 @@ func TestHandlerIsNotInvokedIfResponseObjectCannotBeCreated(t *testing.T) {
 
 // The run shuts down while it waits for an uploaded response. The function has already returned a
 // result, so the create succeeds with that result instead of staying pending.
-func TestShutdownFallsBackToTheFunctionReturnValue(t *testing.T) {
+func TestCustomResourceUsesTheLambdaReturnValueIfTheRunShutsDown(t *testing.T) {
 	bubble(t, func(w *world) {
 		draining := make(chan struct{})
 		w.handle = func(*value.Object) reply {
@@ -120,7 +120,7 @@ func TestThrottledSNSPublishIsRetried(t *testing.T) {
 }
 
 // A throttled function is retried on the standard throttling schedule.
-func TestThrottledHandlerInvocationIsRetried(t *testing.T) {
+func TestThrottledCustomResourceInvocationIsRetried(t *testing.T) {
 	busy := reply{status: 429, code: "TooManyRequestsException", message: "Rate Exceeded."}
 	for rule, c := range map[string]struct {
 		refuses int

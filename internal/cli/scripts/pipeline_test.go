@@ -17,8 +17,9 @@ import (
 	"github.com/org/cdkd-action/internal/oidctest"
 )
 
-// TestGeneratedWorkflowsAcrossPullRequests runs the scripts that span several commits and pull requests.
-func TestGeneratedWorkflowsAcrossPullRequests(t *testing.T) {
+// TestGeneratedWorkflowsPlanAndDeployASeriesOfPullRequests runs the scripts that span several
+// commits and pull requests.
+func TestGeneratedWorkflowsPlanAndDeployASeriesOfPullRequests(t *testing.T) {
 	commands := maps.Clone(scriptCommands)
 	commands["propose"] = propose
 	commands["job"] = func(ts *testscript.TestScript, neg bool, args []string) { job(t, ts, neg, args) }

@@ -30,7 +30,7 @@ func withData(consumers revision, data string) revision {
 	return app
 }
 
-func TestCoincidentallyEqualValueInConsumerDoesNotDelayDelete(t *testing.T) {
+func TestResourceIsDeletedEvenIfAnotherStackContainsItsNameByCoincidence(t *testing.T) {
 	t.Parallel()
 	for name, consumers := range map[string]revision{
 		"tag":                   {"Web": taggedTopic + enginetest.UserOf(readURL)},
@@ -48,7 +48,7 @@ func TestCoincidentallyEqualValueInConsumerDoesNotDelayDelete(t *testing.T) {
 	}
 }
 
-func TestUnchangedOutputDoesNotDelayDelete(t *testing.T) {
+func TestResourceIsDeletedEvenIfAnUnchangedStackOutputEqualsItsName(t *testing.T) {
 	after := revision{"Data": declare("S") + `}, "Outputs": {"Url": {"Value": "prod"}`, "Web": enginetest.UserOf(readURL)}
 	r := newRefactoring(t, withData(after, `"Prod": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "prod"}}, `+after["Data"]))
 	if run := deployData(r.MultiStack, after, true); r.sent("DeleteTopic") != 1 {
@@ -56,7 +56,7 @@ func TestUnchangedOutputDoesNotDelayDelete(t *testing.T) {
 	}
 }
 
-func TestOldResourceIsKeptForIndirectConsumers(t *testing.T) {
+func TestReplacedResourceIsKeptWhileAnotherStackUsesItIndirectly(t *testing.T) {
 	t.Parallel()
 	const published = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/url", "Type": "String", "Value": {"Ref": "Q"}}}, `
 	for name, consumers := range map[string]revision{
@@ -86,7 +86,7 @@ func TestOldResourceIsKeptForIndirectConsumers(t *testing.T) {
 	}
 }
 
-func TestOldResourceIsKeptWhileConsumerCanRollBackToIt(t *testing.T) {
+func TestReplacedResourceIsKeptWhileAnotherStackCouldRollBackToUsingIt(t *testing.T) {
 	web := revision{"Web": taggedTopic + enginetest.UserOf(readURL)}
 	r := newRefactoring(t, withData(web, prodQueue+sharedQueue("Q", "old")))
 	deployData(r.MultiStack, withData(web, prodQueue+sharedQueue("Q", "new")), true)
@@ -124,7 +124,7 @@ func TestSecretReadFromAnotherStackIsMaskedInState(t *testing.T) {
 	}
 }
 
-func TestEmptiedStackNoLongerCountsAsConsumer(t *testing.T) {
+func TestStackWhoseResourcesAllMovedAwayDoesNotDelayDeletesInOtherStacks(t *testing.T) {
 	reader := enginetest.UserOf(readURL) + outputOf(readURL)
 	r := newRefactoring(t, revision{"Data": sharedQueue("Q", "old"), "Api": reader})
 	r.deploy(revision{"Data": sharedQueue("Q", "old"), "Web": reader}, mapping{"Api.User": "Web.User"}, 0)
@@ -134,7 +134,7 @@ func TestEmptiedStackNoLongerCountsAsConsumer(t *testing.T) {
 	wantQueues(t, r.AWS, "")
 }
 
-func TestExportCommandFailsWhileOldResourceAwaitsDeletion(t *testing.T) {
+func TestExportToCloudFormationFailsWhileReplacedResourceAwaitsDeletion(t *testing.T) {
 	t.Parallel()
 	for _, logicalID := range []string{"Q", "R"} {
 		t.Run(logicalID, func(t *testing.T) {

@@ -49,7 +49,7 @@ func TestDriftBaselinesAreReadDuringDeploy(t *testing.T) {
 	}
 	e.CaptureBaselines(t.Context())
 	if row := recordOfShop(t, aws).Row("L"); row.Observed == nil {
-		t.Error("the queue that was done last has no baseline")
+		t.Error("the queue that was created last has no drift baseline")
 	}
 	if n := len(slices.DeleteFunc(aws.Log(), func(r sandbox.Request) bool { return r.Action != "GetQueueAttributes" })); n != 2 {
 		t.Errorf("two queues were read %d times; want 2", n)
@@ -103,7 +103,7 @@ func TestRoleDriftBaselineIsReadAfterItsPolicyIsAttached(t *testing.T) {
 	put := slices.IndexFunc(aws.Log(), func(r sandbox.Request) bool { return r.Action == "PutRolePolicy" })
 	for _, r := range aws.Log()[:put] {
 		if r.Service == "iam" && strings.HasPrefix(r.Action, "List") {
-			t.Errorf("%s before PutRolePolicy", r.Action)
+			t.Errorf("%s was called before PutRolePolicy", r.Action)
 		}
 	}
 }

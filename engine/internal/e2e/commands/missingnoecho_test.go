@@ -18,7 +18,7 @@ import (
 // A NoEcho parameter's deployed value is not stored and may differ from its Default. If a later run
 // omits the parameter, both the plan and the deploy reject changes that depend on it. Other changes
 // proceed, and a first deploy uses the Default.
-func TestOmittedNoEchoParameterBlocksDependentChanges(t *testing.T) {
+func TestChangesThatDependOnAnOmittedNoEchoParameterAreRejected(t *testing.T) {
 	t.Parallel()
 	const (
 		before   = `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}}}`

@@ -75,7 +75,7 @@ func TestNestedNoEchoOutputIsNeverStored(t *testing.T) {
 			deploy("one", "", result.NoChange)
 			s := deploy("two", "", result.Failed)
 			if len(s.Failures) != 1 || !strings.Contains(s.Failures[0].Message, "attribute Outputs.Key of Inner (AWS::CloudFormation::Stack) is secret and masked in state") {
-				t.Errorf("want the reader to say what is not known, got %+v", s.Failures)
+				t.Errorf("want one failure that names the masked output, got %+v", s.Failures)
 			}
 			is("/reader", "key="+value+value)
 		})

@@ -187,7 +187,7 @@ func wantFreeNames(t *testing.T, box *sandbox.Sandbox) {
 			r.Type, r.Properties = res.Type, value.NewObject(name, "absent")
 			if key, ok := probe.KeyOf(router, res.Type, state.BySDK, r.Properties); ok && key.Scope == nil {
 				if holder, err := key.Holder(t.Context(), router.Driver(res.Type), r); err != nil || holder.PhysicalID != "" {
-					t.Errorf("%s: found %q: %v", res.Type, holder.PhysicalID, err)
+					t.Errorf("%s: lookup of an unused name returned %q, %v; want nothing", res.Type, holder.PhysicalID, err)
 				}
 			}
 		}

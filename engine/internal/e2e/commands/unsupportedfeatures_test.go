@@ -46,22 +46,22 @@ func TestIgnoredCreationPolicyAndUpdatePolicyProduceWarnings(t *testing.T) {
 	write()
 	made := []string{"Group (AWS::AutoScaling::AutoScalingGroup): ResourceSignal in its CreationPolicy is not applied: resource signals are ignored, so dependents do not wait for them and a failure signal does not fail the deploy"}
 	if d := cmp.Diff(made, warnings(diff)); d != "" {
-		t.Errorf("a plan that makes it (-want +got):\n%s", d)
+		t.Errorf("warnings of the plan that creates the group (-want +got):\n%s", d)
 	}
 	if d := cmp.Diff(made, warnings(deploy)); d != "" {
-		t.Errorf("a deploy that makes it (-want +got):\n%s", d)
+		t.Errorf("warnings of the deploy that creates the group (-want +got):\n%s", d)
 	}
 	if got := warnings(diff); got != nil {
 		t.Errorf("a plan without a change warns: %q", got)
 	}
 	write(`"Cooldown": "300"`, `"Cooldown": "60"`)
 	if got := warnings(diff); got != nil {
-		t.Errorf("a plan of a change that the policy is not about warns: %q", got)
+		t.Errorf("a change that does not trigger the UpdatePolicy caused warnings: %q", got)
 	}
 	write(`["us-east-1a"]`, `["us-east-1a", "us-east-1b"]`)
 	rolled := []string{"Group (AWS::AutoScaling::AutoScalingGroup): AutoScalingRollingUpdate in its UpdatePolicy is not applied: existing instances are not updated; start an instance refresh. Set cdk-compat to apply it"}
 	if d := cmp.Diff(rolled, warnings(diff)); d != "" {
-		t.Errorf("a plan that changes it (-want +got):\n%s", d)
+		t.Errorf("warnings of the plan that updates the group (-want +got):\n%s", d)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestFailedTemplateRuleFailsDiffAndDeploy(t *testing.T) {
 	}
 	for _, r := range cloud.Log() {
 		if r.Action == "CreateQueue" {
-			t.Error("the queue was made")
+			t.Error("the queue was created despite the failed rule")
 		}
 	}
 	opt.Parameters = map[string]string{"Stage": "dev"}

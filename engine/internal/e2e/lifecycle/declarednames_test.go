@@ -170,7 +170,7 @@ func TestRetainedBucketThatAnotherOwnerRecreatedIsNotAdopted(t *testing.T) {
 	preview.wantNoWrites()
 }
 
-func TestKilledCreateOfDeclaredNameIsResumed(t *testing.T) {
+func TestDeploySucceedsAfterARunIsKilledWhileCreatingANamedResource(t *testing.T) {
 	t.Parallel()
 	for _, id := range []string{"Bucket", "Topic", "Board", "Log"} {
 		t.Run(id, func(t *testing.T) {
@@ -182,7 +182,7 @@ func TestKilledCreateOfDeclaredNameIsResumed(t *testing.T) {
 	}
 }
 
-func TestTakenNameKnownOnlyDuringDeployFailsBeforeCreate(t *testing.T) {
+func TestResourceIsNotCreatedIfItsNameResolvesDuringDeployToANameInUse(t *testing.T) {
 	t.Parallel()
 	preview, production := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
 	production.deploy(0, enginetest.Stacks{"Prod": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "sns"}}`})
@@ -193,7 +193,7 @@ func TestTakenNameKnownOnlyDuringDeployFailsBeforeCreate(t *testing.T) {
 	}
 }
 
-func TestAlreadyExistsErrorFailsUnlessTheStackRetainedTheResource(t *testing.T) {
+func TestAlreadyExistsErrorFailsTheDeployUnlessTheStackRetainedTheResource(t *testing.T) {
 	t.Parallel()
 	preview, production := newTenants(t, enginetest.WithMoto)
 	for id, rejection := range map[string]sandbox.Fault{
@@ -225,7 +225,7 @@ func TestAdoptingExistingBucketWarnsInBehaviorVersion3(t *testing.T) {
 	}
 }
 
-func TestDeniedLookupOfDeclaredNameWarns(t *testing.T) {
+func TestDeployWarnsIfItLacksPermissionToCheckWhetherANameIsInUse(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
 	u.AWS.AddFault(sandbox.Fault{Action: "GetQueueUrl", Status: 403, Code: "AccessDenied"})
@@ -250,7 +250,7 @@ func TestNameCheckWaitsForRecentlyDeletedBucket(t *testing.T) {
 	}
 }
 
-func TestNamedResourceMovesOnlyIfItsOldStackIsSelected(t *testing.T) {
+func TestNamedResourceMovesToAnotherStackOnlyIfItsOldStackIsDeployedToo(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
 	u.deploy(0, enginetest.Stacks{"Prod": declareUpsert("Topic")})

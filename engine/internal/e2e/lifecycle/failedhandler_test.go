@@ -17,7 +17,7 @@ import (
 // After a custom resource's Create fails, its handler gets a Delete event, either from the rollback
 // or before the next deploy's Create. It must never get that Delete after a later Create has
 // succeeded.
-func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
+func TestCustomResourceHandlerGetsADeleteEventAfterCreateFails(t *testing.T) {
 	t.Parallel()
 	failed := map[string]any{"Status": "FAILED", "Reason": "no", "PhysicalResourceId": "half"}
 	deleted := map[string]any{"Status": "SUCCESS"}
@@ -57,7 +57,7 @@ func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
 				t.Errorf("handler requests = %s, want %s\n%s", got, tt.first, s.Output.String())
 			}
 			if left := s.Object(enginetest.SlowKey+"state.json")+s.Object(enginetest.SlowKey+"rollback-journal.json") != ""; left != tt.left {
-				t.Errorf("left: %t; want the opposite\n%s\n%s", left, s.Object(enginetest.SlowKey+"state.json"), s.Object(enginetest.SlowKey+"rollback-journal.json"))
+				t.Errorf("state or rollback journal remains: %t; want the opposite\n%s\n%s", left, s.Object(enginetest.SlowKey+"state.json"), s.Object(enginetest.SlowKey+"rollback-journal.json"))
 			}
 			if unaddressed := len(st.Unaddressed) > 0; unaddressed != (tt.left && !tt.noRollback) {
 				t.Errorf("unaddressed: %+v; want an entry only if the rollback's delete failed", st.Unaddressed)
@@ -69,7 +69,7 @@ func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
 			}
 			s.WantSettled()
 			if body := s.Object(enginetest.SlowKey + "rollback-journal.json"); body != "" {
-				t.Errorf("the journal is left:\n%s", body)
+				t.Errorf("the rollback journal was not deleted:\n%s", body)
 			}
 			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.NoChange)
 		})
@@ -77,7 +77,7 @@ func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
 }
 
 // HandlerRetries of 0 disables retries of a handler that reports access denied.
-func TestHandlerReportingAccessDeniedIsNotRetriedIfRetriesAreOff(t *testing.T) {
+func TestCustomResourceAccessDeniedFailureIsNotRetriedIfRetriesAreOff(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	config := enginetest.ConfigOn(t, cloud)
@@ -98,7 +98,7 @@ func TestHandlerReportingAccessDeniedIsNotRetriedIfRetriesAreOff(t *testing.T) {
 	}
 }
 
-func TestCancelBeforeInvokeLeavesNothingPending(t *testing.T) {
+func TestCancellingBeforeCustomResourceIsInvokedLeavesNoPendingOperation(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	var creates atomic.Int32
@@ -119,7 +119,7 @@ func TestCancelBeforeInvokeLeavesNothingPending(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestHandlerGetsSameStackIDInEveryEvent(t *testing.T) {
+func TestCustomResourceHandlerGetsTheSameStackIDInEveryEvent(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	asked := make(chan string, 10)
@@ -145,7 +145,7 @@ func TestHandlerGetsSameStackIDInEveryEvent(t *testing.T) {
 
 // The handler fails both the Create and the rollback's Delete. The rollback must keep the handler's
 // function and role, so that the Delete can be retried.
-func TestHandlerIsKeptIfCleanupOfFailedCreateFails(t *testing.T) {
+func TestRollbackKeepsHandlerFunctionIfFailedCustomResourceCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	var handlerFixed atomic.Bool
@@ -162,7 +162,7 @@ func TestHandlerIsKeptIfCleanupOfFailedCreateFails(t *testing.T) {
 	}
 }
 
-func TestHandlerIsKeptIfRollbackDeleteFails(t *testing.T) {
+func TestRollbackKeepsHandlerFunctionIfNewCustomResourceCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	s.Edit(`"Resources":{`, `"Resources":{"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Thing"},`)
@@ -177,7 +177,7 @@ func TestHandlerIsKeptIfRollbackDeleteFails(t *testing.T) {
 // If the handler's response cannot be read from S3, the handler may still have succeeded. The
 // rollback keeps the custom resource's dependencies, and the next run reads the response instead of
 // invoking the handler again.
-func TestUnreadableHandlerResponseIsReadByTheNextDeploy(t *testing.T) {
+func TestNextDeployReadsCustomResourceResponseThatWasUnreadableBefore(t *testing.T) {
 	t.Parallel()
 	for _, request := range []string{"Create", "Update"} {
 		t.Run(request, func(t *testing.T) {
@@ -205,7 +205,7 @@ func TestUnreadableHandlerResponseIsReadByTheNextDeploy(t *testing.T) {
 	}
 }
 
-func TestFailedCustomResourceIsDeletedBeforeHandler(t *testing.T) {
+func TestFailedCustomResourceIsDeletedBeforeItsHandlerFunction(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
@@ -219,7 +219,7 @@ func TestFailedCustomResourceIsDeletedBeforeHandler(t *testing.T) {
 	}
 }
 
-func TestRejectedInvokeInNestedRollbackLeavesNoPendingResponse(t *testing.T) {
+func TestCustomResourceRequestRejectedInNestedStackRollbackIsNotAwaited(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	enginetest.CreateFunction(t, s.Sandbox, "handler")

@@ -104,13 +104,13 @@ func TestNamedResourcesMoveBetweenStacksWithoutBeingDeleted(t *testing.T) {
 				t.Errorf("deleted: %v; want no deletes", calls)
 			}
 			if diff := cmp.Diff(tt.then, logicalIDsByStack(v)); diff != "" {
-				t.Errorf("recorded (-want +got):\n%s", diff)
+				t.Errorf("resources in state (-want +got):\n%s", diff)
 			}
 			if n := v.CountEvents("in stack " + tt.moved); n != 6 {
 				t.Errorf("%d events name the new stack, want 6", n)
 			}
 			if run := v.Deploy(tt.after); run.Outcome != result.NoChange {
-				t.Errorf("a deploy after it: %+v; want no change", run.Stacks)
+				t.Errorf("the next deploy: %+v; want no change", run.Stacks)
 			}
 		})
 	}
@@ -157,7 +157,7 @@ func TestNamedResourceMovesBetweenStacksInTwoRuns(t *testing.T) {
 
 // If two stacks declare the same queue name, the second create fails before it is sent, in either
 // order of the stacks.
-func TestNameOwnedByAnotherStackIsRejected(t *testing.T) {
+func TestCreateFailsIfAnotherStackOwnsAResourceWithTheSameName(t *testing.T) {
 	t.Parallel()
 	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
 	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")
@@ -189,7 +189,7 @@ func TestNameOwnedByAnotherStackIsRejected(t *testing.T) {
 
 // If a deploy that moves resources to another stack is rolled back, they stay with their original
 // stack, provided that its state still lists them.
-func TestRollbackOfMoveDeletesNothing(t *testing.T) {
+func TestRollingBackAMoveBetweenStacksDoesNotDeleteTheMovedResources(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		before, after enginetest.Stacks
@@ -218,10 +218,10 @@ func TestRollbackOfMoveDeletesNothing(t *testing.T) {
 				t.Errorf("deleted: %v; want no deletes", calls)
 			}
 			if diff := cmp.Diff(tt.then, logicalIDsByStack(v)); diff != "" {
-				t.Errorf("recorded (-want +got):\n%s", diff)
+				t.Errorf("resources in state (-want +got):\n%s", diff)
 			}
 			if run := v.Deploy(tt.before); run.Outcome != result.NoChange {
-				t.Errorf("a deploy of what was before: %+v; want no change", run.Stacks)
+				t.Errorf("redeploying the previous app: %+v; want no change", run.Stacks)
 			}
 		})
 	}
@@ -269,6 +269,6 @@ func TestCreateWaitsWhileAnotherStackDeletesResourceOfTheSameName(t *testing.T) 
 		t.Error("no event reports the wait for stack WA")
 	}
 	if diff := cmp.Diff(map[string]string{"WA": "K", "WB": "First K T"}, logicalIDsByStack(v)); diff != "" {
-		t.Errorf("recorded (-want +got):\n%s", diff)
+		t.Errorf("resources in state (-want +got):\n%s", diff)
 	}
 }

@@ -146,7 +146,7 @@ func TestRecreatedResourceGetsItsPoliciesAndSubscriptionsBack(t *testing.T) {
 			}
 			wantAttached(v, "in the end")
 			if run := redeployWith(v, func(*engine.DeployOptions) {}); run.Outcome != result.NoChange {
-				t.Errorf("a deploy after it: %s: %s; want no change", run.Outcome, enginetest.Failures(run))
+				t.Errorf("the next deploy: %s: %s; want no change", run.Outcome, enginetest.Failures(run))
 			}
 		})
 	}

@@ -55,7 +55,7 @@ func TestUniqueNamesLetOneAppDeployToSeveralAccountsAndRegions(t *testing.T) {
 	}
 }
 
-func TestSameStackInAnotherStateBucketConflictsDespiteUniqueNames(t *testing.T) {
+func TestUniqueNamesStillCollideIfOneStackIsDeployedFromTwoStateBuckets(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(unnamedRole)
@@ -105,7 +105,7 @@ func TestGeneratedBucketNameGetsASuffixIfAnotherAccountOwnsIt(t *testing.T) {
 	}
 }
 
-func TestRetainedTablesDoNotBlockADeploy(t *testing.T) {
+func TestNewTableGetsADifferentNameThanEveryRetainedTable(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")

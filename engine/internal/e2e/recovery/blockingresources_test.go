@@ -98,7 +98,7 @@ func TestSubnetOfKilledDeployIsDeletedBeforeItsVPC(t *testing.T) {
 	})
 }
 
-func TestNestedSubnetIsDeletedBeforeReplacedVPC(t *testing.T) {
+func TestSubnetInANestedStackIsDeletedBeforeItsReplacedVPC(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	inner := strings.Replace(enginetest.NestedStack("Inner", "Slow~Inner.template.json"), `"Properties": {`, `"Properties": {"Parameters": {"Vpc": {"Ref": "Vpc"}}, `, 1)
@@ -114,7 +114,7 @@ func TestNestedSubnetIsDeletedBeforeReplacedVPC(t *testing.T) {
 
 // A deploy is killed after it creates a role with a Path, and the app then drops the Path. The next
 // deploy finds the role and must replace it, because a role's path cannot be updated.
-func TestRoleOfKilledDeployIsReplacedIfAppRemovesItsPath(t *testing.T) {
+func TestRoleCreatedByKilledDeployIsReplacedIfThePathPropertyIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.RoleTemplate)
 	s.Edit(`"RoleName": "r", `, "")
@@ -192,7 +192,7 @@ func TestRouteTableAssociationIsRestoredAfterFailedOrKilledDeploy(t *testing.T) 
 
 // The old subnet must be deleted before its VPC even if another nested stack also removes
 // resources.
-func TestReplacedSubnetIsDeletedBeforeNestedVPC(t *testing.T) {
+func TestReplacedSubnetIsDeletedBeforeItsVPCInANestedStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	deploy := func(vpc, app string) {

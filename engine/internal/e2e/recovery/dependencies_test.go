@@ -17,7 +17,7 @@ import (
 // A custom resource fails both its Create and its Delete. No command may delete the handler's
 // function and role until the user gives up on the resource with rollback --drop-failed, as the
 // output advises.
-func TestHandlerIsKeptUntilFailedCustomResourceIsDeleted(t *testing.T) {
+func TestCustomResourceHandlerIsKeptUntilTheFailedResourceIsDeleted(t *testing.T) {
 	t.Parallel()
 	destroy := func(s *enginetest.Stack) *result.Stack { return s.Process().Destroy() }
 	drop := func(s *enginetest.Stack) *result.Stack {
@@ -87,7 +87,7 @@ func TestRollbackKeepsDependenciesOfResourceThatItOrphans(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsResourceOfEarlierFailedDeployWhileItIsInUse(t *testing.T) {
+func TestRollbackKeepsTopicFromEarlierFailedDeployIfAnOrphanedResourceUsesIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.UserOf(`"v"`))
@@ -130,7 +130,7 @@ func TestRollbackDoesNotDeletePolicyOfRoleThatIsStillInUse(t *testing.T) {
 	}
 }
 
-func TestNextDeployCleansUpFailedNestedCreate(t *testing.T) {
+func TestNextDeployDeletesFailedCustomResourceInANestedStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	enginetest.CreateFunction(t, s.Sandbox, "handler")

@@ -11,7 +11,7 @@ import (
 // Client tokens are derived from a nonce in the create-token ledger. Retaining a resource must
 // change the nonce, or a later create would reuse the token and get the retained resource back.
 // pending.json must get the new nonce too, so that its entries stay valid.
-func TestRetainingAResourceRenewsClientTokens(t *testing.T) {
+func TestRetainingAResourceChangesTheIdempotencyTokensOfLaterCreates(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {
 		"Kept": {"Type": "AWS::Athena::WorkGroup", "DeletionPolicy": "Retain", "Properties": {"Name": "kept"}},

@@ -96,7 +96,7 @@ func TestPanicOrErrorAtAnyRequestReleasesTheLock(t *testing.T) {
 				})
 				aws.Close()
 				if faultInjected = f.hit.Load() != nil; t.Failed() {
-					t.Errorf("this was request %d", nth)
+					t.Errorf("the failure above occurred with the fault at request %d", nth)
 				}
 			}
 			t.Logf("%v", ends)

@@ -57,7 +57,7 @@ func TestResourceOfCancelledCreateCanBeImportedAfterStateIsRemoved(t *testing.T)
 	s.WantOnce("CreateResource")
 }
 
-func TestResourceLeftByFailedCreateIsOnlyReportedAfterStateIsRemoved(t *testing.T) {
+func TestResourceLeftByFailedCreateIsReportedButKeptIfStateWasRemoved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure", Remnant: true})
@@ -70,11 +70,11 @@ func TestResourceLeftByFailedCreateIsOnlyReportedAfterStateIsRemoved(t *testing.
 		t.Errorf("got %+v; want a failure that names the group", st.Failures)
 	}
 	if n := s.CountRequests("DeleteResource"); n > 0 || len(s.WorkGroups()) != 1 {
-		t.Errorf("got %d deletes, and there is %v; want no deletes and one group", n, s.WorkGroups())
+		t.Errorf("got %d deletes and work groups %v; want no deletes and one group", n, s.WorkGroups())
 	}
 }
 
-func TestNewPendingOperationStaysValidAfterStateRemoval(t *testing.T) {
+func TestRemovingStateDoesNotInvalidatePendingOperationsOfLaterRuns(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
@@ -85,7 +85,7 @@ func TestNewPendingOperationStaysValidAfterStateRemoval(t *testing.T) {
 	// A refresh checks each pending operation once and rewrites pending.json.
 	s.Refresh()
 	if n := strings.Count(s.Object(enginetest.SlowPending), `"void": true`); n != 1 {
-		t.Errorf("%d entries are void, want the first run's\n%s", n, s.Object(enginetest.SlowPending))
+		t.Errorf("%d pending entries are marked void, want only the first run's entry\n%s", n, s.Object(enginetest.SlowPending))
 	}
 	s.Finish()
 	s.Want(s.Process().Deploy(), result.Success)

@@ -31,7 +31,7 @@ func TestStateCommandsPollPendingOperationsOnce(t *testing.T) {
 
 	s.ClearLog()
 	if d := cmp.Diff(map[string]engine.Refresh{"Group": engine.RefreshOpen}, s.Refresh()); d != "" {
-		t.Errorf("while it goes on (-want +got)\n%s", d)
+		t.Errorf("refresh result while the update is in progress (-want +got)\n%s", d)
 	}
 	s.WantOnce("GetResourceRequestStatus")
 	if !strings.Contains(s.Output.String(), "an earlier run's update is still pending and was skipped") {
@@ -56,7 +56,7 @@ func TestStateCommandsPollPendingOperationsOnce(t *testing.T) {
 	s.Refresh()
 	s.WantSettled()
 	if s.CountRequests("UpdateResource") != 0 || !strings.Contains(s.Object(enginetest.SlowKey+"state.json"), `"two"`) {
-		t.Errorf("its update is not recorded\n%s\n%s", s.Object(enginetest.SlowKey+"state.json"), s.Output.String())
+		t.Errorf("want the finished update saved in state and not sent again\n%s\n%s", s.Object(enginetest.SlowKey+"state.json"), s.Output.String())
 	}
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
@@ -89,7 +89,7 @@ func TestRefreshDoesNotInvokeCustomResourceHandler(t *testing.T) {
 
 // Once a stack has been exported to CloudFormation, no later run can resume its pending operations,
 // so the export must wait for them.
-func TestExportWaitsForPendingOperations(t *testing.T) {
+func TestExportToCloudFormationWaitsForPendingOperations(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.SetDelay(0)
@@ -113,6 +113,6 @@ func TestExportWaitsForPendingOperations(t *testing.T) {
 		t.Errorf("still pending:\n%s", body)
 	}
 	if s.Object(enginetest.SlowKey+"state.json") != "" {
-		t.Error("it is not exported")
+		t.Error("the state file still exists after the export")
 	}
 }

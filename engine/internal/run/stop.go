@@ -21,8 +21,8 @@ var ErrInterrupted = errors.New("interrupted by a signal before completion")
 // ErrLockLost reports that this run may no longer change the stack.
 var ErrLockLost = errors.New("the stack lock was lost; another process may hold it")
 
-// ErrNotStarted reports that a resource operation was never sent to AWS, because the run had
-// stopped starting new operations.
+// ErrNotStarted reports that a resource operation was never sent to AWS, for example because the
+// run was interrupted or lost its lock.
 var ErrNotStarted = errors.New("no new operations will start")
 
 // ErrAbandoned marks an operation that was not awaited because the run is ending.

@@ -58,11 +58,11 @@ func TestUnreadLogDoesNotBlockWritesAfterCancellation(t *testing.T) {
 			w.Write(full)
 		}
 		if took := time.Since(start); took != 0 {
-			t.Errorf("writing waited %s for a reader", took)
+			t.Errorf("writes blocked for %s; want no wait for the log's reader", took)
 		}
 		o.close()
 		if took := time.Since(start); took != finalFlushTimeout {
-			t.Errorf("the end came after %s, want %s", took, finalFlushTimeout)
+			t.Errorf("close returned after %s, want %s", took, finalFlushTimeout)
 		}
 		read.Close()
 		<-o.ended
@@ -98,7 +98,7 @@ func TestSlowLogReaderReceivesAllOutput(t *testing.T) {
 	})
 }
 
-func TestOutputSurvivesAClosedPipe(t *testing.T) {
+func TestWritingOutputToAClosedPipeDoesNotCrashOrHang(t *testing.T) {
 	read, write, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

@@ -37,7 +37,7 @@ var pageExemptions = map[string]string{
 }
 
 // Every error type must have a documentation page, or a listed reason why it has none.
-func TestEveryErrorTypeHasAPageOrAnExemption(t *testing.T) {
+func TestEveryErrorTypeHasADocumentationPageOrAnExemption(t *testing.T) {
 	table, err := os.ReadFile("kinds.go")
 	if err != nil {
 		t.Fatal(err)

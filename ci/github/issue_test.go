@@ -105,7 +105,7 @@ func TestOnlyIssuesCreatedByTheActionAreUpdated(t *testing.T) {
 }
 
 // If two jobs open an issue at the same time, the older one remains.
-func TestConcurrentIssuesAreDeduplicated(t *testing.T) {
+func TestOnlyTheOlderIssueStaysOpenIfTwoJobsOpenOneConcurrently(t *testing.T) {
 	l := newFixture(t)
 	i := Issue{Subject: "drift\x00Shop", Title: "Drift: Shop", Body: "mine"}
 	l.Next(func(w http.ResponseWriter, r *http.Request) bool { return false }) // do not intercept the request that lists issues
@@ -139,7 +139,7 @@ func TestIssueErrorsGiveAdviceAndLongBodiesAreTruncated(t *testing.T) {
 		return true
 	})
 	if _, err := l.issue(t, "ghs_write", Issue{Subject: "s", Title: "t", Body: "b"}); err == nil || !strings.Contains(err.Error(), "enable issues") {
-		t.Errorf("switched off: %v; want advice to enable issues", err)
+		t.Errorf("issues disabled: %v; want advice to enable issues", err)
 	}
 	if _, err := l.issue(t, "ghs_write", Issue{Subject: "s", Title: "t", Body: strings.Repeat("a line of text\n", 10_000)}); err != nil {
 		t.Fatal(err)

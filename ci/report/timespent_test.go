@@ -31,7 +31,7 @@ func TestRunTimeIsSplitIntoSynthesisAssetsAndAWS(t *testing.T) {
 	}
 }
 
-func TestDurationFormatDropsOnlyZeroSeconds(t *testing.T) {
+func TestFormattedDurationOmitsSecondsOnlyIfTheyAreZero(t *testing.T) {
 	for d, want := range map[time.Duration]string{70 * time.Second: "1m10s", 2 * time.Minute: "2m"} {
 		if got := shortDuration(d); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -214,7 +214,7 @@ func TestAnImageIsBuiltAndPushed(t *testing.T) {
 	}
 }
 
-func TestBuildLogsInWhenNeeded(t *testing.T) {
+func TestDockerLogsInToECRIfTheBuildPullsABaseImageOrCacheFromThere(t *testing.T) {
 	const (
 		plain  = `{"directory":"web"}`
 		cached = `{"directory":"web","cacheFrom":[{"type":"registry","params":{"ref":"` + registry + `/cache"}}]}`
@@ -294,7 +294,7 @@ func TestAnImageIsBuiltOnceForAllItsDestinations(t *testing.T) {
 	}
 	for what, want := range map[string]int{"build ": 1, "login ": 1, "tag ": 3} {
 		if got := strings.Count("\n"+string(body), "\n"+what); got != want {
-			t.Errorf("%d times %s, want %d", got, what, want)
+			t.Errorf("got %d calls of docker %s, want %d", got, what, want)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestExternalRolesAreResolvedByNameOrReportedAsUnknown(t *testing.T) {
 	}
 }
 
-func TestStatementWithManyRolesIsSplit(t *testing.T) {
+func TestPassRoleStatementIsSplitToStayWithinThePolicySizeLimit(t *testing.T) {
 	var roles []string
 	for i := range 300 {
 		roles = append(roles, fmt.Sprintf("arn:aws:iam::123456789012:role/Shop-Function%dServiceRole0A1B2C3D*", i))
@@ -37,7 +37,7 @@ func TestStatementWithManyRolesIsSplit(t *testing.T) {
 	allowed := 0
 	for _, d := range p.Documents() {
 		if n := len(value.JSON(d)); n > 6144 {
-			t.Errorf("a document has %d characters", n)
+			t.Errorf("a policy document has %d characters; want at most 6144", n)
 		}
 		allowed += strings.Count(value.JSON(d), ":role/")
 	}

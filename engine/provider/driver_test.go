@@ -118,7 +118,7 @@ func TestCreateMakesFollowUpCallsInDependencyOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if access, policy := slices.Index(s.calls, "putAccess 2"), slices.Index(s.calls, "putPolicy 1"); access > policy {
-		t.Errorf("the policy does not come after the access: %q", s.calls)
+		t.Errorf("got calls %q; want putAccess before putPolicy", s.calls)
 	}
 	slices.Sort(s.calls[1:min(5, len(s.calls))]) // these calls are concurrent
 	want := []string{"create shop-thing", "add x", "putAccess 2", "putPolicy 1", "tag map[a:1]", "wait", "putLate 3", "attributes box-1"}
@@ -129,7 +129,7 @@ func TestCreateMakesFollowUpCallsInDependencyOrder(t *testing.T) {
 		t.Errorf("attributes: %s; want the known, created and read attributes", got)
 	}
 	if diff := cmp.Diff([]string{`box-1 {"Arn":"arn:shop-thing","FromCreate":"c"}`}, told); diff != "" {
-		t.Errorf("told before anything else is done (-want +got):\n%s", diff)
+		t.Errorf("physical ID and attributes reported right after the create call (-want +got):\n%s", diff)
 	}
 	if r.Properties.Has("BoxName") || r.PhysicalID != "" {
 		t.Error("the caller's request was changed")
@@ -148,7 +148,7 @@ func TestCreateReportsPhysicalIDWhenAFollowUpCallFails(t *testing.T) {
 	}
 }
 
-func TestUpdatesTouchOnlyWhatChanged(t *testing.T) {
+func TestUpdateMakesAPICallsOnlyForChangedProperties(t *testing.T) {
 	for _, c := range []struct {
 		rule, previous, props string
 		calls                 []string
@@ -196,7 +196,7 @@ func TestUpdatesTouchOnlyWhatChanged(t *testing.T) {
 	}
 }
 
-func TestDeleteIgnoresNotFoundOnlyForItsOwnTypeAndRegion(t *testing.T) {
+func TestDeleteIgnoresNotFoundErrorOnlyIfItMatchesTheResourceTypeAndRegion(t *testing.T) {
 	for _, c := range []struct {
 		rule, code, region string
 		ok                 bool
@@ -216,11 +216,11 @@ func TestDeleteIgnoresNotFoundOnlyForItsOwnTypeAndRegion(t *testing.T) {
 	}
 	s := &service{}
 	if _, err := Drive(s.boxResource(), nil).Delete(t.Context(), driverRequest(t, `{}`, "")); err == nil || len(s.calls) != 0 {
-		t.Errorf("without an id nothing is deleted: got %v, %v", err, s.calls)
+		t.Errorf("delete without a physical ID: got %v, calls %v; want an error and no calls", err, s.calls)
 	}
 }
 
-func TestDeletingRecognizesDeleteInProgress(t *testing.T) {
+func TestDriverDetectsFromStatusThatAResourceIsBeingDeleted(t *testing.T) {
 	for state, want := range map[string]bool{
 		"READY": false, "CREATING": false, "deleted": false, "DELETE_FAILED": false, "running": false,
 		"DELETING": true, "Delete in progress": true, "shutting-down": true, "DRAINING": true,
@@ -274,7 +274,7 @@ func TestCreateSendsOwnershipTagUnlessTaggingIsDenied(t *testing.T) {
 	}
 	plain, ours := map[string]string{"a": "1"}, map[string]string{"a": "1", OwnerTagKey: "0123"}
 	if diff := cmp.Diff([]map[string]string{ours, ours, plain}, seen); diff != "" {
-		t.Errorf("with the tag, and once more without where tagging is denied (-want +got):\n%s", diff)
+		t.Errorf("tags of each create call; a denied call must be retried without the ownership tag (-want +got):\n%s", diff)
 	}
 	if len(denials) != 1 || !errors.Is(denials[0], denied) {
 		t.Errorf("Untagged received %v; want one denial", denials)
@@ -355,7 +355,7 @@ func policies() Policies {
 	return Policies{Create: retry.ForCreate(retry.Classifier{}), Update: retry.ForCreate(retry.Classifier{}), Delete: retry.ForDelete(retry.Classifier{})}
 }
 
-func TestRetriedCreateIsResumedNotRepeated(t *testing.T) {
+func TestRetriedCreateDoesNotRepeatAPICallsThatTookEffect(t *testing.T) {
 	for _, c := range []struct {
 		rule  string
 		fail  map[string][]error

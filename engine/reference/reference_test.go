@@ -51,7 +51,7 @@ func start(t *testing.T) (*sandbox.Sandbox, *reference.Resolver) {
 
 // Dynamic returns a reference's value and whether it is secret. Errors name the reference and never
 // quote the secret.
-func TestDynamicReferencesResolveAndFlagSecrets(t *testing.T) {
+func TestResolvingADynamicReferenceReturnsItsValueAndWhetherItIsSecret(t *testing.T) {
 	_, r := start(t)
 	for name, tt := range map[string]struct {
 		service, reference string
@@ -118,12 +118,12 @@ func TestSSMParametersAreBatchedAndSecureStringsRejected(t *testing.T) {
 		t.Errorf("a SecureString: %v; want an error without the value", err)
 	}
 	if _, err := r.SSMParameters(t.Context(), []string{"/shop/none", "/shop/name"}); err == nil || !strings.Contains(err.Error(), "/shop/none") {
-		t.Errorf("a missing one: %v; want an error that names it", err)
+		t.Errorf("a missing parameter: %v; want an error that names it", err)
 	}
 }
 
 // Concurrent callers share one request. Failures are not cached.
-func TestResultsAreCachedAndErrorsAreNot(t *testing.T) {
+func TestDynamicReferenceValuesAreCachedButErrorsAreNot(t *testing.T) {
 	cloud, r := start(t)
 	var wg sync.WaitGroup
 	for range 20 {

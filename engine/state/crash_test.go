@@ -109,7 +109,7 @@ func TestRunAfterACrashAdoptsOnlyResourcesThatTheCrashedRunCreated(t *testing.T)
 			end(Settlement{})
 			for _, id := range []string{"Q", "T"} {
 				if err := refused[id]; err == nil || !err.Own || !strings.Contains(err.Remedy(), "cdkd-action import Shop --resource "+id+"=") {
-					t.Errorf("%s: %v; want a likely-own rejection with import advice", id, err)
+					t.Errorf("%s: %v; want a rejection with Own set and import advice", id, err)
 				}
 			}
 			if d := c.ledger(t); len(d.sent) != 2 || d.sent["Q"].FailedAt != 0 {
@@ -141,7 +141,7 @@ func TestRunAfterACrashAdoptsOnlyResourcesThatTheCrashedRunCreated(t *testing.T)
 				t.Fatalf("got %v; want a ConflictError", err)
 			}
 			if err := second.Settle(t.Context(), Settlement{}); err == nil {
-				t.Error("the refused run settled")
+				t.Error("Settle succeeded after a ledger conflict; want an error")
 			}
 			if d := c.ledger(t); d.nonce != first.Nonce() || d.sent["Q"].FailedAt != 0 {
 				t.Errorf("ledger %+v; want the first run's ledger unchanged", d)

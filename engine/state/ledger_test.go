@@ -86,7 +86,7 @@ func TestCreateTokenFileFormat(t *testing.T) {
 			t.Errorf("tickets %+v; want distinct 32-character tokens that equal their tags", tickets)
 		}
 		if tickets[0].Token != "shop-Q" || len(tickets[0].OwnerTag) != 32 {
-			t.Errorf("ticket of a name %+v; want the name as token and a 32-character tag", tickets[0])
+			t.Errorf("ticket for a named resource: %+v; want the name as token and a 32-character tag", tickets[0])
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestCreateTokenFilePreservesUnknownJSONMembers(t *testing.T) {
 	was, _ := value.ParseObject([]byte(body))
 	is, _ := value.ParseObject(out)
 	if !value.Equal(was, is) {
-		t.Errorf("something was lost or changed:\n%s", cmp.Diff(body, string(out)))
+		t.Errorf("re-encoding changed the ledger:\n%s", cmp.Diff(body, string(out)))
 	}
 }
 
@@ -133,7 +133,7 @@ func TestMalformedCreateTokenFileIsRejected(t *testing.T) {
 			}
 			l.Recorded()
 			if got := c.body(t, ledgerKey); got != tt.body {
-				t.Errorf("it was overwritten with %s", got)
+				t.Errorf("the ledger was overwritten with %s", got)
 			}
 		})
 	}
@@ -325,7 +325,7 @@ func TestOnlyCreatesWithUnknownOutcomeStayRecordedAfterARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := c.ledger(t); len(d.sent) != 0 || d.abandonedAt != 0 {
-			t.Errorf("ledger %+v; want no entries and no bound", d)
+			t.Errorf("ledger %+v; want no entries and no abandonedAt", d)
 		}
 	})
 	t.Run("a run without intents leaves no ledger", func(t *testing.T) {
@@ -346,7 +346,7 @@ func TestOnlyCreatesWithUnknownOutcomeStayRecordedAfterARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := c.ledger(t); d.sent["A"].FailedAt != 0 || d.abandonedAt != sealed.UnixMilli() {
-			t.Errorf("ledger %+v; want A not failed, and the seal time as the bound", d)
+			t.Errorf("ledger %+v; want A not failed, and abandonedAt equal to the Sealed time", d)
 		}
 	})
 	t.Run("an entry of an earlier run that is kept stays as it is", func(t *testing.T) {
@@ -395,7 +395,7 @@ func TestOnlyCreatesWithUnknownOutcomeStayRecordedAfterARun(t *testing.T) {
 		err := l.Settle(t.Context(), Settlement{Fates: map[string]Fate{"A": FateOver}})
 		as[*AccessError](t, err)
 		if d := c.ledger(t); len(d.sent) != 1 || d.abandonedAt == 0 || d.sent["A"].FailedAt != 0 {
-			t.Errorf("ledger %+v; want A unchanged and a bound", d)
+			t.Errorf("ledger %+v; want A unchanged and abandonedAt set", d)
 		}
 	})
 	t.Run("a permanent failure is reported", func(t *testing.T) {
@@ -420,7 +420,7 @@ func TestRecordedCreatesAreDiscardedIfStateWasDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !c.ledger(t).recorded {
-		t.Fatal("the ledger does not say that a record was saved")
+		t.Fatal("the ledger does not record that state was saved")
 	}
 	l = k.OpenLedger(t.Context(), true, recordOf())
 	if len(l.Open()) != 1 || l.Nonce() != nonce {
@@ -442,7 +442,7 @@ func TestNewCreateTokenFileNotesThatStateWasAlreadySaved(t *testing.T) {
 	l.Recorded() // state is saved before any create-token ledger exists
 	intend(t, l, queueIntent("A"))
 	if !c.ledger(t).recorded {
-		t.Error("the ledger does not say that a record was saved")
+		t.Error("the ledger does not record that state was saved")
 	}
 }
 
@@ -473,7 +473,7 @@ func TestNonceIsRenewedOnlyWhenNoOwnershipTagDependsOnIt(t *testing.T) {
 
 // When a new create needs the logical ID of an unfinished one, SetAside moves the old ledger entry
 // to another key. That entry must still prove that the stack owns the old resource.
-func TestUnfinishedCreateProvesOwnershipAfterItsLogicalIDIsReused(t *testing.T) {
+func TestRecordOfUnfinishedCreateStillProvesOwnershipAfterLogicalIDIsReused(t *testing.T) {
 	c, k := shop(t)
 	first := k.OpenLedger(t.Context(), false, nil)
 	tag := intend(t, first, queueIntent("A"))[0].OwnerTag
@@ -500,7 +500,7 @@ func TestUnfinishedCreateProvesOwnershipAfterItsLogicalIDIsReused(t *testing.T) 
 		t.Fatal(err)
 	}
 	if d := c.ledger(t); len(d.sent) != 1 || d.sent["A"].Base != "" {
-		t.Errorf("once the other is recorded: %+v; want only the entry that was set aside", d.sent)
+		t.Errorf("after the new resource is in state: %+v; want only the entry that was set aside", d.sent)
 	}
 }
 
@@ -618,7 +618,7 @@ func FuzzLedger(f *testing.F) {
 		}
 		again, err := parseLedger(ledgerKey, out)
 		if err != nil {
-			t.Fatalf("%v, after\n%s", err, out)
+			t.Fatalf("parse the re-encoded ledger: %v\n%s", err, out)
 		}
 		if twice, err := again.marshal(); err != nil || !bytes.Equal(out, twice) {
 			t.Errorf("a second encoding differs (%v):\n%s", err, cmp.Diff(string(out), string(twice)))
@@ -629,7 +629,7 @@ func FuzzLedger(f *testing.F) {
 // The physical name that a create requests is stored in an extra ledger entry, LOGICALID@name. A
 // create that requests another name does not match the old entry, and the old entry keeps its name
 // when SetAside moves it to another key.
-func TestRequestedPhysicalNamesAreRecorded(t *testing.T) {
+func TestCreateTokenFileRecordsThePhysicalNameThatACreateRequests(t *testing.T) {
 	c, k := shop(t)
 	before := Intent{LogicalID: "A", Type: "AWS::IAM::Role", Called: "before"}
 	l := k.OpenLedger(t.Context(), false, nil)

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRunHistoriesAreKeptByCountAndAge(t *testing.T) {
+func TestPruningKeepsRunHistoriesThatAreWithinTheCountOrAgeLimit(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	id := func(age time.Duration) string { return NewRunID(now.Add(-age)) }
 	hour, day, week := id(time.Hour), id(24*time.Hour), id(7*24*time.Hour)
@@ -74,7 +74,7 @@ func TestPruningUpdatesTheRunIndexBeforeDeletingEvents(t *testing.T) {
 			}
 		}
 		if len(c.Versions(bucket, runKey(id(2)))) == 0 {
-			t.Error("a history that was to stay is gone")
+			t.Error("a run history that should be kept was deleted")
 		}
 	})
 
@@ -98,7 +98,7 @@ func TestPruningUpdatesTheRunIndexBeforeDeletingEvents(t *testing.T) {
 		err := k.PruneRuns(t.Context(), []string{id(1)})
 		as[*AccessError](t, err)
 		if !c.has(runKey(id(1))) {
-			t.Error("the history is gone")
+			t.Error("the run history was deleted although pruning was denied")
 		}
 	})
 }

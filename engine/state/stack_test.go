@@ -94,14 +94,14 @@ func TestReadFallsBackToOldFormatStateOfTheSameRegion(t *testing.T) {
 func TestStateChangedSinceItWasReadIsAConflict(t *testing.T) {
 	c, k := shop(t)
 	if err := k.Confirm(t.Context(), Absent); err != nil {
-		t.Errorf("still absent: %v", err)
+		t.Errorf("Confirm with state still absent: %v", err)
 	}
 	if err := k.Confirm(t.Context(), Legacy); err != nil {
-		t.Errorf("still at the old key only: %v", err)
+		t.Errorf("Confirm with state still only at the old key: %v", err)
 	}
 	o := c.PutObject(bucket, recordKey, []byte("{}"))
 	if err := k.Confirm(t.Context(), ETag(o.ETag)); err != nil {
-		t.Errorf("still the same: %v", err)
+		t.Errorf("Confirm with unchanged state: %v", err)
 	}
 	as[*ConflictError](t, k.Confirm(t.Context(), Absent))
 	c.PutObject(bucket, recordKey, []byte("{ }"))
@@ -114,7 +114,7 @@ func TestStateChangedSinceItWasReadIsAConflict(t *testing.T) {
 
 	c.PutObject(bucket, k.legacyKey(recordName), []byte(`{"region": "us-east-1"}`))
 	if err := k.Confirm(t.Context(), Absent); err != nil {
-		t.Errorf("another region's at the old key: %v", err)
+		t.Errorf("Confirm with another region's state at the old key: %v", err)
 	}
 	c.PutObject(bucket, k.legacyKey(recordName), []byte("{}"))
 	if r, etag, err := k.ReadProvisional(t.Context()); r != nil || etag != Absent || err != nil {
@@ -223,7 +223,7 @@ func TestDeleteRemovesStateAndRelatedObjectsInASafeOrder(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !c.has(recordKey) || c.has(shopKey+journalName) {
-			t.Errorf("record there: %v, journal there: %v; want state kept and the journal deleted", c.has(recordKey), c.has(shopKey+journalName))
+			t.Errorf("state exists: %v, journal exists: %v; want state kept and the journal deleted", c.has(recordKey), c.has(shopKey+journalName))
 		}
 	})
 	t.Run("only Forget deletes a malformed journal", func(t *testing.T) {
@@ -235,7 +235,7 @@ func TestDeleteRemovesStateAndRelatedObjectsInASafeOrder(t *testing.T) {
 				t.Errorf("%s: got %v; want only the journal kept", body, err)
 			}
 			if err := k.Forget(t.Context(), Absent); err != nil || c.has(journalKey) {
-				t.Errorf("%s, forgotten: got %v; want the journal deleted", body, err)
+				t.Errorf("%s, after Forget: got %v; want the journal deleted", body, err)
 			}
 		}
 	})
@@ -244,7 +244,7 @@ func TestDeleteRemovesStateAndRelatedObjectsInASafeOrder(t *testing.T) {
 		etag := fill(c)
 		c.on("DeleteObject", recordName, 0, 1, failWith(http.StatusNotImplemented, "NotImplemented"))
 		if err := k.Delete(t.Context(), etag); err != nil || c.has(recordKey) {
-			t.Errorf("got %v, record there: %v; want the state deleted", err, c.has(recordKey))
+			t.Errorf("got %v, state exists: %v; want the state deleted", err, c.has(recordKey))
 		}
 	})
 	t.Run("a legacy record of another region stays", func(t *testing.T) {

@@ -65,7 +65,7 @@ func TestInvalidReferencesFailADeployButOnlyWarnInADiff(t *testing.T) {
 
 // As in CloudFormation, a resource that refers to a nonexistent attribute is rejected before the
 // deploy starts. An output that does so is not rejected; the deploy omits it with a warning.
-func TestUnknownAttributesAreRejected(t *testing.T) {
+func TestResourceWithGetAttOfNonexistentAttributeIsRejected(t *testing.T) {
 	tmpl := parse(t, `{"Conditions": {"No": {"Fn::Equals": [1, 2]}}, "Resources": {
 		"A": {"Type": "T::T::A"},
 		"R": {"Type": "T::T::T", "Properties": {
@@ -130,7 +130,7 @@ func TestReferencesAreFoundInPropertiesPoliciesAndDependsOn(t *testing.T) {
 }
 
 // Loops within loops stop before they fill the memory.
-func TestLoopIterationsAreLimited(t *testing.T) {
+func TestNestedForEachLoopsAreRejectedAboveTheIterationLimit(t *testing.T) {
 	items := `"i0"`
 	for i := range 99 {
 		items += fmt.Sprintf(`, "i%d"`, i+1)
@@ -254,7 +254,7 @@ func TestPropertiesCanBeASingleFnIf(t *testing.T) {
 		t.Errorf("want an empty object without properties, got %v, %v", props, err)
 	}
 	if _, err := s.Properties(t.Context(), "Gone"); err == nil {
-		t.Error("want an error for a resource that there is not")
+		t.Error("want an error for a nonexistent resource")
 	}
 }
 
@@ -264,7 +264,7 @@ func TestStackIDIsStableAndUnique(t *testing.T) {
 		t.Errorf("got %s; want a stack ARN in aws-cn", id)
 	}
 	if id != template.StackID("123456789012", "cn-north-1", "cdkd", "S") {
-		t.Error("it differs from call to call")
+		t.Error("StackID returned different IDs for the same arguments")
 	}
 	for _, other := range []string{
 		template.StackID("123456789013", "cn-north-1", "cdkd", "S"),
@@ -278,7 +278,7 @@ func TestStackIDIsStableAndUnique(t *testing.T) {
 	}
 }
 
-func TestExternalLookupErrorsArePreserved(t *testing.T) {
+func TestFailedImportValueLookupIsReturnedAsATemplateError(t *testing.T) {
 	s := bind(t, templateWith(`{"Fn::ImportValue": "gone"}`, false), &world{})
 	_, _, err := s.Preview(t.Context(), "R")
 	var at *template.Error
@@ -304,6 +304,6 @@ func TestScopeIsSafeForConcurrentUse(t *testing.T) {
 	}
 	wg.Wait()
 	if s.Secrets().Mask("s3cr3t!") != "***" {
-		t.Error("the secret is not known to the set")
+		t.Error("the secret was not added to the set of known secrets")
 	}
 }

@@ -116,7 +116,7 @@ func (e *environment) replay(t *testing.T, h history) {
 			continue
 		}
 		if fresh, live := e.fresh[e.app.assembly(dev, c.edits)], e.describe(t, u.live); !slices.Equal(fresh, live) {
-			t.Fatalf("the commit is not live. Only a fresh deploy has:\n%s\nOnly this account has:\n%s", fresh.without(live), live.without(fresh))
+			t.Fatalf("the account differs from a fresh deploy of the commit. Only a fresh deploy has:\n%s\nOnly this account has:\n%s", fresh.without(live), live.without(fresh))
 		}
 		if u.consented != nil && !slices.Contains(pending, editRemove) && !slices.Contains(pending, editReplace) {
 			t.Fatalf("no data store was removed or replaced, but %v needed consent", u.consented)

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestOneStageDeploysAndDestroysCleanly(t *testing.T) {
+func TestDeployingAndDestroyingOneCDKStageLeavesNoResources(t *testing.T) {
 	c := Start(t)
 	app := Assembly(t)
 	c.Run(0, "deploy", "Dev/*", "--app", app, "--yes")

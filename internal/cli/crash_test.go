@@ -127,13 +127,13 @@ func TestDeploySucceedsAfterKillAtEndOfRollback(t *testing.T) {
 	w.rerun(story, killed, want)
 }
 
-// TestCrashedCreateIsNotDuplicatedAfterAppChanges kills a run after a Cloud Control create, then
-// changes the resource's properties, so that the client token cannot be reused. The next deploy
-// must find the resource by its ownership tag.
+// TestDeployOfEditedAppDoesNotDuplicateResourceThatAKilledRunCreated kills a run after a Cloud
+// Control create, then changes the resource's properties, so that the client token cannot be
+// reused. The next deploy must find the resource by its ownership tag.
 //
 // Without permission to list resources, deploy and destroy must fail and keep the create pending,
 // until the user runs the state orphan command that the error suggests.
-func TestCrashedCreateIsNotDuplicatedAfterAppChanges(t *testing.T) {
+func TestDeployOfEditedAppDoesNotDuplicateResourceThatAKilledRunCreated(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	aws := startMoto(t)
@@ -191,7 +191,7 @@ func (w *crashWorld) wantOrphanAdvice(commands ...[]string) (remedy []string) {
 
 // After a killed run and a force-unlock, a deploy with no other changes deletes the resource that
 // the killed run created and the app no longer has.
-func TestUntrackedResourceIsDeletedAfterForceUnlock(t *testing.T) {
+func TestDeployAfterForceUnlockDeletesUndeclaredResourceThatAKilledRunCreated(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	w := newCrashWorld(t, startMoto(t))
@@ -199,17 +199,17 @@ func TestUntrackedResourceIsDeletedAfterForceUnlock(t *testing.T) {
 	before := resourceKinds(listResources(w.t, w.aws.Sandbox))
 	killed := disturbance{name: "killed after", fault: sandbox.Fault{Service: "sns", Action: "CreateTopic", Mentions: "Crash-Added", Hold: true, Drop: true, After: true}, kill: true}
 	if !w.disturb(crashStory{run: []string{"deploy", "--app", "broken"}}, killed) {
-		t.Fatal("the topic was not made")
+		t.Fatal("the deploy never called CreateTopic for the added topic")
 	}
 	if there := resourceKinds(listResources(w.t, w.aws.Sandbox)); slices.Equal(there, before) {
-		t.Fatal("the topic is not there")
+		t.Fatal("the killed deploy left no topic")
 	}
 	w.must([]string{"force-unlock", "Crash"})
 	w.expireResponses("cdkd/Crash/us-east-1/")
 	w.must([]string{"deploy", "--app", "crash"})
 	w.must([]string{"deploy", "--app", "crash"})
 	if there := resourceKinds(listResources(w.t, w.aws.Sandbox)); !slices.Equal(there, before) {
-		t.Errorf("made:\n%s\nwant:\n%s", strings.Join(there, "\n"), strings.Join(before, "\n"))
+		t.Errorf("resources in AWS:\n%s\nwant:\n%s", strings.Join(there, "\n"), strings.Join(before, "\n"))
 	}
 }
 
@@ -374,7 +374,7 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want faultFreeResult) bo
 	there := listResources(w.t, w.aws.Sandbox)
 	kept := w.summarizeBucket(there)
 	if got, want := resourceKinds(there), resourceKinds(want.made); !slices.Equal(got, want) {
-		w.t.Errorf("made:\n%s\nwant:\n%s\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"), out)
+		w.t.Errorf("resources in AWS:\n%s\nwant:\n%s\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"), out)
 	}
 	for key, text := range want.kept {
 		if strings.HasPrefix(key, "_cdkd-registry/") && d.fault.Status == http.StatusForbidden {
@@ -388,7 +388,7 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want faultFreeResult) bo
 			continue
 		}
 		if got, ok := kept[key]; !ok || got != text {
-			w.t.Errorf("%s: there %t:\n%s\nwant\n%s", key, ok, got, text)
+			w.t.Errorf("%s (exists: %t):\n%s\nwant\n%s", key, ok, got, text)
 		}
 	}
 	for key, text := range kept {

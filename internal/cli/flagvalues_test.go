@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/ci"
 )
 
-func TestFlagIsNeverTheValueOfAnother(t *testing.T) {
+func TestFlagThatNeedsAValueIsRejectedIfFollowedByAnotherFlag(t *testing.T) {
 	root := ci.Program{Surface: ci.New(nil, io.Discard, io.Discard)}.Command()
 	want := func(rejected bool, line string) {
 		if err := checkFlagValues(root, strings.Fields(line)[1:]); (err != nil) != rejected {

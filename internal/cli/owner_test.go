@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-func TestWorkspaceFileOwnershipIsRestored(t *testing.T) {
+func TestWorkspaceFilesCreatedAsRootAreGivenToTheRunnersUser(t *testing.T) {
 	dir, outside, uid := t.TempDir(), t.TempDir(), uint32(os.Geteuid())
 	if err := errors.Join(os.MkdirAll(dir+"/cdk.out/asset", 0o755), os.Mkdir(outside+"/other", 0o755), os.Symlink(outside, dir+"/link")); err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func testHandOverAsRoot(t *testing.T) {
 		"cdk.out": runner, "cdk.out/tree.json": runner, "cdk.context.json": runner, "link": runner, "theirs": other,
 	} {
 		if got := owner(filepath.Join(dir, path)); got != want {
-			t.Errorf("%s is %d's, want %d's", path, got, want)
+			t.Errorf("%s is owned by user %d, want %d", path, got, want)
 		}
 	}
 	if got := owner(outside); got != 0 {

@@ -52,7 +52,7 @@ func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
 		}
 		_, err = q.GetQueueUrl(ctx, &sqs.GetQueueUrlInput{QueueName: aws.String("none")})
 		if c := code(err); !strings.Contains(c, "NonExistentQueue") && !strings.Contains(c, "QueueDoesNotExist") {
-			t.Errorf("a queue that is not there: %v; want a not-found error", err)
+			t.Errorf("missing queue: %v; want a not-found error", err)
 		}
 
 		roles := iam.NewFromConfig(cfg)
@@ -62,7 +62,7 @@ func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
 		}
 		_, err = roles.AttachRolePolicy(ctx, &iam.AttachRolePolicyInput{RoleName: aws.String("r"), PolicyArn: aws.String("arn:aws:iam::aws:policy/service-role/AWSLambdaBasicExecutionRole")})
 		if err != nil {
-			t.Errorf("attach a policy of AWS's: %v", err)
+			t.Errorf("attach an AWS managed policy: %v", err)
 		}
 
 		tables := dynamodb.NewFromConfig(cfg)
@@ -98,7 +98,7 @@ func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
 		}
 		tags, err := alarms.ListTagsForResource(ctx, &cloudwatch.ListTagsForResourceInput{ResourceARN: aws.String("arn:aws:cloudwatch:eu-west-1:123456789012:alarm:a")})
 		if err != nil || len(tags.Tags) != 1 || *tags.Tags[0].Key != "first" {
-			t.Errorf("its tags: %+v, %v; want only the first put's", tags, err)
+			t.Errorf("alarm tags: %+v, %v; want only those of the first put", tags, err)
 		}
 	})
 }
@@ -129,7 +129,7 @@ func TestCreateFunctionReadsCodeFromS3AndRejectsMissingObject(t *testing.T) {
 			Code: &lambdatypes.FunctionCode{S3Bucket: aws.String("assets-1"), S3Key: aws.String("none.zip")},
 		}
 		if _, err := fn.CreateFunction(ctx, in); code(err) != "InvalidParameterValueException" {
-			t.Errorf("code that is not there: %v; want InvalidParameterValueException", err)
+			t.Errorf("missing code object: %v; want InvalidParameterValueException", err)
 		}
 		in.Code.S3Key = aws.String("code/a b.zip")
 		if _, err := fn.CreateFunction(ctx, in); err != nil {

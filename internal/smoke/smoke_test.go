@@ -29,7 +29,7 @@ func start(t *testing.T, upstream sandbox.Upstream) (smokeTest, *sandbox.Sandbox
 	return smokeTest{aws: cloud.Config(), env: append(cloud.Env(), "HOME="+t.TempDir()), out: t.Output(), name: "smokeabcd2345"}, cloud
 }
 
-func TestWrongAccountCreatesNothing(t *testing.T) {
+func TestSmokeTestCreatesNothingIfCredentialsAreForAnotherAccount(t *testing.T) {
 	s, cloud := start(t, sandbox.None)
 	if err := s.run(t.Context(), "111111111111"); err == nil || !strings.Contains(err.Error(), "are for account "+account) {
 		t.Errorf("got %v, want an account mismatch", err)
@@ -39,7 +39,7 @@ func TestWrongAccountCreatesNothing(t *testing.T) {
 	}
 }
 
-func TestPassingRunLeavesNothing(t *testing.T) {
+func TestSuccessfulSmokeTestLeavesNoResourcesBehind(t *testing.T) {
 	tier.Require(t, tier.Full)
 	s, cloud := start(t, sandbox.Moto)
 	if err := s.run(timescale.Faster(t.Context(), 1000), account); err != nil {
@@ -50,14 +50,14 @@ func TestPassingRunLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestFailedDestroyListsLeftovers(t *testing.T) {
+func TestSmokeTestListsRemainingResourcesIfItsDestroyFails(t *testing.T) {
 	tier.Require(t, tier.Full)
 	s, cloud := start(t, sandbox.Moto)
 	// Make destroy fail by denying the write of its lock file.
 	cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"destroy"`, Status: 403, Code: "AccessDenied"})
 	err := s.run(timescale.Faster(t.Context(), 1000), account)
 	if err == nil {
-		t.Fatal("the run passed")
+		t.Fatal("the smoke test passed although its destroy was denied")
 	}
 	// Expect 28 leftovers: the example app's 23 resources minus 4 policies that listResources does
 	// not list, plus 3 in the migration stack and 6 in the questions stack.

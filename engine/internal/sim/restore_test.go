@@ -67,7 +67,7 @@ func TestRevertOfReplacementKeepsOriginalIfAnyStateWriteFails(t *testing.T) {
 	}
 }
 
-func TestDeployOfOldAppStopsWaitingOnceDelayedCreateArrives(t *testing.T) {
+func TestDeployWaitsForACancelledRunsCreateOnlyUntilTheResourceAppears(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		original := app{"Vpc": "a0"}
 		w.run(step{command: "deploy", app: original})

@@ -149,7 +149,7 @@ func TestIncompleteImportBlocksOtherCommands(t *testing.T) {
 			}
 			f.WantUnchanged()
 			if i, err := f.Import(named("Legacy")); err != nil || !i.Retired {
-				t.Errorf("once more: %v", err)
+				t.Errorf("rerun after completion: %v", err)
 			}
 			if _, err := f.Import(named("Legaci")); err == nil || !strings.Contains(err.Error(), "CloudFormation stack Legaci does not exist in us-east-1, and stack Formed already has state") {
 				t.Errorf("with a name that no stack had: %v; want an error that it does not exist", err)
@@ -267,7 +267,7 @@ func TestExportRejectedByCloudFormationChangesNothing(t *testing.T) {
 	f.WantUnchanged()
 }
 
-func TestExportFinishesAfterStateIsRemoved(t *testing.T) {
+func TestRerunCompletesAnExportThatFailedAfterRemovingState(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
 	f.AWS.AddFault(sandbox.Fault{Service: "s3", Action: "DeleteObject", ID: "stays", Mentions: "handover.json", Status: 403, Code: "AccessDenied"})
@@ -283,7 +283,7 @@ func TestExportFinishesAfterStateIsRemoved(t *testing.T) {
 		t.Errorf("the second run: %v; remaining objects %v; want a complete export", err, f.Keys())
 	}
 	if x, err := f.Export(); err != nil || !x.Already || x.Done {
-		t.Errorf("once more: %v: %+v; want it reported as already exported", err, x)
+		t.Errorf("rerun after completion: %v: %+v; want it reported as already exported", err, x)
 	}
 }
 

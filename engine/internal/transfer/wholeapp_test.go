@@ -102,7 +102,7 @@ func TestRequireCleanPlanRejectsImportIfNextDeployWouldDelete(t *testing.T) {
 	must(f.Import())(t) // without RequireCleanPlan the import proceeds
 }
 
-func TestCloudFormationOnlyTypeBlocksMigrationUntilRemoved(t *testing.T) {
+func TestMigrationFailsWhileAppHasAResourceThatOnlyCloudFormationCanProvision(t *testing.T) {
 	t.Parallel()
 	const without = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`
 	const with = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
@@ -156,7 +156,7 @@ func TestMigrationOfSeveralStacksResumesAfterKillAtAnyWrite(t *testing.T) {
 		}
 	}
 	if slices.Contains(f.AWS.CloudFormation.HandlerRequests(), "Delete Notifier") {
-		t.Error("a handler received a Delete")
+		t.Error("a custom resource handler received a Delete request")
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestMovedUserPoolClientKeepsItsName(t *testing.T) {
+func TestUserPoolClientKeepsItsNameWhenMovedToANewLogicalID(t *testing.T) {
 	for want, previous := range map[string]*value.Object{"Web": value.NewObject(), "Site": value.NewObject("ClientName", "Web")} {
 		in, err := updateClientInput.Input(&provider.Request{LogicalID: "Site", PhysicalID: "pool|id",
 			Attributes: value.NewObject("Name", "Web"), Previous: previous, Properties: value.NewObject("UserPoolId", "pool")})

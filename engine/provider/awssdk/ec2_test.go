@@ -237,16 +237,16 @@ func TestSubnetDeleteRemovesLambdaNetworkInterfaces(t *testing.T) {
 	}
 	r := &provider.Request{Session: s, PhysicalID: subnet}
 	if err := deleteAfterLambdaENIs(t.Context(), r, "subnet-id", remove); err != nil || attempts != 2 {
-		t.Errorf("%v after %d attempts, want none after 2", err, attempts)
+		t.Errorf("got %v after %d attempts; want no error after 2", err, attempts)
 	}
 	out, err := n.DescribeNetworkInterfaces(t.Context(), &ec2.DescribeNetworkInterfacesInput{Filters: []types.Filter{ec2Filter("subnet-id", subnet)}})
 	if err != nil || len(out.NetworkInterfaces) != 1 || *out.NetworkInterfaces[0].Description != "somebody's" {
-		t.Errorf("%+v, %v, want somebody's interface alone", out, err)
+		t.Errorf("got %+v, %v; want only the non-Lambda network interface to remain", out, err)
 	}
 	// Once no Lambda interfaces are left, the delete is attempted only once, and its error is
 	// returned for the caller to retry.
 	attempts = 0
 	if err := deleteAfterLambdaENIs(t.Context(), r, "subnet-id", remove); !errors.Is(err, refusal) || attempts != 1 {
-		t.Errorf("%v after %d attempts, want the refusal after 1", err, attempts)
+		t.Errorf("got %v after %d attempts; want the delete's error after 1", err, attempts)
 	}
 }

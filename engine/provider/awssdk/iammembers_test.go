@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestOtherIAMTypesAreCreatedUpdatedAndDeleted(t *testing.T) {
+func TestMembershipAccessKeyOIDCProviderAndLinkedRoleAreCreatedUpdatedAndDeleted(t *testing.T) {
 	s := emulated(t)
 	c := iam.NewFromConfig(s.Config)
 	for _, name := range []string{"key-one", "key-two"} {
@@ -60,7 +60,7 @@ func TestAccessKeySecretIsNoEcho(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !got.NoEcho || got.Attributes.String("SecretAccessKey") == "" {
-		t.Errorf("made with the attributes %v, secret: %t; want the secret, as one", got.Attributes.Keys(), got.NoEcho)
+		t.Errorf("created with attributes %v, NoEcho %t; want the secret access key, marked NoEcho", got.Attributes.Keys(), got.NoEcho)
 	}
 	listed, err := iam.NewFromConfig(s.Config).ListAccessKeys(t.Context(), &iam.ListAccessKeysInput{UserName: aws.String("key-secret")})
 	if err != nil || len(listed.AccessKeyMetadata) != 1 || aws.ToString(listed.AccessKeyMetadata[0].AccessKeyId) != got.PhysicalID {
@@ -78,6 +78,6 @@ func TestRemovedOIDCThumbprintsAreReportedAsUnchanged(t *testing.T) {
 	id := createPrerequisite(t, s, typ, "", `{"Url": "https://prints.example.com", "ThumbprintList": ["0123456789012345678901234567890123456789"]}`)
 	got, err := d.Update(t.Context(), &provider.Request{Session: s, Stack: stack, LogicalID: "P", Type: typ, PhysicalID: id, Previous: before, Properties: object(t, `{"Url": "https://prints.example.com"}`)})
 	if err != nil || got.Partial == "" {
-		t.Errorf("update: %+v, %v; want to be told that they stay", got, err)
+		t.Errorf("update: %+v, %v; want a report that the thumbprints are unchanged", got, err)
 	}
 }

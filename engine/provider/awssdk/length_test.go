@@ -11,7 +11,7 @@ import (
 )
 
 // The median resource definition has fewer than 60 lines, and none has more than 250.
-func TestResourceDefinitionsAreShort(t *testing.T) {
+func TestResourceDefinitionFunctionsStayWithinLineCountLimits(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
@@ -40,9 +40,9 @@ func TestResourceDefinitionsAreShort(t *testing.T) {
 	}
 	slices.Sort(lengths)
 	if len(lengths) < 100 {
-		t.Fatalf("found %d descriptions; want at least 100", len(lengths))
+		t.Fatalf("found %d resource definitions; want at least 100", len(lengths))
 	}
 	if median := lengths[len(lengths)/2]; median >= 60 {
-		t.Errorf("the median description has %d lines; want fewer than 60", median)
+		t.Errorf("the median resource definition has %d lines; want fewer than 60", median)
 	}
 }

@@ -96,7 +96,7 @@ func TestLambdaConvertsKafkaEndpointsResetsSettingsAndAwaitsDeletes(t *testing.T
 	})
 }
 
-func TestListElementsAreAddedAndRemovedInRequiredOrder(t *testing.T) {
+func TestUpdateOfListPropertyOrdersAdditionsAndRemovalsAsEachServiceNeeds(t *testing.T) {
 	const targets = `{"Targets": [{"Id": %q, "Arn": "a"}]}`
 	runAPICases(t, map[string]apiCase{
 		"an authorizer's only pool": {typ: "ApiGateway::Authorizer", old: `{"RestApiId": "a", "ProviderARNs": ["old"]}`, new: `{"RestApiId": "a", "ProviderARNs": ["new"]}`,
@@ -128,7 +128,7 @@ func TestEventBridgeRetriesFailedTargetsAndDisablesRemovedLogging(t *testing.T) 
 	})
 }
 
-func TestStreamUpdatesSkipDefaultsAndReportFailedEncryption(t *testing.T) {
+func TestKinesisUpdateSkipsDefaultsAndFirehoseUpdateReportsFailedEncryption(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"explicit defaults": {typ: "Kinesis::Stream", old: `{}`, new: `{"ShardCount": 1, "StreamModeDetails": {"StreamMode": "PROVISIONED"}}`,
 			responses: responses{"DescribeStreamSummary": {`{"StreamDescriptionSummary": {"StreamStatus": "ACTIVE", "OpenShardCount": 1}}`}}, calls: "DescribeStreamSummary"},
@@ -138,7 +138,7 @@ func TestStreamUpdatesSkipDefaultsAndReportFailedEncryption(t *testing.T) {
 	})
 }
 
-func TestKMSCallsTolerateKeyStateTransitions(t *testing.T) {
+func TestKMSCallsSucceedIfKeyWasJustEnabledOrIsAlreadyPendingDeletion(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"rotation of a key that was just enabled": {typ: "KMS::Key", old: `{"Enabled": false}`, new: `{"EnableKeyRotation": true}`,
 			responses: responses{"EnableKeyRotation": failing(2, "DisabledException", "")}, calls: "EnableKey EnableKeyRotation"},

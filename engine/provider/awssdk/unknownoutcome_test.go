@@ -52,7 +52,7 @@ func TestUpdateAfterInterruptedUpdateReachesDesiredProperties(t *testing.T) {
 		for id, wantExists := range map[string]bool{r.PhysicalID: true, half: false} {
 			r.PhysicalID = id
 			if _, err := d.Read(t.Context(), r); (err == nil) != wantExists {
-				t.Errorf("%s is read with %v; want only the policy in state to exist", id, err)
+				t.Errorf("reading %s returned error %v; want only the policy in state to exist", id, err)
 			}
 		}
 	})

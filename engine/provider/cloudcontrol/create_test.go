@@ -16,7 +16,7 @@ import (
 	emulator "github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
 )
 
-func TestFailedCreateIsClassifiedAndDeletesOnlyItsOwnResource(t *testing.T) {
+func TestFailedCreateDeletesAPartlyCreatedResourceButNotAPreexistingOne(t *testing.T) {
 	for _, c := range []struct {
 		rule     string
 		failure  emulator.Failure
@@ -51,14 +51,14 @@ func TestFailedCreateIsClassifiedAndDeletesOnlyItsOwnResource(t *testing.T) {
 					t.Errorf("class: want %s, got %s", c.class, got)
 				}
 				if got := len(w.times("DeleteResource")) > 0; got != c.deleted {
-					t.Errorf("remnant deleted: want %t, got %t", c.deleted, got)
+					t.Errorf("resource deleted after the failed create: want %t, got %t", c.deleted, got)
 				}
 			})
 		})
 	}
 }
 
-func TestRetryAfterFailureUsesNewToken(t *testing.T) {
+func TestFailedCreateIsRetriedWithANewClientToken(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, time.Second)
 		w.Fail(emulator.Failure{Operation: "CREATE", Code: "Throttling", Times: 2})
@@ -90,7 +90,7 @@ func TestRetryAfterFailureUsesNewToken(t *testing.T) {
 	})
 }
 
-func TestOwnershipTagFitsTheSchema(t *testing.T) {
+func TestOwnershipTagIsFormattedOrOmittedAccordingToTheResourceType(t *testing.T) {
 	for name, want := range map[string]string{
 		"AWS::SSMContacts::Contact":          `{}`,
 		"AWS::AutoScaling::AutoScalingGroup": `{"Tags":[{"Key":"cdkd-action:create","Value":"me","PropagateAtLaunch":false}]}`,

@@ -269,7 +269,7 @@ func TestRepeatedClientTokenReturnsOriginalRequest(t *testing.T) {
 	}
 	again, err := w.create(`{"Kind":"a"}`, "token")
 	if err != nil || *again.RequestToken != *first.RequestToken {
-		t.Errorf("the same again: %v, %v; want the first request's token", again, err)
+		t.Errorf("repeated request: %v, %v; want the first request's token", again, err)
 	}
 	if _, err := w.create(`{"Kind":"b"}`, "token"); code(err) != "ClientTokenConflictException" {
 		t.Errorf("other input: %v; want ClientTokenConflictException", err)
@@ -277,7 +277,7 @@ func TestRepeatedClientTokenReturnsOriginalRequest(t *testing.T) {
 	w.now.Add(int64(37 * time.Hour))
 	later, err := w.create(`{"Kind":"a"}`, "token")
 	if err != nil || *later.RequestToken == *first.RequestToken {
-		t.Errorf("after its 36 hours: %v, %v; want a new request", later, err)
+		t.Errorf("after the token expired (36 hours): %v, %v; want a new request", later, err)
 	}
 	if n := len(w.Resources()); n != 1 {
 		t.Errorf("%d resources, want the first one", n)
@@ -291,14 +291,14 @@ func TestOperationIsInProgressUntilItsDelayElapsesOrItIsCancelled(t *testing.T) 
 		t.Fatal(err)
 	}
 	if e = w.status(e); e.OperationStatus != types.OperationStatusInProgress || aws.ToString(e.Identifier) != "t" {
-		t.Errorf("meanwhile: %s of %s; want IN_PROGRESS of t", e.OperationStatus, aws.ToString(e.Identifier))
+		t.Errorf("before the delay elapsed: %s for resource %s; want IN_PROGRESS for t", e.OperationStatus, aws.ToString(e.Identifier))
 	}
 	if _, err := w.create(`{"ThingName":"t","Kind":"a"}`, ""); code(err) != "ConcurrentOperationException" {
 		t.Errorf("a second operation meanwhile: %v; want ConcurrentOperationException", err)
 	}
 	w.now.Add(int64(3 * time.Second))
 	if e = w.status(e); e.OperationStatus != types.OperationStatusSuccess {
-		t.Errorf("when it is due: %s; want SUCCESS", e.OperationStatus)
+		t.Errorf("after the delay: %s; want SUCCESS", e.OperationStatus)
 	}
 
 	e, err = w.create(`{"ThingName":"u","Kind":"a"}`, "")
@@ -334,7 +334,7 @@ func TestFailedCreateCanLeaveAResource(t *testing.T) {
 		e = w.status(e)
 		there := w.Resource("eu-west-1", thing.Name, "t") != nil
 		if e.ErrorCode != types.HandlerErrorCodeNotStabilized || there != remnant || (e.Identifier != nil) != remnant {
-			t.Errorf("remnant %t: %s, identifier %s, there %t; want NotStabilized, with a resource only for a remnant", remnant, e.ErrorCode, aws.ToString(e.Identifier), there)
+			t.Errorf("Remnant=%t: %s, identifier %s, exists %t; want NotStabilized, with a resource only if Remnant is set", remnant, e.ErrorCode, aws.ToString(e.Identifier), there)
 		}
 	}
 }
@@ -357,7 +357,7 @@ func TestGeneratedAttributesContainResourceName(t *testing.T) {
 }
 
 // Every provisionable type accepts a model with its required properties.
-func TestEveryTypeAcceptsItsRequiredProperties(t *testing.T) {
+func TestEveryProvisionableTypeCanBeCreatedFromItsRequiredProperties(t *testing.T) {
 	s := cloudcontrol.New(cloudcontrol.Options{})
 	for _, name := range schema.Names() {
 		typ, _ := schema.Lookup(name)

@@ -122,7 +122,7 @@ func TestIfMatchAndIfNoneMatchAreEnforced(t *testing.T) {
 	tag = put(t, c, "k", "three").ETag
 	_, err := get(t, c, "k", func(in *awss3.GetObjectInput) { in.IfNoneMatch = tag })
 	if got := outcome(err); !strings.HasPrefix(got, "304") {
-		t.Errorf("get If-None-Match with the tag: got %s, want 304", got)
+		t.Errorf("get with If-None-Match set to the ETag: got %s, want 304", got)
 	}
 	_, err = get(t, c, "k", func(in *awss3.GetObjectInput) { in.IfMatch = &old })
 	want(t, "get If-Match with an old tag", err, "412 PreconditionFailed")
@@ -165,7 +165,7 @@ func TestOnlyOneConcurrentConditionalPutWins(t *testing.T) {
 	}
 }
 
-func TestBucketRegionIsEnforced(t *testing.T) {
+func TestRequestsOutsideTheBucketsRegionAreRedirected(t *testing.T) {
 	w := start(t)
 	ctx := t.Context()
 	here, there := w.client("eu-west-1"), w.client("us-east-1")
@@ -209,7 +209,7 @@ func TestBucketRegionIsEnforced(t *testing.T) {
 	want(t, "head of nothing", err, "404 NotFound")
 }
 
-func TestBucketOwnerIsEnforced(t *testing.T) {
+func TestAccessIsDeniedIfBucketOwnerIsNotTheExpectedAccount(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")
 	w.AddBucket("foreign", "us-east-1", "210987654321")

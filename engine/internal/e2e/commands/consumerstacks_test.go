@@ -66,7 +66,7 @@ func TestCrossAccountReferenceUsesCredentialsGivenToTheRun(t *testing.T) {
 
 		run := enginetest.Must(e.Destroy(t.Context(), destroyOptions(opt.Assembly, "Data")))
 		if got := fmt.Sprint(run.Stacks[0].Warnings); !strings.Contains(got, "Api in us-east-1 of account "+consumer) {
-			t.Errorf("the destroy does not name the reader: %s", got)
+			t.Errorf("the destroy's warnings do not name the consumer stack: %s", got)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func TestDestroyWarnsOfConsumerStacksBeforeItPrompts(t *testing.T) {
 	opt.Consent = func(string, *plan.Plan) bool { return ask(true) }
 	wantRun(t, enginetest.Must(v.Engine().Destroy(t.Context(), opt)), result.Success)
 	if !slices.Equal(seen, []int{1, 2}) || v.CountEvents(warning) != 2 {
-		t.Errorf("warnings at the prompts: %v; in all: %d", seen, v.CountEvents(warning))
+		t.Errorf("warning counts at each prompt: %v, total %d; want [1 2] and 2", seen, v.CountEvents(warning))
 	}
 }
 
@@ -134,7 +134,7 @@ func TestDestroyOrdersStacksByReferencesRecordedInState(t *testing.T) {
 	enginetest.Must(v.Engine().Destroy(t.Context(), opt))
 	sweep()
 	if slices.ContainsFunc(v.AWS.Log(), func(r sandbox.Request) bool { return r.Action == "DeleteQueue" }) {
-		t.Error("the queue was deleted before its reader")
+		t.Error("the queue was deleted before the resource that refers to it")
 	}
 	wantRun(t, sweep(), result.Success)
 }

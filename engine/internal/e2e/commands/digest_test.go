@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestPlanDigestChangesWithParameterInAnUnresolvedValue(t *testing.T) {
+func TestChangingAParameterInsideAnUnresolvedFnSubChangesThePlanDigest(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"A": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${A.Value}-${X}"}}}}}`)
@@ -52,7 +52,7 @@ func TestPlanDigestChangesWithOutputsAndImportedValues(t *testing.T) {
 	approved := digest("", "")
 	for old, new := range map[string]string{"": "", "Good.Arn": "Evil.Arn", `"x"`: `"y"`, "-one": "-two"} {
 		if same := digest(old, new) == approved; same != (old == new) {
-			t.Errorf("with %q for %q, the digest is the same: %v; want the opposite", new, old, same)
+			t.Errorf("with %q in place of %q: digest unchanged = %v; want the opposite", new, old, same)
 		}
 	}
 	if export("evil"); digest("", "") == approved {

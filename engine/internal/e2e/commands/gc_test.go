@@ -122,7 +122,7 @@ func TestGCDeletesOnlyUnreferencedAssets(t *testing.T) {
 				t.Errorf("%d assets are garbage, want %d: %+v", len(got.Garbage), c.garbage, got.Garbage)
 			}
 			if diff := cmp.Diff(c.left, left()); diff != "" {
-				t.Errorf("what is left (-want +got):\n%s", diff)
+				t.Errorf("remaining assets (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -162,7 +162,7 @@ func TestGCDeletesOnlyUnreferencedAssets(t *testing.T) {
 			}
 		}
 		if deletes != 3 {
-			t.Errorf("2,003 objects went with %d requests, want 3", deletes)
+			t.Errorf("deleting 2,003 objects took %d requests, want 3", deletes)
 		}
 	})
 

@@ -79,7 +79,7 @@ func TestNestedStackHasOwnStateAndLockAndIsDestroyedOnRemoval(t *testing.T) {
 	cloud.S3.PutObject(enginetest.Bucket, innerKey+"lock.json", []byte(lock))
 	s := deploy(outer, result.Partial)
 	if len(s.Unaddressed) != 1 || !strings.Contains(s.Unaddressed[0].Reason, "held by somebody") || !strings.Contains(s.Unaddressed[0].Reason, "(1 attempt)") || row() == nil {
-		t.Errorf("got %+v, recorded %v; want one attempt at the lock and the row kept", s.Unaddressed, row())
+		t.Errorf("got %+v, state %v; want one attempt to lock and the state entry kept", s.Unaddressed, row())
 	}
 	if err := os.Remove(filepath.Join(dir, "inner.template.json")); err != nil {
 		t.Fatal(err)

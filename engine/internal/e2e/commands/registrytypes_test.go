@@ -65,10 +65,10 @@ func TestRegistryTypesDeployThroughCloudControl(t *testing.T) {
 				t.Errorf("%d DescribeType calls, want 1", asked())
 			}
 			if c := deploy("a", "2").Stacks[0].Plan.Change("A"); c.Action == plan.Replace {
-				t.Errorf("another size replaces: %+v", c)
+				t.Errorf("changing the size planned %+v; want no replacement", c)
 			}
 			if c := deploy("b", "2").Stacks[0].Plan.Change("A"); c.Action != plan.Replace {
-				t.Errorf("another name does not replace: %+v", c)
+				t.Errorf("changing the name planned %+v; want a replacement", c)
 			}
 			if p, err := ssm.NewFromConfig(cloud.Config()).GetParameter(t.Context(), &ssm.GetParameterInput{Name: new("/shop/p")}); err != nil || !strings.Contains(*p.Parameter.Value, "b") {
 				t.Errorf("got %v, %v; want a value that refers to b", p, err)
@@ -95,7 +95,7 @@ func TestNewTypeThatCloudControlCannotProvisionUsesCloudFormation(t *testing.T) 
 	}
 }
 
-func TestUnknownTypesAreRejectedBeforeChanges(t *testing.T) {
+func TestDeployRejectsUnsupportedResourceTypesBeforeChangingAnything(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, typ, want string }{
 		{"misspelt", "AWS::SQS::Queu", "the type does not exist in us-east-1; check its spelling"},
@@ -122,7 +122,7 @@ func TestUnknownTypesAreRejectedBeforeChanges(t *testing.T) {
 
 // If DescribeType is denied, the engine cannot fetch the schema of a type that it does not know. It
 // still tries to deploy an AWS type, with a warning, but rejects a third-party type.
-func TestDeniedDescribeTypeAllowsOnlyAWSTypes(t *testing.T) {
+func TestDeployRejectsOnlyThirdPartyTypesIfDescribeTypeIsDenied(t *testing.T) {
 	t.Parallel()
 	for typ, want := range map[string]string{
 		"AWS::Younger::Thing": "",

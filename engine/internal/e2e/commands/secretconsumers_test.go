@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestReplacedAccessKeyIsKeptWhileSecretIsUsed(t *testing.T) {
+func TestReplacedAccessKeyIsKeptWhileAnotherResourceUsesItsSecret(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	const (

@@ -35,6 +35,6 @@ func TestPlanLeavesReferenceUnresolvedIfItsTargetChangesType(t *testing.T) {
 		t.Fatalf("got %v %+v; want success", err, run.Stacks)
 	}
 	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.NoChange {
-		t.Errorf("a deploy after it: %v %+v; want no change", err, run.Stacks)
+		t.Errorf("the next deploy: %v %+v; want no change", err, run.Stacks)
 	}
 }

@@ -37,7 +37,7 @@ func TestFirstDeployFailsIfCloudFormationHasAStackOfThatName(t *testing.T) {
 			tt.before(f)
 			diff, err := f.Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, f.Dir).Selection})
 			if err != nil || strings.Contains(strings.Join(diff.Stacks[0].Warnings, " "), "--migrate-from-cloudformation") != tt.refused {
-				t.Errorf("the diff before: %v, %+v; want migration advice exactly when the deploy is refused", err, diff.Stacks)
+				t.Errorf("diff before the deploy: %v, %+v; want migration advice exactly when the deploy is refused", err, diff.Stacks)
 			}
 			f.AWS.ClearLog()
 			run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir))
@@ -52,7 +52,7 @@ func TestFirstDeployFailsIfCloudFormationHasAStackOfThatName(t *testing.T) {
 				}
 			}
 			if !asked {
-				t.Error("CloudFormation was not asked")
+				t.Error("the stack was not looked up in CloudFormation")
 			}
 			if !tt.refused {
 				if s.Outcome != result.Success || len(s.Warnings) > 0 {
@@ -68,7 +68,7 @@ func TestFirstDeployFailsIfCloudFormationHasAStackOfThatName(t *testing.T) {
 				t.Errorf("left: %q; want no objects", keys)
 			}
 			if i, err := f.Import(); err != nil || !i.Retired {
-				t.Fatalf("the advised import did not retire the stack: %v", err)
+				t.Fatalf("the advised import did not remove the stack from CloudFormation: %v", err)
 			}
 			f.WantUnchanged()
 		})
@@ -78,7 +78,7 @@ func TestFirstDeployFailsIfCloudFormationHasAStackOfThatName(t *testing.T) {
 // A plain import warns that CloudFormation still manages the resources. An import that migrates the
 // stack from CloudFormation warns about parameters that the next deploy would reset to their
 // defaults.
-func TestImportWarnsOfDoubleOwnershipAndNonDefaultParameters(t *testing.T) {
+func TestImportWarnsIfCloudFormationStillManagesStackOrParametersWouldBeReset(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, `{"Parameters": {"Stage": {"Type": "String", "Default": "test"}}, "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)
 	if _, err := f.Export(func(o *engine.ExportOptions) { o.Parameters = map[string]string{"Stage": "production"} }); err != nil {
@@ -99,7 +99,7 @@ func TestImportWarnsOfDoubleOwnershipAndNonDefaultParameters(t *testing.T) {
 		config.Observe = func(ev engine.Event) { logged.CompareAndSwap(false, strings.Contains(ev.Text, c.text)) }
 		opt.OmittedParameters = c.omitted
 		if _, err := engine.New(config).Import(t.Context(), opt); err != nil || logged.Load() != c.want {
-			t.Errorf("%q was said: %t, want %t; error: %v", c.text, logged.Load(), c.want, err)
+			t.Errorf("%q was logged: %t, want %t; error: %v", c.text, logged.Load(), c.want, err)
 		}
 	}
 }

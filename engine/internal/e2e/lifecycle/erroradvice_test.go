@@ -42,7 +42,7 @@ func wantAdvice(t *testing.T, st *result.Stack, pattern string) string {
 	f := st.Failures[0]
 	match := regexp.MustCompile(pattern).FindStringSubmatch(f.Message + "; " + f.Remedy)
 	if match == nil {
-		t.Fatalf("no %s in %+v", pattern, f)
+		t.Fatalf("pattern %s does not match the failure %+v", pattern, f)
 	}
 	return match[len(match)-1]
 }

@@ -29,7 +29,7 @@ func issueCertificates(s *enginetest.Stack, mentions string) (fault string) {
 // A certificate's create is interrupted at various points. The next run must make the remaining API
 // calls, such as adding the DNS validation record, and wait until the certificate is issued before
 // any dependent starts.
-func TestInterruptedCreateIsFinishedAndAwaited(t *testing.T) {
+func TestNextRunFinishesInterruptedCertificateCreateAndWaitsUntilItIsIssued(t *testing.T) {
 	t.Parallel()
 	for name, stop := range map[string]func(*enginetest.Stack){
 		"cancelled before validation records are known": func(s *enginetest.Stack) {
@@ -63,7 +63,7 @@ func TestInterruptedCreateIsFinishedAndAwaited(t *testing.T) {
 			records := enginetest.Must(route53.NewFromConfig(s.Config()).ListResourceRecordSets(t.Context(), &route53.ListResourceRecordSetsInput{HostedZoneId: s.IDOf("Zone")}))
 			// The three records are the validation record and the zone's NS and SOA records.
 			if n := len(records.ResourceRecordSets); n != 3 || s.CountRequests("PutParameter") > 0 {
-				t.Fatalf("got %d records, and it was used %d times; want 3 records and no use\n%s", n, s.CountRequests("PutParameter"), &s.Output)
+				t.Fatalf("got %d DNS records and %d PutParameter calls; want 3 and 0\n%s", n, s.CountRequests("PutParameter"), &s.Output)
 			}
 			// Three throttling errors exhaust the SDK's own retries, so the engine has to retry.
 			s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Code: "ThrottlingException", Count: 3})
@@ -73,7 +73,7 @@ func TestInterruptedCreateIsFinishedAndAwaited(t *testing.T) {
 			s.WantSettled()
 			s.ClearLog()
 			if s.Want(s.Process().Deploy(), result.NoChange); s.CountRequests("DescribeCertificate") > 0 {
-				t.Error("it is waited for again")
+				t.Error("a deploy without changes waited for the certificate again")
 			}
 		})
 	}
@@ -133,7 +133,7 @@ func TestUnstableECSServiceIsUpdatedWithoutWaitingFirst(t *testing.T) {
 	}
 }
 
-func TestNoEchoResponseReadAfterACancelIsUsedButNotStored(t *testing.T) {
+func TestResumedDeployUsesNoEchoResponseOfCustomResourceWithoutStoringIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.SlowTemplate)
 	s.Want(s.CancelAfter("Invoke", "GetResourceRequestStatus", "DescribeTable"), result.Cancelled)
@@ -153,7 +153,7 @@ func TestNoEchoResponseReadAfterACancelIsUsedButNotStored(t *testing.T) {
 
 // The resource's properties change after the kill, so the create cannot be resent with its original
 // client token. The deploy must wait for that create to finish, and then update the resource.
-func TestKilledCloudControlCreateIsAwaitedAfterAppChanges(t *testing.T) {
+func TestDeployOfEditedAppWaitsForKilledRunsCloudControlCreateThenUpdates(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group", "Description": "one"}}}}`)
 	s.KillAfter("CreateResource", s.Process().Deploy)
@@ -164,7 +164,7 @@ func TestKilledCloudControlCreateIsAwaitedAfterAppChanges(t *testing.T) {
 	}
 }
 
-func TestCreateRetriesOnlyThrottledCall(t *testing.T) {
+func TestCreateWithSeveralAPICallsRetriesOnlyTheThrottledCall(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	const policy = `{"PolicyName": %q, "PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}}`
@@ -172,14 +172,14 @@ func TestCreateRetriesOnlyThrottledCall(t *testing.T) {
 	// Three throttling errors exhaust the SDK's own retries, so the engine has to retry.
 	s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Mentions: "throttled", Code: "Throttling", Count: 3})
 	if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("PutRolePolicy") != 5 {
-		t.Errorf("%d calls, want the three that were throttled and one of each", s.CountRequests("PutRolePolicy"))
+		t.Errorf("got %d PutRolePolicy calls; want 5: three throttled, and one success for each policy", s.CountRequests("PutRolePolicy"))
 	}
 }
 
 // A cancelled run does not count its unfinished creates as changes, so the run that finishes them
 // must. If neither run counted them, a workflow step that depends on the `changed` output would
 // never run.
-func TestResumedOperationCountsAsChange(t *testing.T) {
+func TestRunThatFinishesACancelledRunsCreatesCountsThemAsChanges(t *testing.T) {
 	t.Parallel()
 	without, _, _ := strings.Cut(enginetest.SlowTemplate, ",\n    \"Name\": {")
 	s := enginetest.StartStack(t, without+"}}")

@@ -107,7 +107,7 @@ func TestQueuePolicyOverwrittenByAFailedDeployIsRestored(t *testing.T) {
 	}
 }
 
-func TestRetriedDeployKeepsTheQueuePolicyThatItsFirstTryWrote(t *testing.T) {
+func TestRerunOfFailedDeployKeepsQueuePolicyWhoseLogicalIDChanged(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, renamedTemplate)
 	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Success)

@@ -70,7 +70,7 @@ func TestRevertedRenameRestoresOriginalTable(t *testing.T) {
 	}
 }
 
-func TestRevertFailsWithDataLossErrorIfOriginalTableIsGone(t *testing.T) {
+func TestRevertingATableRenameFailsWithDataLossErrorIfOriginalTableIsGone(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedTable("Delete"))
 	if _, err := dynamodb.NewFromConfig(s.Config()).DeleteTable(t.Context(), &dynamodb.DeleteTableInput{TableName: new("old")}); err != nil {
@@ -105,7 +105,7 @@ func TestRevertAfterCancelledReplacementKeepsOriginalTable(t *testing.T) {
 	}
 }
 
-func TestRevertRestoresMissingPolicyOfTheOriginalRole(t *testing.T) {
+func TestRevertingARoleRenameRestoresMissingPolicyOfTheOriginalRole(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedRole)
 	enginetest.Must(iam.NewFromConfig(s.Config()).DeleteRolePolicy(t.Context(), &iam.DeleteRolePolicyInput{RoleName: new("old"), PolicyName: new("read")}))
@@ -116,7 +116,7 @@ func TestRevertRestoresMissingPolicyOfTheOriginalRole(t *testing.T) {
 	s.WantOnce("PutRolePolicy", "DeleteRole")
 }
 
-func TestRevertFailsIfOriginalRoleLacksItsOwnershipTag(t *testing.T) {
+func TestRevertingARoleRenameFailsIfOriginalRoleLacksItsOwnershipTag(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedRole)
 	enginetest.Must(iam.NewFromConfig(s.Config()).UntagRole(t.Context(), &iam.UntagRoleInput{RoleName: new("old"), TagKeys: []string{provider.OwnerTagKey}}))
@@ -148,7 +148,7 @@ func TestRevertOfHalfReplacedVPCRestoresEveryOriginalResource(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestRevertThatCannotSaveStateKeepsOldAndNewRole(t *testing.T) {
+func TestRevertingARoleRenameCanBeRerunAfterStateCouldNotBeSaved(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedRole)
 	fault := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"resources"`, Status: 403, Code: "AccessDenied"})

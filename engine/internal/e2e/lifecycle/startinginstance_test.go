@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestMissingIPOfStartingInstanceAdvisesWaiting(t *testing.T) {
+func TestErrorAdvisesWaitingIfEC2InstanceHasNoPublicIPYet(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"Host": {"Type": "AWS::EC2::Instance", "Properties": {"ImageId": "ami-12c6146b"}}`,

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestRollbackRestoresOrReportsAddedProperties(t *testing.T) {
+func TestRollbackResetsNewlyDeclaredPropertyToItsEarlierValueOrEndsAsPartial(t *testing.T) {
 	t.Parallel()
 	const database = `"Engine": "postgres", "DBInstanceClass": "db.t3.micro", "AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"`
 	for name, c := range map[string]struct {

@@ -42,7 +42,7 @@ func TestKillDuringDeleteFirstReplacementLeadsToNoDuplicate(t *testing.T) {
 	revive := s.KillAt(2, true, isCreateResource)
 	s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}, NoRollback: true})
 	if !revive() {
-		t.Fatalf("nothing was sent a second time\n%s", s.Output.String())
+		t.Fatalf("the run was not killed, because it sent no second CreateResource request\n%s", s.Output.String())
 	}
 	s.Want(s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}}), result.Success)
 	if got := gateways(s); !slices.Equal(got, []string{"192.0.2.2"}) {
@@ -83,14 +83,14 @@ func TestRollbackKilledWhileRecreatingResourcesLeadsToNoDuplicates(t *testing.T)
 			s.Edit("192.0.2.2", "192.0.2.1")
 			s.Edit(`"two"`, `"one"`)
 			if st := s.Process().Deploy(); st.Outcome != result.NoChange && st.Outcome != result.Success {
-				t.Fatalf("killed at request %d, after its effect %t: %+v; want no change or success\n%s", n, after, st, s.Output.String())
+				t.Fatalf("killed at request %d (took effect: %t): %+v; want no change or success\n%s", n, after, st, s.Output.String())
 			}
 			tables, err := dynamodb.NewFromConfig(s.Config()).ListTables(t.Context(), &dynamodb.ListTablesInput{})
 			if err != nil {
 				t.Fatal(err)
 			}
 			if got := gateways(s); !slices.Equal(got, []string{"192.0.2.1"}) || len(tables.TableNames) != 1 {
-				t.Errorf("killed at request %d, after its effect %t: there is %q and %q; want the original gateway and one table\n%s", n, after, got, tables.TableNames, s.Output.String())
+				t.Errorf("killed at request %d (took effect: %t): AWS has %q and %q; want the original gateway and one table\n%s", n, after, got, tables.TableNames, s.Output.String())
 			}
 			s.WantSettled()
 		}

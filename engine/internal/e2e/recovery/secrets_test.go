@@ -110,7 +110,7 @@ func TestRollbackKeepsDependenciesOfResourceWithNoEchoValue(t *testing.T) {
 	}
 }
 
-func TestRollbackOfTwoRunsReportsResourceOnce(t *testing.T) {
+func TestRollbackOfTwoFailedDeploysReportsAnUnrestorableResourceOnlyOnce(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
@@ -125,7 +125,7 @@ func TestRollbackOfTwoRunsReportsResourceOnce(t *testing.T) {
 
 // An SSM parameter in one nested stack cannot be rolled back, because state masks its NoEcho value.
 // It uses a new role from another nested stack, so the rollback must keep that role and its policy.
-func TestRollbackKeepsSiblingStackRoleUsedByResourceWithNoEchoValue(t *testing.T) {
+func TestRollbackKeepsRoleThatAnUnrestorableResourceInAnotherNestedStackUses(t *testing.T) {
 	t.Parallel()
 	t.Run("the parent fails", func(t *testing.T) { checkSiblingRoleIsKept(t, false) })
 	t.Run("its own stack fails", func(t *testing.T) { checkSiblingRoleIsKept(t, true) })
@@ -188,7 +188,7 @@ func TestRollbackRestoresReplacedResourceWhoseDependentHasNoEchoValue(t *testing
 
 // After an update fails halfway, state has the SSM parameter's old value, but in AWS it may already
 // refer to the nested stack's new topic. The rollback must keep that topic.
-func TestRollbackKeepsNestedDependencyOfPartialUpdate(t *testing.T) {
+func TestRollbackKeepsNestedStackTopicThatAPartlyUpdatedResourceMayUse(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	deploy := func(made, output, more string) *result.Stack {

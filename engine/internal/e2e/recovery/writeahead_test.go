@@ -92,6 +92,6 @@ func TestDestroyHonorsRetainPolicyForResourceOfKilledDeploy(t *testing.T) {
 	})
 	run, err := f.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, f.Dir).Selection, ResourceTimeout: time.Minute})
 	if got := f.Timeouts(); err != nil || run.Outcome != result.Success || got != "Shop-A 30" {
-		t.Errorf("got %v %s, and there is %q; want success and the queue kept", err, run.Outcome, got)
+		t.Errorf("got %v %s, and AWS has %q; want success and the queue kept", err, run.Outcome, got)
 	}
 }

@@ -343,3 +343,15 @@ func TestConditionalResourceOfAnotherStackIsNotAdopted(t *testing.T) {
 	u.deploy(0, enginetest.Stacks{"Prod": disabled})
 	u.deploy(0, enginetest.Stacks{"Prod<Shop": disabled, "Shop": declareUpsert("Topic")})
 }
+
+func TestReusingARetainedBucketWarnsThatOldSettingsRemain(t *testing.T) {
+	t.Parallel()
+	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
+	for _, reused := range []bool{false, true} {
+		warnings := fmt.Sprint(u.deploy(0, enginetest.Stacks{"Shop": retainAll(declareUpsert("Bucket"))}).Stacks[0].Warnings)
+		if strings.Contains(warnings, "reuses the existing theirs") != reused {
+			t.Errorf("the warnings are %s, want one about reuse: %t", warnings, reused)
+		}
+		u.destroy()
+	}
+}

@@ -233,7 +233,7 @@ func TestCleanupContextExpiresBeforeTheRunnerSendsSIGKILL(t *testing.T) {
 	}
 }
 
-func TestCallingSealBeforeAnySignalDoesNotAdvanceShutdown(t *testing.T) {
+func TestShutdownCannotAdvanceBeforeTheFirstSignal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := make(chan os.Signal)
 		w := Open(Options{Signals: in})
@@ -247,7 +247,7 @@ func TestCallingSealBeforeAnySignalDoesNotAdvanceShutdown(t *testing.T) {
 	})
 }
 
-func TestSealAndCloseAreSafeForConcurrentUse(t *testing.T) {
+func TestShutdownMethodsAreSafeForConcurrentUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := make(chan os.Signal)
 		w := Open(Options{Actions: true, Signals: in})

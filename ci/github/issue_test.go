@@ -123,7 +123,7 @@ func TestOnlyTheOlderIssueStaysOpenIfTwoJobsOpenOneConcurrently(t *testing.T) {
 }
 
 // The error for a read-only token names the missing permission. A long body is truncated.
-func TestIssueErrorsGiveAdviceAndLongBodiesAreTruncated(t *testing.T) {
+func TestFailureToOpenAnIssueExplainsTheFix(t *testing.T) {
 	l := newFixture(t)
 	_, err := l.issue(t, "ghs_read", Issue{Subject: "s", Title: "t", Body: "b"})
 	if denied := (*IssuesDeniedError)(nil); !errors.As(err, &denied) || !strings.Contains(err.Error(), "issues: write") {

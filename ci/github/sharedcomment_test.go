@@ -109,7 +109,7 @@ func TestMatrixJobsRepairOverwrittenCommentSections(t *testing.T) {
 	}
 }
 
-func TestRepostOptionCreatesNewCommentAndHidesCommentOfPreviousRun(t *testing.T) {
+func TestRepostingACommentHidesThePreviousOne(t *testing.T) {
 	l := newFixture(t)
 	run := func(run, leg string) {
 		s := section(leg, run+leg)

@@ -196,7 +196,8 @@ func TestUpdateMakesAPICallsOnlyForChangedProperties(t *testing.T) {
 	}
 }
 
-func TestDeleteIgnoresNotFoundErrorOnlyIfItMatchesTheResourceTypeAndRegion(t *testing.T) {
+// The error code must be that of the resource's type, and the client must be in the stack's region.
+func TestDeleteIgnoresOnlyTheExpectedNotFoundError(t *testing.T) {
 	for _, c := range []struct {
 		rule, code, region string
 		ok                 bool

@@ -105,7 +105,7 @@ func TestInvalidRegionNamesAreRejected(t *testing.T) {
 }
 
 // Template parameters are read ten at a time, and a SecureString is rejected.
-func TestSSMParametersAreBatchedAndSecureStringsRejected(t *testing.T) {
+func TestSSMParametersAreReadInBatches(t *testing.T) {
 	cloud, r := start(t)
 	got, err := r.SSMParameters(t.Context(), []string{"/shop/name", "/shop/list", "/shop/name"})
 	if err != nil || got["/shop/name"] != "plain" || got["/shop/list"] != "a,b" {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRequestErrorPrefersAdviceOfWrappedErrorToGenericAdvice(t *testing.T) {
+func TestRequestErrorUsesTheAdviceOfItsCause(t *testing.T) {
 	for _, tt := range []struct {
 		name, want string
 		err        error

@@ -8,7 +8,7 @@ import (
 
 // Two stacks may have inline policies of the same name on different roles, even while one is being
 // created.
-func TestPolicyBeingCreatedDiffersFromSameNamedPolicyOnAnotherRole(t *testing.T) {
+func TestSameNamedPoliciesOnDifferentRolesAreDistinct(t *testing.T) {
 	on := func(role string) *value.Object { return value.NewObject("Roles", []any{role}) }
 	begun := &Resource{ResourceType: "AWS::IAM::Policy", PhysicalID: "p", Begun: on("dev")}
 	for role, want := range map[string]bool{"dev": true, "prod": false} {

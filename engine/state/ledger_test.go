@@ -410,7 +410,7 @@ func TestOnlyCreatesWithUnknownOutcomeStayRecordedAfterARun(t *testing.T) {
 	})
 }
 
-func TestRecordedCreatesAreDiscardedIfStateWasDeleted(t *testing.T) {
+func TestCreateTokensAreDiscardedIfStateWasDeleted(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	intend(t, l, queueIntent("A"))
@@ -436,7 +436,7 @@ func TestRecordedCreatesAreDiscardedIfStateWasDeleted(t *testing.T) {
 	}
 }
 
-func TestNewCreateTokenFileNotesThatStateWasAlreadySaved(t *testing.T) {
+func TestCreateTokenFileRecordsThatTheStackHasState(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	l.Recorded() // state is saved before any create-token ledger exists
@@ -446,7 +446,9 @@ func TestNewCreateTokenFileNotesThatStateWasAlreadySaved(t *testing.T) {
 	}
 }
 
-func TestNonceIsRenewedOnlyWhenNoOwnershipTagDependsOnIt(t *testing.T) {
+// Ownership tags derive from a random seed, the nonce. Renew replaces it only when the create-token
+// ledger has no entries left.
+func TestOwnershipTagSeedIsKeptWhileCreatesAreUnfinished(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	intend(t, l, queueIntent("A"), queueIntent("B"), queueIntent("C"))
@@ -473,7 +475,7 @@ func TestNonceIsRenewedOnlyWhenNoOwnershipTagDependsOnIt(t *testing.T) {
 
 // When a new create needs the logical ID of an unfinished one, SetAside moves the old ledger entry
 // to another key. That entry must still prove that the stack owns the old resource.
-func TestRecordOfUnfinishedCreateStillProvesOwnershipAfterLogicalIDIsReused(t *testing.T) {
+func TestUnfinishedCreateIsRememberedWhenItsLogicalIDIsReused(t *testing.T) {
 	c, k := shop(t)
 	first := k.OpenLedger(t.Context(), false, nil)
 	tag := intend(t, first, queueIntent("A"))[0].OwnerTag

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-func TestStateFileDeletedWithoutDestroyOrOrphanCommandIsReportedMissing(t *testing.T) {
+// A state file that a destroy, orphan or export removed is not reported.
+func TestManuallyDeletedStateFileIsReportedMissing(t *testing.T) {
 	for _, tt := range []struct {
 		name, steps string
 		want        bool

@@ -57,7 +57,8 @@ func TestRetainedResourcesAreWrittenAsVersionedJSON(t *testing.T) {
 	})
 }
 
-func TestEmptyListOfRetainedResourcesIsWrittenOnlyIfNoListExists(t *testing.T) {
+// An empty list is written only if no list exists.
+func TestRetainingNoResourcesDoesNotOverwriteTheStoredList(t *testing.T) {
 	t.Run("an empty list says that nothing was kept", func(t *testing.T) {
 		c, k := shop(t)
 		if err := k.RetainLast(t.Context(), nil); err != nil {

@@ -127,13 +127,13 @@ func TestDeploySucceedsAfterKillAtEndOfRollback(t *testing.T) {
 	w.rerun(story, killed, want)
 }
 
-// TestDeployOfEditedAppDoesNotDuplicateResourceThatAKilledRunCreated kills a run after a Cloud
-// Control create, then changes the resource's properties, so that the client token cannot be
-// reused. The next deploy must find the resource by its ownership tag.
+// TestEditingTheAppAfterAKillCreatesNoDuplicateResource kills a run after a Cloud Control create,
+// then changes the resource's properties, so that the client token cannot be reused. The next
+// deploy must find the resource by its ownership tag.
 //
 // Without permission to list resources, deploy and destroy must fail and keep the create pending,
 // until the user runs the state orphan command that the error suggests.
-func TestDeployOfEditedAppDoesNotDuplicateResourceThatAKilledRunCreated(t *testing.T) {
+func TestEditingTheAppAfterAKillCreatesNoDuplicateResource(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	aws := startMoto(t)
@@ -191,7 +191,7 @@ func (w *crashWorld) wantOrphanAdvice(commands ...[]string) (remedy []string) {
 
 // After a killed run and a force-unlock, a deploy with no other changes deletes the resource that
 // the killed run created and the app no longer has.
-func TestDeployAfterForceUnlockDeletesUndeclaredResourceThatAKilledRunCreated(t *testing.T) {
+func TestDeployAfterForceUnlockCleansUpAfterAKilledRun(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	w := newCrashWorld(t, startMoto(t))

@@ -44,7 +44,9 @@ func TestCommitOlderThanTheDeployedCommitIsStillRefusedAfterUpgrade(t *testing.T
 	})
 }
 
-func TestRunFromAnotherRepositoryOrWithoutBehaviorVersionIsRefusedAfterUpgrade(t *testing.T) {
+// Runs from another repository and runs without a behavior version are refused. Renaming the
+// repository is allowed.
+func TestStackKeepsItsDeployRestrictionsAfterUpgrade(t *testing.T) {
 	scenario{name: "owned", since: fourthRelease, marker: `"repositoryId"`, write: func(a *account) {
 		a.inWorkflow("c1")
 		a.wantExit(0, "deploy --app v1")
@@ -77,7 +79,9 @@ func TestStackDestroyedByEarlierReleaseCanBeDeployedAgain(t *testing.T) {
 	})
 }
 
-func TestPasswordIsResentOnlyIfItDiffersFromHashSavedByEarlierRelease(t *testing.T) {
+// The password is compared with the hash that an earlier release saved. A changed password must be
+// sent.
+func TestUnchangedPasswordIsNotResentAfterUpgrade(t *testing.T) {
 	const deploy = "deploy --app password --behavior-version 2 --parameters Password="
 	forBuckets(t, "password", "cdkd-password-hashes/", func(a *account) {
 		a.wantExit(0, deploy+"the-first-password")

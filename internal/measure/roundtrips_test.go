@@ -116,7 +116,8 @@ func TestDeploySavesDriftBaseline(t *testing.T) {
 	}
 }
 
-func TestDeployWithoutChangesDoesNotRetryDeniedReadsForDriftBaseline(t *testing.T) {
+// The denied reads are those that record the drift baseline.
+func TestUnchangedDeployDoesNotRetryDeniedResourceReads(t *testing.T) {
 	if n := len(playAll(t, deniedReads...)[1].log); n > 10 {
 		t.Errorf("a deploy without changes sent %d requests, want at most 10", n)
 	}

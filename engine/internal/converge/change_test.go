@@ -6,7 +6,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-func TestNextActionFollowsPlanUnlessResourceIsUnstableOrDeleted(t *testing.T) {
+func TestPlannedActionIsAdjustedToTheResourcesStatus(t *testing.T) {
 	policiesOnly := plan.Change{Action: plan.Update, Attributes: []plan.AttributeChange{{}}}
 	for _, tt := range []struct {
 		name   string

@@ -77,7 +77,7 @@ func fixture(recorded, declared, entries string) (App, Records) {
 	return app, records.After
 }
 
-func TestMappingEntriesMoveResourcesInStateOrAreRejected(t *testing.T) {
+func TestOnlyValidResourceMovesAreAppliedToState(t *testing.T) {
 	for _, c := range []struct{ name, recorded, declared, entries, want string }{
 		{"rename", "A.X", "A.Y", "A.X>A.Y", "[A.Y=A.X]"},
 		{"to a new stack", "A.X", "B.Y", "A.X>B.Y", "[B.Y=A.X]"},
@@ -118,7 +118,9 @@ func TestMappingEntriesMoveResourcesInStateOrAreRejected(t *testing.T) {
 	}
 }
 
-func TestUnmatchedMappingEntryIsRejectedOnlyIfDataIsAtRisk(t *testing.T) {
+// A mapping entry that matches no resource is accepted unless a stateful resource appears to be
+// renamed.
+func TestMistypedResourceMoveIsRejectedIfDataIsAtRisk(t *testing.T) {
 	const keep = `add "A.Table": "A.Table2" to`
 	for _, c := range []struct{ name, recorded, declared, entries, want string }{
 		{"construct IDs", "A.Table", "A.Table2", "A.Old>A.Other", keep},

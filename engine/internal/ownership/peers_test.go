@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-func TestResourceNameStaysReservedForAStackUntilItsLastOperationEnds(t *testing.T) {
+// The name stays reserved until the last of the first stack's operations ends.
+func TestTwoStacksCannotReserveOneResourceNameAtOnce(t *testing.T) {
 	peers, key := NewPeers(nil, nil), resourceKey{name: "orders"}
 	owner, other := state.Ref{Stack: "Shop"}, state.Ref{Stack: "Billing"}
 	const operations = 2

@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestNewPhysicalIDIsSubstitutedForOldIDExceptInsideLongerNames(t *testing.T) {
+func TestPhysicalIDIsRewrittenExceptInsideLongerNames(t *testing.T) {
 	const old, id = "task-a", "task-a:2"
 	encoded := func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
 	for _, tt := range []struct {

@@ -30,9 +30,9 @@ func (h history) simpler() (candidates []scenario) {
 	return candidates
 }
 
-// TestPreviouslyFailingCommitHistoriesKeepInvariants replays histories that once violated an
-// invariant, each under the behavior version in its file and under all later versions.
-func TestPreviouslyFailingCommitHistoriesKeepInvariants(t *testing.T) {
+// TestPreviouslyFailingCommitHistoriesPass replays histories that once violated an invariant, each
+// under the behavior version in its file and under all later versions.
+func TestPreviouslyFailingCommitHistoriesPass(t *testing.T) {
 	files, err := filepath.Glob("testdata/histories/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no histories found: %v", err)

@@ -67,7 +67,8 @@ func TestRevertOfReplacementKeepsOriginalIfAnyStateWriteFails(t *testing.T) {
 	}
 }
 
-func TestDeployWaitsForACancelledRunsCreateOnlyUntilTheResourceAppears(t *testing.T) {
+// A cancelled run sent the create, and the resource appears only later.
+func TestDeployStopsWaitingOnceADelayedCreateTakesEffect(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		original := app{"Vpc": "a0"}
 		w.run(step{command: "deploy", app: original})

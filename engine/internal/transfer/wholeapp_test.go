@@ -102,7 +102,8 @@ func TestRequireCleanPlanRejectsImportIfNextDeployWouldDelete(t *testing.T) {
 	must(f.Import())(t) // without RequireCleanPlan the import proceeds
 }
 
-func TestMigrationFailsWhileAppHasAResourceThatOnlyCloudFormationCanProvision(t *testing.T) {
+// Both export and import fail until the resource is removed from the app.
+func TestMigrationRejectsTypesThatOnlyCloudFormationCanProvision(t *testing.T) {
 	t.Parallel()
 	const without = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`
 	const with = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},

@@ -29,7 +29,7 @@ func TestTypeDefinitionsAreUniqueAndComplete(t *testing.T) {
 
 // The create of these types can succeed although a resource with the name already exists. Without a
 // lookup by name beforehand, a deploy could silently take over someone else's resource.
-func TestTypesWhoseCreateReusesExistingResourcesHaveNameLookup(t *testing.T) {
+func TestTypesWithIdempotentCreateCanBeLookedUpByName(t *testing.T) {
 	for _, typ := range []string{
 		"AWS::SQS::Queue", "AWS::SNS::Topic", "AWS::Logs::LogGroup", "AWS::CloudWatch::Alarm", "AWS::Events::Rule", "AWS::S3::Bucket",
 		"AWS::ECS::Cluster", "AWS::ElasticLoadBalancingV2::LoadBalancer", "AWS::ElasticLoadBalancingV2::TargetGroup", "AWS::StepFunctions::StateMachine",

@@ -70,7 +70,7 @@ func TestAccessKeySecretIsNoEcho(t *testing.T) {
 
 // IAM fetches an OIDC provider's thumbprint itself only during the create. If ThumbprintList is
 // removed later, the old thumbprints stay, and the update must report that.
-func TestRemovedOIDCThumbprintsAreReportedAsUnchanged(t *testing.T) {
+func TestUpdateReportsThatOIDCThumbprintsCannotBeRemoved(t *testing.T) {
 	s := emulated(t)
 	const typ = "AWS::IAM::OIDCProvider"
 	d := provider.Drive(resourceDefinition(t, typ), nil)

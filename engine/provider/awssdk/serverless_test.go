@@ -22,7 +22,8 @@ func TestTagUpdatesKeepUndeclaredAndAWSReservedTags(t *testing.T) {
 	})
 }
 
-func TestCognitoSetsMFAKeepsGroupValuesAndAwaitsDomainDeletes(t *testing.T) {
+// The cases cover MFA settings, properties removed from a group, and the deletion of a domain.
+func TestCognitoChangesSendTheExpectedAPICalls(t *testing.T) {
 	const group = `{"UserPoolId": "p", "GroupName": "g"%s}`
 	runAPICases(t, map[string]apiCase{
 		"passkeys without MFA": {typ: "Cognito::UserPool", new: `{"WebAuthnRelyingPartyID": "example.com"}`, responses: responses{"CreateUserPool": {`{"UserPool": {"Id": "p"}}`}},
@@ -41,7 +42,9 @@ func TestCognitoSetsMFAKeepsGroupValuesAndAwaitsDomainDeletes(t *testing.T) {
 	})
 }
 
-func TestDynamoDBSendsOnlyValidChangesAndReportsFailures(t *testing.T) {
+// Changes that are invalid or have no effect are not sent, and a failed status is reported as an
+// error.
+func TestDynamoDBTableChangesSendTheExpectedAPICalls(t *testing.T) {
 	const (
 		ttl         = `{"TimeToLiveSpecification": {"Enabled": true, "AttributeName": %q}, "TableClass": %q}`
 		capacity    = `"ProvisionedThroughput": {"ReadCapacityUnits": 1, "WriteCapacityUnits": 1}`
@@ -82,7 +85,7 @@ func TestStateMachineSubstitutionsAreAppliedBeforeParsing(t *testing.T) {
 	})
 }
 
-func TestLambdaConvertsKafkaEndpointsResetsSettingsAndAwaitsDeletes(t *testing.T) {
+func TestLambdaChangesSendTheExpectedAPICalls(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"self-managed Kafka": {typ: "Lambda::EventSourceMapping", new: `{"FunctionName": "f", "SelfManagedEventSource": {"Endpoints": {"KafkaBootstrapServers": ["k:9092"]}}}`,
 			responses: responses{"CreateEventSourceMapping": {`{"UUID": "u"}`}}, calls: "CreateEventSourceMapping", sent: []string{`{"KAFKA_BOOTSTRAP_SERVERS":["k:9092"]}`}},
@@ -96,7 +99,8 @@ func TestLambdaConvertsKafkaEndpointsResetsSettingsAndAwaitsDeletes(t *testing.T
 	})
 }
 
-func TestUpdateOfListPropertyOrdersAdditionsAndRemovalsAsEachServiceNeeds(t *testing.T) {
+// Some services need additions before removals, and others need the reverse.
+func TestListUpdatesFollowTheOrderThatEachServiceRequires(t *testing.T) {
 	const targets = `{"Targets": [{"Id": %q, "Arn": "a"}]}`
 	runAPICases(t, map[string]apiCase{
 		"an authorizer's only pool": {typ: "ApiGateway::Authorizer", old: `{"RestApiId": "a", "ProviderARNs": ["old"]}`, new: `{"RestApiId": "a", "ProviderARNs": ["new"]}`,
@@ -120,7 +124,7 @@ func TestLogGroupPolicyChangeSendsCurrentRevisionID(t *testing.T) {
 	})
 }
 
-func TestEventBridgeRetriesFailedTargetsAndDisablesRemovedLogging(t *testing.T) {
+func TestEventBridgeUpdatesSendTheExpectedAPICalls(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"a failed entry is retried": {typ: "Events::Rule", old: `{}`, new: `{"Targets": [{"Id": "t", "Arn": "a"}]}`,
 			responses: responses{"PutTargets": {`{"FailedEntries": [{"ErrorCode": "ConcurrentModificationException"}]}`, ""}}, calls: "PutTargets"},
@@ -128,7 +132,9 @@ func TestEventBridgeRetriesFailedTargetsAndDisablesRemovedLogging(t *testing.T) 
 	})
 }
 
-func TestKinesisUpdateSkipsDefaultsAndFirehoseUpdateReportsFailedEncryption(t *testing.T) {
+// Declaring a stream's default values changes nothing. A Firehose update fails if encryption cannot
+// be enabled.
+func TestKinesisUpdatesSendTheExpectedAPICalls(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"explicit defaults": {typ: "Kinesis::Stream", old: `{}`, new: `{"ShardCount": 1, "StreamModeDetails": {"StreamMode": "PROVISIONED"}}`,
 			responses: responses{"DescribeStreamSummary": {`{"StreamDescriptionSummary": {"StreamStatus": "ACTIVE", "OpenShardCount": 1}}`}}, calls: "DescribeStreamSummary"},
@@ -138,7 +144,9 @@ func TestKinesisUpdateSkipsDefaultsAndFirehoseUpdateReportsFailedEncryption(t *t
 	})
 }
 
-func TestKMSCallsSucceedIfKeyWasJustEnabledOrIsAlreadyPendingDeletion(t *testing.T) {
+// KMS can still report a key as disabled just after it was enabled, and rejects the deletion of a
+// key that is already pending deletion.
+func TestKMSOperationsTolerateHarmlessKeyStateErrors(t *testing.T) {
 	runAPICases(t, map[string]apiCase{
 		"rotation of a key that was just enabled": {typ: "KMS::Key", old: `{"Enabled": false}`, new: `{"EnableKeyRotation": true}`,
 			responses: responses{"EnableKeyRotation": failing(2, "DisabledException", "")}, calls: "EnableKey EnableKeyRotation"},

@@ -263,7 +263,7 @@ func TestNextRunFinishesOrDeletesStackOfInterruptedCreate(t *testing.T) {
 	}
 }
 
-func TestDeployOfOldTemplateUndoesCancelledUpdateReplacementOrDeletion(t *testing.T) {
+func TestDeployOfOldTemplateUndoesACancelledChange(t *testing.T) {
 	for status, resource := range map[string]string{
 		"UPDATE_IN_PROGRESS": mesh("one", "v2"), "CREATE_IN_PROGRESS": mesh("two", "v2"), "DELETE_IN_PROGRESS": unrelated,
 	} {

@@ -90,7 +90,8 @@ func TestFailedCreateIsRetriedWithANewClientToken(t *testing.T) {
 	})
 }
 
-func TestOwnershipTagIsFormattedOrOmittedAccordingToTheResourceType(t *testing.T) {
+// For some types, the tag is omitted.
+func TestOwnershipTagFormatDependsOnTheResourceType(t *testing.T) {
 	for name, want := range map[string]string{
 		"AWS::SSMContacts::Contact":          `{}`,
 		"AWS::AutoScaling::AutoScalingGroup": `{"Tags":[{"Key":"cdkd-action:create","Value":"me","PropagateAtLaunch":false}]}`,

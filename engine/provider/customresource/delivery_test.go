@@ -36,7 +36,9 @@ func TestInvocationWaitsForNewRolePoliciesToPropagate(t *testing.T) {
 	}
 }
 
-func TestLambdaIsInvokedAgainOnlyAfterTemporaryStartupOrPermissionErrors(t *testing.T) {
+// Temporary errors include a function that is still starting and a handler whose permissions have
+// not propagated yet.
+func TestLambdaInvocationIsRetriedOnlyAfterTemporaryErrors(t *testing.T) {
 	const deployer = "arn:aws:sts::123456789012:assumed-role/deploy/ci"
 	denied := func(id string) reply {
 		return reply{payload: fmt.Sprintf(`{"Status":"FAILED","Reason":"not authorized to perform: ssm:PutParameter","PhysicalResourceId":%q}`, id)}

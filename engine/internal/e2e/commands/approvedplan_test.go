@@ -65,7 +65,9 @@ func TestLogRetentionShortenedAfterApprovalIsRejected(t *testing.T) {
 	s.WantOnce("PutRetentionPolicy")
 }
 
-func TestApprovedDeployCanMoveAnExportToAStackThatDeploysLater(t *testing.T) {
+// The deploys use an approval step. Moving the export to the earlier stack must fail without
+// changing anything.
+func TestExportCanMoveOnlyToAStackThatDeploysLater(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	const stack = `"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": `

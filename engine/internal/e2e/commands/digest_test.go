@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestChangingAParameterInsideAnUnresolvedFnSubChangesThePlanDigest(t *testing.T) {
+// The Fn::Sub also refers to an attribute that is unknown when the plan is made.
+func TestPlanDigestChangesWithAParameterInsideFnSub(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"A": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${A.Value}-${X}"}}}}}`)

@@ -128,7 +128,7 @@ func TestDataLossConfirmationWithoutStackNameAppliesToAllStacks(t *testing.T) {
 	r.wantMessage(r.deployNewest(app, nil, 0, consent("T")), "T matches data stores in stacks A, B")
 }
 
-func TestLogicalIDIsReusableAfterAMove(t *testing.T) {
+func TestLogicalIDIsReusableAfterItsResourceMovesToAnotherStack(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("T", "Q")})
 	app := revision{}
 	for _, to := range []string{"B", "C"} {

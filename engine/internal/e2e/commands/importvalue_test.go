@@ -17,7 +17,7 @@ import (
 // One run has found that an export has no consumers and is removing it. A stack that starts to
 // import the export at that moment must wait for that run, and then check whether the export still
 // exists.
-func TestDeployThatAddsFnImportValueWaitsForRunThatIsRemovingTheExport(t *testing.T) {
+func TestNewFnImportValueWaitsWhileTheExportIsBeingChanged(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const (

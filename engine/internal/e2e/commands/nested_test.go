@@ -17,7 +17,7 @@ import (
 //   - its entry in the parent's state has the format that the cdkd CLI writes
 //   - a deploy without changes still processes it if it has pending deletes
 //   - removing it from the template destroys it, or fails at once if another run has locked it
-func TestNestedStackHasOwnStateAndLockAndIsDestroyedOnRemoval(t *testing.T) {
+func TestNestedStackHasItsOwnStateUntilItIsRemoved(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -76,7 +76,8 @@ func TestBucketPolicyOfAnotherStackIsNotOverwritten(t *testing.T) {
 	}
 }
 
-func TestBucketPolicyIsOverwrittenIfUnreadableOrWrittenByTheSameApp(t *testing.T) {
+// If the existing policy cannot be read, the deploy also proceeds, but with a warning.
+func TestAppMayOverwriteItsOwnBucketPolicy(t *testing.T) {
 	t.Parallel()
 	type stacks = enginetest.Stacks
 	for name, setUp := range map[string]func(*enginetest.MultiStack){
@@ -126,7 +127,7 @@ func TestBucketPolicyLeftByAKilledDeployIsOverwritten(t *testing.T) {
 
 // In each case, the resource that the deploy would overwrite belongs to another stack. That stack
 // keeps its state under another prefix, so the deploy cannot see that state.
-func TestDeployFailsOrWarnsIfItWouldOverwriteAnotherStacksPolicyOrSetting(t *testing.T) {
+func TestDeployNeverSilentlyOverwritesAnotherStacksResource(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	const (
 		grant = `{"Version": "2012-10-17", "Statement": [{"Sid": "WHO", "Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`

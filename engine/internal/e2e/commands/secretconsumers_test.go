@@ -111,7 +111,8 @@ func TestCustomResourceSecretIsNotStoredEvenIfItsConsumerFails(t *testing.T) {
 	}
 }
 
-func TestChangingANestedOutputThatContainsAnUnstoredSecretFails(t *testing.T) {
+// The secret is a NoEcho attribute of a custom resource, so state does not store it.
+func TestChangingANestedStackOutputThatEmbedsASecretFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json", "Parameters": {"Host": "host-1", "Other": "other-1"}}},

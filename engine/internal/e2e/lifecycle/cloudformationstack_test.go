@@ -78,7 +78,7 @@ func TestFirstDeployFailsIfCloudFormationHasAStackOfThatName(t *testing.T) {
 // A plain import warns that CloudFormation still manages the resources. An import that migrates the
 // stack from CloudFormation warns about parameters that the next deploy would reset to their
 // defaults.
-func TestImportWarnsIfCloudFormationStillManagesStackOrParametersWouldBeReset(t *testing.T) {
+func TestImportOfACloudFormationStackWarnsOfSideEffects(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, `{"Parameters": {"Stage": {"Type": "String", "Default": "test"}}, "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)
 	if _, err := f.Export(func(o *engine.ExportOptions) { o.Parameters = map[string]string{"Stage": "production"} }); err != nil {

@@ -98,7 +98,9 @@ func TestConflictWithARemovedLogicalIDAdvisesAMappingEntry(t *testing.T) {
 	}
 }
 
-func TestRouteOrEventSourceConflictAdvisesMoveOrDeleteFirst(t *testing.T) {
+// For a changed logical ID, the error advises a mapping entry. For a replacement, it advises
+// deleting the old resource first.
+func TestFollowingTheAdviceResolvesAnAlreadyExistsError(t *testing.T) {
 	t.Parallel()
 	const (
 		route = `"Api": {"Type": "AWS::ApiGatewayV2::Api", "Properties": {"Name": "api", "ProtocolType": "HTTP"}},
@@ -157,7 +159,9 @@ func TestRejectedReplacementNamesTheSSMParameterThatCausedIt(t *testing.T) {
 	deployEdited(s, result.NoChange)
 }
 
-func TestDataLossConfirmationIgnoresUserDataHashInLogicalID(t *testing.T) {
+// The CDK can append a hash of an EC2 instance's user data to its logical ID. A queue stands in for
+// the instance here.
+func TestDataLossConfirmationSurvivesANewHashInTheLogicalID(t *testing.T) {
 	s := startDeployed(t, `"Host1A2B3C4D0123456789abcde0": {"Type": "AWS::SQS::Queue"}`)
 	s.Edit("abcde0", "abcde1")
 	entry := wantAdvice(t, deployEdited(s, result.Failed), `list (\S+) in force-stateful-recreation`)

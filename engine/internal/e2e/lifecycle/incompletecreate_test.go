@@ -29,7 +29,7 @@ func issueCertificates(s *enginetest.Stack, mentions string) (fault string) {
 // A certificate's create is interrupted at various points. The next run must make the remaining API
 // calls, such as adding the DNS validation record, and wait until the certificate is issued before
 // any dependent starts.
-func TestNextRunFinishesInterruptedCertificateCreateAndWaitsUntilItIsIssued(t *testing.T) {
+func TestNextDeployFinishesAnInterruptedCertificateCreate(t *testing.T) {
 	t.Parallel()
 	for name, stop := range map[string]func(*enginetest.Stack){
 		"cancelled before validation records are known": func(s *enginetest.Stack) {
@@ -153,7 +153,7 @@ func TestResumedDeployUsesNoEchoResponseOfCustomResourceWithoutStoringIt(t *test
 
 // The resource's properties change after the kill, so the create cannot be resent with its original
 // client token. The deploy must wait for that create to finish, and then update the resource.
-func TestDeployOfEditedAppWaitsForKilledRunsCloudControlCreateThenUpdates(t *testing.T) {
+func TestDeployFinishesAnInterruptedCreateBeforeUpdatingTheResource(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group", "Description": "one"}}}}`)
 	s.KillAfter("CreateResource", s.Process().Deploy)
@@ -179,7 +179,7 @@ func TestCreateWithSeveralAPICallsRetriesOnlyTheThrottledCall(t *testing.T) {
 // A cancelled run does not count its unfinished creates as changes, so the run that finishes them
 // must. If neither run counted them, a workflow step that depends on the `changed` output would
 // never run.
-func TestRunThatFinishesACancelledRunsCreatesCountsThemAsChanges(t *testing.T) {
+func TestResumedCreatesCountAsChanges(t *testing.T) {
 	t.Parallel()
 	without, _, _ := strings.Cut(enginetest.SlowTemplate, ",\n    \"Name\": {")
 	s := enginetest.StartStack(t, without+"}}")

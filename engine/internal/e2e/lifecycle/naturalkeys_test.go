@@ -42,7 +42,7 @@ func wantRoutes(s *enginetest.Stack, want ...string) {
 
 // A run is killed before it gets the response to CreateRoute. The next deploy must find that route
 // by the RouteKey that was sent, even if the app now has a different key or logical ID.
-func TestAPIRouteCreatedByKilledRunIsFoundAfterRouteKeyOrLogicalIDChanges(t *testing.T) {
+func TestAPIRoutesMatchTheEditedAppAfterAKill(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ now, want []string }{
 		"another key": {[]string{httpAPI, integration("I"), httpRoute("R", "GET /b")}, []string{"GET /b"}},
@@ -110,7 +110,7 @@ func TestPreexistingIdenticalResourceIsNotAdopted(t *testing.T) {
 // After a kill, the next deploy finds the integration by its identifying properties. The killed
 // create also set a timeout that the app no longer declares, so the deploy must remove that
 // setting.
-func TestDeployResetsUndeclaredTimeoutOfAPIIntegrationCreatedByKilledRun(t *testing.T) {
+func TestDeployResetsIntegrationTimeoutSetByAKilledRun(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(httpAPI, strings.Replace(integration("I"), `"IntegrationMethod"`, `"TimeoutInMillis": 5000, "IntegrationMethod"`, 1))
@@ -123,7 +123,9 @@ func TestDeployResetsUndeclaredTimeoutOfAPIIntegrationCreatedByKilledRun(t *test
 	}
 }
 
-func TestIngressRuleCreatedByKilledRunIsKeptIfTheAppNowDeclaresItInline(t *testing.T) {
+// A killed run created the rule as a separate resource. The app now declares it in the security
+// group.
+func TestIngressRuleMovedInlineAfterAKillIsNotRevoked(t *testing.T) {
 	t.Parallel()
 	const rule = `"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"`
 	group := func(more string) string {
@@ -255,7 +257,9 @@ func TestAPIGatewayDeploymentCreatedByKilledRunIsReplaced(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestDeployOfOldTemplateDeletesRuleOrPermissionThatInterruptedRunCreated(t *testing.T) {
+// Each case creates a part of another resource, such as a security group rule or a Lambda
+// permission.
+func TestDeployOfOldTemplateUndoesAnInterruptedCreate(t *testing.T) {
 	t.Parallel()
 	function := fmt.Sprintf(enginetest.Role, "") + `, "It": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]},
 		"Runtime": "nodejs22.x", "Handler": "index.handler", "Code": {"ZipFile": "exports.handler = async () => {}"}}}`

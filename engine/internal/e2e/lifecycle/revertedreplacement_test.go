@@ -70,7 +70,8 @@ func TestRevertedRenameRestoresOriginalTable(t *testing.T) {
 	}
 }
 
-func TestRevertingATableRenameFailsWithDataLossErrorIfOriginalTableIsGone(t *testing.T) {
+// The error must warn of data loss.
+func TestRevertingATableRenameFailsIfTheOriginalIsGone(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedTable("Delete"))
 	if _, err := dynamodb.NewFromConfig(s.Config()).DeleteTable(t.Context(), &dynamodb.DeleteTableInput{TableName: new("old")}); err != nil {
@@ -148,7 +149,7 @@ func TestRevertOfHalfReplacedVPCRestoresEveryOriginalResource(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestRevertingARoleRenameCanBeRerunAfterStateCouldNotBeSaved(t *testing.T) {
+func TestRevertingARoleRenameRecoversFromAFailedStateWrite(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedRole)
 	fault := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"resources"`, Status: 403, Code: "AccessDenied"})

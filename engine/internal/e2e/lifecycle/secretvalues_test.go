@@ -80,7 +80,9 @@ func TestRotatedSecretIsOverwrittenOnlyWhenItsDeclaredValueChanges(t *testing.T)
 	wantNotStored(s, "-username")
 }
 
-func TestRollbackReportsNoEchoSecretAsUnrestoredOnlyIfItsValueChanged(t *testing.T) {
+// The secret's value comes from a NoEcho parameter. Nothing is reported if the value did not
+// change.
+func TestRollbackReportsThatItCannotRestoreAChangedSecret(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto}, `{"Parameters": {"Key": {"Type": "String", "NoEcho": true}},
 		"Resources": {"Secret": {"Type": "AWS::SecretsManager::Secret", "Properties": {"SecretString": {"Ref": "Key"}}}}}`)
@@ -138,7 +140,9 @@ func TestUpdateSendsPasswordOnlyWhenItsSecretReferenceChanges(t *testing.T) {
 	}
 }
 
-func TestUpdatePreservesDeployedSecretThatStateDoesNotStore(t *testing.T) {
+// The secret is a NoEcho attribute of a custom resource, so state does not store it. An update that
+// needs the secret to build a new value fails.
+func TestUpdatingOtherPropertiesPreservesADeployedSecret(t *testing.T) {
 	t.Parallel()
 	const token = "issued-token"
 	s := enginetest.StartStackOn(t, sandbox.Options{}, strings.Replace(enginetest.Only("Thing"), `"Thing":`, `

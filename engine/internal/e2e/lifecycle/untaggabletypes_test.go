@@ -133,7 +133,8 @@ func TestTwoIdenticalIntegrationsAreBothCreatedAfterAKill(t *testing.T) {
 	}
 }
 
-func TestAPIIntegrationCreatedByKilledRunIsDeletedIfTheAppChangesOrRemovesIt(t *testing.T) {
+// After the kill, the app changes the integration's URI or removes the integration.
+func TestDeployDeletesObsoleteAPIIntegrationLeftByAKilledRun(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	empty := enginetest.Must(s.Snapshot(t.Context()))
@@ -205,7 +206,7 @@ func TestSecretPropertiesAreNotStoredWithCreateTokens(t *testing.T) {
 
 // A create is interrupted, and the app then changes the resource's properties. The next deploy must
 // first find the resource that was created with the original client token, and then update it.
-func TestPropertyChangeAfterCancelledCreateIsAppliedWithoutCreatingADuplicate(t *testing.T) {
+func TestEditingTheAppAfterACancelledCreateLeavesNoDuplicate(t *testing.T) {
 	t.Parallel()
 	for name, declared := range map[string]string{"found by its token": "", "sent again as it was": `"LaunchTemplateName": "web",`} {
 		t.Run(name, func(t *testing.T) {

@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestRollbackResetsNewlyDeclaredPropertyToItsEarlierValueOrEndsAsPartial(t *testing.T) {
+// If the setting cannot be removed from the resource, the rollback ends as partial.
+func TestRollbackRestoresTheEarlierValueOfANewlyDeclaredProperty(t *testing.T) {
 	t.Parallel()
 	const database = `"Engine": "postgres", "DBInstanceClass": "db.t3.micro", "AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"`
 	for name, c := range map[string]struct {

@@ -60,7 +60,8 @@ func TestCreateThatFailsAfterCancelIsResent(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestCustomResourceWhoseCreateFailsAfterCancelIsDeletedAndCreatedAgain(t *testing.T) {
+// The handler must receive a Delete for the failed resource before the new Create.
+func TestNextDeployRecreatesACustomResourceThatFailedAfterCancel(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	s.Want(s.CancelAfter("Invoke"), result.Cancelled)

@@ -15,7 +15,7 @@ import (
 
 // A run reads state concurrently with its request for the lock. If another run is cancelled after
 // that read and before the lock is granted, its pending operations must still be resumed.
-func TestOperationCancelledBetweenStateReadAndLockIsResumed(t *testing.T) {
+func TestRunResumesOperationsCancelledWhileItAwaitedTheLock(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		next      func(*enginetest.Process) *result.Stack

@@ -80,7 +80,7 @@ func TestRollbackWithLostLockDoesNotDeleteJournal(t *testing.T) {
 	}
 }
 
-func TestDeployWritesNoRollbackJournalIfLockIsLostDuringJournalRead(t *testing.T) {
+func TestLosingTheLockWhileReadingRollbackJournalPreventsWritingIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, lostLockTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})

@@ -45,7 +45,7 @@ func TestDeployKeepsPendingOperationsIfNestedStackIsLocked(t *testing.T) {
 // A first deploy is cancelled during its only create. Although state lists no resource, the entries
 // in the create-token ledger and the stack registry must stay. force-unlock reports the pending
 // create and leaves it intact.
-func TestCancelledFirstDeployKeepsCreateTokenAndStackRegistryEntry(t *testing.T) {
+func TestCancelledFirstDeployRemembersItsUnfinishedCreate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)

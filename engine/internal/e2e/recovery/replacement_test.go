@@ -102,7 +102,9 @@ func TestReplacementRetainedByRollbackIsNotDeletedLater(t *testing.T) {
 	}
 }
 
-func TestRollbackRefusesIfOldResourceAndItsDependencyAreBothDeleted(t *testing.T) {
+// A cancelled deploy has replaced a topic and the work group that it depends on, and has deleted
+// both originals.
+func TestRollbackErrorNamesTheAlreadyDeletedDependency(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "old"}},
 		"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Ref": "Group"}}}}}`)
@@ -116,7 +118,8 @@ func TestRollbackRefusesIfOldResourceAndItsDependencyAreBothDeleted(t *testing.T
 	}
 }
 
-func TestRollbackRefusesToDeleteResourceThatPredatesTheDeployOrIsStillReferenced(t *testing.T) {
+// The topic either existed before the failed deploy or is still referenced by another resource.
+func TestRollbackRefusesToDeleteAResourceThatIsStillNeeded(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`

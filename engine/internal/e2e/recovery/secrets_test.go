@@ -110,7 +110,8 @@ func TestRollbackKeepsDependenciesOfResourceWithNoEchoValue(t *testing.T) {
 	}
 }
 
-func TestRollbackOfTwoFailedDeploysReportsAnUnrestorableResourceOnlyOnce(t *testing.T) {
+// Two failed deploys have changed the same resource, which has a NoEcho value.
+func TestRollbackReportsAnUnrestorableResourceOnlyOnce(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
@@ -125,7 +126,7 @@ func TestRollbackOfTwoFailedDeploysReportsAnUnrestorableResourceOnlyOnce(t *test
 
 // An SSM parameter in one nested stack cannot be rolled back, because state masks its NoEcho value.
 // It uses a new role from another nested stack, so the rollback must keep that role and its policy.
-func TestRollbackKeepsRoleThatAnUnrestorableResourceInAnotherNestedStackUses(t *testing.T) {
+func TestRollbackKeepsARoleThatAnotherNestedStackStillUses(t *testing.T) {
 	t.Parallel()
 	t.Run("the parent fails", func(t *testing.T) { checkSiblingRoleIsKept(t, false) })
 	t.Run("its own stack fails", func(t *testing.T) { checkSiblingRoleIsKept(t, true) })
@@ -159,7 +160,7 @@ func checkSiblingRoleIsKept(t *testing.T, failsWithin bool) {
 // A rollback cannot delete a replacement file system, because an SSM parameter still uses it and,
 // having a NoEcho value, cannot be rolled back. The original must be put back into state anyway, or
 // a deploy of the old app would create a third, empty file system.
-func TestRollbackRestoresReplacedResourceWhoseDependentHasNoEchoValue(t *testing.T) {
+func TestOriginalFileSystemIsReusedAfterAnIncompleteRollback(t *testing.T) {
 	t.Parallel()
 	for policy, left := range map[string]int{"Retain": 2, "Delete": 1} {
 		t.Run(policy, func(t *testing.T) {
@@ -188,7 +189,7 @@ func TestRollbackRestoresReplacedResourceWhoseDependentHasNoEchoValue(t *testing
 
 // After an update fails halfway, state has the SSM parameter's old value, but in AWS it may already
 // refer to the nested stack's new topic. The rollback must keep that topic.
-func TestRollbackKeepsNestedStackTopicThatAPartlyUpdatedResourceMayUse(t *testing.T) {
+func TestRollbackKeepsATopicThatMayStillBeInUse(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	deploy := func(made, output, more string) *result.Stack {

@@ -85,7 +85,7 @@ func TestMismatchWithReviewedPlanIsExplained(t *testing.T) {
 	}
 }
 
-func TestTemplateComparisonIsNotReviewable(t *testing.T) {
+func TestPlanMadeFromTemplatesAloneCannotBeApproved(t *testing.T) {
 	p := queue("2")
 	p.FromTemplates = true
 	if plans := of(t, run(p), "acme/shop#7"); len(plans) > 0 {

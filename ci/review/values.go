@@ -67,8 +67,9 @@ func (v newValue) fact(label string) fact {
 }
 
 // subsets returns every subset of inputs, the values that a template expression reads, starting
-// with the full set. Any subset may match, because only some of the values may have been known when
-// the plan was reviewed. For more than 8 inputs, it returns only the full and the empty set.
+// with the full set. The reviewed plan has a hash of only those inputs that were known at review
+// time, so each subset must be hashed and compared with it. For more than 8 inputs, subsets returns
+// only the full and the empty set.
 func subsets(inputs map[string]any) []map[string]any {
 	const limit = 8
 	all := []map[string]any{inputs}

@@ -98,7 +98,7 @@ func denyUnencrypted(operation string, h http.Header) bool {
 		(h.Get("X-Amz-Server-Side-Encryption") != "aws:kms" || h.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id") != "key")
 }
 
-func TestUploadSucceedsIfEncryptionIsRequiredOrMultipartIsDenied(t *testing.T) {
+func TestAssetUploadAdaptsToRestrictiveS3Permissions(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		size    int

@@ -104,7 +104,7 @@ func TestRunUsesGivenDirectoryEnvironmentAndStreams(t *testing.T) {
 	}
 }
 
-func TestRunErrorGivesExitStatusOrNamesTheMissingProgramOrDirectory(t *testing.T) {
+func TestRunErrorSaysWhyTheProgramFailed(t *testing.T) {
 	var exit *child.ExitError
 	c := sh("echo first >&2; echo why >&2; exit 3")
 	if err := c.Run(t.Context()); !errors.As(err, &exit) || exit.Code != 3 || exit.Tail != "first\nwhy" {

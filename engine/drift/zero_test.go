@@ -8,7 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestZeroFalseOrEmptyIsDriftOnlyIfItDiffersFromUnset(t *testing.T) {
+// For example, ReservedConcurrentExecutions of 0 differs from leaving the property unset, but
+// DelaySeconds of 0 does not.
+func TestZeroValueIsDriftOnlyIfItChangesBehavior(t *testing.T) {
 	for _, c := range []struct {
 		typ, a, b string
 		differ    bool

@@ -68,7 +68,7 @@ func TestCircularDependencyErrorNamesItsPath(t *testing.T) {
 	}
 }
 
-func TestDeclaredOrderOptionKeepsADependencyOnAVPCRoute(t *testing.T) {
+func TestDependsOnAVPCRouteCanBeEnforced(t *testing.T) {
 	waits, _, err := Creation([]Resource{{LogicalID: "Route", Type: "AWS::EC2::Route"}, {LogicalID: "Role", Type: "AWS::IAM::Role", DependsOn: []string{"Route"}}}, true)
 	if err != nil {
 		t.Fatal(err)
@@ -366,7 +366,7 @@ func TestLongestFindsTheCriticalPath(t *testing.T) {
 	}
 }
 
-func TestCustomResourceWaitsForVPCRoutesThatItsLambdaFunctionDependsOn(t *testing.T) {
+func TestCustomResourceWaitsForItsHandlersVPCRoute(t *testing.T) {
 	waits, _, err := Creation([]Resource{
 		{LogicalID: "Route", Type: "AWS::EC2::Route"},
 		{LogicalID: "Handler", Type: "AWS::Lambda::Function", DependsOn: []string{"Route"}},
@@ -377,7 +377,7 @@ func TestCustomResourceWaitsForVPCRoutesThatItsLambdaFunctionDependsOn(t *testin
 	}
 }
 
-func TestLongestTaskChainHasPriorityAcrossConcurrentRuns(t *testing.T) {
+func TestConcurrentGraphsPrioritizeTheLongestDependencyChain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opt, start := Options{Share: NewShare(0, 2)}, time.Now()
 		var tasks []Task

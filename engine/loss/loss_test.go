@@ -65,7 +65,9 @@ func TestChangesThatCanLoseDataAreReportedWithAReason(t *testing.T) {
 	}
 }
 
-func TestOmittingReplicaDeletionProtectionRisksDataOnlyWithCloudControl(t *testing.T) {
+// The template drops DeletionProtectionEnabled from a global table's replica. No risk is reported
+// if the SDK provider manages the table.
+func TestRemovingReplicaDeletionProtectionViaCloudControlRisksData(t *testing.T) {
 	for by, want := range map[string]int{state.BySDK: 0, state.ByCloudControl: 1} {
 		c := &plan.Change{Type: "AWS::DynamoDB::GlobalTable", Action: plan.Update, Route: plan.Route{ProvisionedBy: by}, Properties: []plan.PropertyChange{{
 			Path: "Replicas", HasOld: true, HasNew: true,

@@ -85,7 +85,9 @@ func TestDiffListsStoredPropertiesBeforeNewOnes(t *testing.T) {
 	}
 }
 
-func TestSuppliedNoEchoValuesAndUnfinishedUpdatesCountAsChanges(t *testing.T) {
+// The values cannot be compared if a NoEcho parameter is supplied again, or if an earlier update
+// has an unknown outcome. A secret that is not supplied again causes no update.
+func TestPropertyIsUpdatedIfItsDeployedValueIsUnknown(t *testing.T) {
 	for _, c := range []struct {
 		rule     string
 		resource Resource
@@ -326,7 +328,7 @@ func TestComputeReportsTheErrorsOfAllResourcesTogether(t *testing.T) {
 	}
 }
 
-func TestTypeChangeSelectsTheProviderAsForANewResource(t *testing.T) {
+func TestProviderIsChosenAgainWhenAResourceChangesType(t *testing.T) {
 	got := map[string]bool{}
 	compute(t, Input{
 		Current: recordOf(t, "U", "AWS::SNS::Topic", `{}`, "T", "AWS::SNS::Topic", `{}`, "N", "AWS::SNS::Topic", `{}`, "D", "AWS::SNS::Topic", `{}`),

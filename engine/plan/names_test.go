@@ -100,7 +100,7 @@ func TestStateShowsWhetherANameWasDeclaredOrGenerated(t *testing.T) {
 	}
 }
 
-func TestGeneratedNamesAreRecognized(t *testing.T) {
+func TestGeneratedResourceNamesAreDistinguishedFromCustomNames(t *testing.T) {
 	for _, c := range []struct {
 		rule, id, stack, logicalID string
 		want                       bool

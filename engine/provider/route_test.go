@@ -197,7 +197,7 @@ func (l live) Read(context.Context, *Request) (*value.Object, error) { return l.
 // The driver restructures a global table's properties for its own calls (Resource.Recast), but
 // Cloud Control needs them as the template has them. The engine's internal tags must also be
 // removed from each replica in the result.
-func TestGlobalTableIsReadWithItsTemplateProperties(t *testing.T) {
+func TestGlobalTableIsReadInCloudFormationFormat(t *testing.T) {
 	res := Resource{Type: "AWS::DynamoDB::GlobalTable", Tags: Tags{Property: "Tags"}, Recast: &Recast{
 		To: func(*value.Object) *value.Object { return value.NewObject("TableName", "recast") },
 	}}
@@ -226,7 +226,7 @@ func (a checkingProvider) Read(ctx context.Context, r *Request) (*value.Object, 
 	return a.live.Read(ctx, r)
 }
 
-func TestUpdateThatSwitchesFromCloudControlToSDKIsBasedOnLiveProperties(t *testing.T) {
+func TestFirstSDKUpdateOfACloudControlResourceUsesLiveProperties(t *testing.T) {
 	s := &service{}
 	res := s.boxResource()
 	res.Wait = nil

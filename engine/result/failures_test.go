@@ -3,7 +3,7 @@ package result
 import "testing"
 
 // A failure that is also in Unaddressed is reported once, including in nested stacks.
-func TestFailureIsOmittedIfAlreadyListedAsLeftForTheUserToFix(t *testing.T) {
+func TestSameResourceFailureIsNotListedTwice(t *testing.T) {
 	s := &Stack{
 		Failures: []Failure{
 			{LogicalID: "B", PhysicalID: "b", Message: "not empty"},

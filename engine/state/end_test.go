@@ -9,7 +9,7 @@ import (
 )
 
 // End cancels unfinished writes: no retry continues after it returns.
-func TestEndStopsRetryingUnfinishedS3Writes(t *testing.T) {
+func TestStoppedStateWritersDoNotRetryS3Writes(t *testing.T) {
 	given := func(t *testing.T) context.Context {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		t.Cleanup(cancel)
@@ -76,7 +76,7 @@ func TestEndStopsRetryingUnfinishedS3Writes(t *testing.T) {
 }
 
 // After Leave, the lock is neither renewed nor removed.
-func TestLeaveStopsRenewingTheLockWithoutDeletingIt(t *testing.T) {
+func TestAbandonedLockIsLeftToExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		l, err := k.Lock(t.Context(), LockOptions{Operation: "deploy", Owner: "me"})

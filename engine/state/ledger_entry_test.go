@@ -22,7 +22,9 @@ const (
 	typeTargetGroup  = "AWS::ElasticLoadBalancingV2::TargetGroup"
 )
 
-func TestResourceIsOwnedOnlyIfCreatedWhileItsRequestWasInProgress(t *testing.T) {
+// The resource must have been created after the request was sent, and before the request failed or
+// its run ended, give or take a minute of clock skew.
+func TestCreationTimeShowsWhetherADeployCreatedAResource(t *testing.T) {
 	const sent = 1_000_000_000
 	after := func(d time.Duration) time.Time { return time.UnixMilli(sent).Add(d) }
 	ms := func(d time.Duration) int64 { return after(d).UnixMilli() }
@@ -91,7 +93,7 @@ func TestDifferentFormsOfAPhysicalIDNameTheSameResource(t *testing.T) {
 	}
 }
 
-func TestLedgerEntryCountsAsFinishedOnceItsResourceIsInState(t *testing.T) {
+func TestCreateCountsAsFinishedOnceItsResourceIsInState(t *testing.T) {
 	row := func(typ, id string) *Resource { return &Resource{ResourceType: typ, PhysicalID: id} }
 	const key = "AWS::KMS::Key"
 	replaced := Intent{LogicalID: "K", Type: key, Replaces: "old"}.base()
@@ -148,7 +150,7 @@ func TestOwnershipTagIsUniqueToEachCreate(t *testing.T) {
 
 // The idempotency token shows whether a create was sent with an ownership tag. A later run resends
 // the create the same way, whether or not that run has tagging enabled.
-func TestIdempotencyTokenShowsWhetherACreateHadAnOwnershipTag(t *testing.T) {
+func TestRetriedCreateIsTaggedLikeTheFirstAttempt(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	l.Untag()

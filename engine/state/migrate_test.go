@@ -75,7 +75,7 @@ func TestMigrateDryRunWritesNothing(t *testing.T) {
 	}
 }
 
-func TestMigrateFailsOnALockAConflictOrABucketOfAnotherAccount(t *testing.T) {
+func TestUnsafeStateBucketMigrationIsRejected(t *testing.T) {
 	t.Run("while there is a lock, expired or not", func(t *testing.T) {
 		c, migrate := setUpMigration(t)
 		c.PutObject(oldBucket, "other/Shop/eu-west-1/lock.json", []byte(`{"expiresAt": 0}`))

@@ -2,7 +2,9 @@ package state
 
 import "testing"
 
-func TestStatePrefixLosesTrailingSlashUnlessExistingKeysIncludeTheSlash(t *testing.T) {
+// TrimPrefix removes the trailing slash from the state prefix, unless state is already stored under
+// the prefix as written.
+func TestTrimmingAPrefixSlashNeverHidesExistingState(t *testing.T) {
 	for name, tc := range map[string]struct {
 		trim         bool
 		stored, want string

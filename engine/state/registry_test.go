@@ -176,7 +176,9 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 	}
 }
 
-func TestNewlyRegisteredStackIsStillCheckedAgainstOtherPrefixes(t *testing.T) {
+// The other prefixes are searched even if this run has just registered the stack name for its own
+// prefix.
+func TestDuplicateStackUnderAnotherStatePrefixIsDetected(t *testing.T) {
 	c, k := shop(t)
 	c.PutObject(bucket, "x/Shop/eu-west-1/state.json", []byte(ownRecord))
 	g := k.Registry()
@@ -227,7 +229,9 @@ func TestPrefixConflictErrorSuggestsAShellSafeCommand(t *testing.T) {
 	}
 }
 
-func TestStacksShareTheLimitOnConcurrentPrefixScans(t *testing.T) {
+// Each stack searches the other state prefixes for a stack of the same name. The limit applies to
+// all stacks together.
+func TestConcurrentListingsOfTheStateBucketAreLimited(t *testing.T) {
 	c, k := shop(t)
 	for i := range 120 {
 		c.PutObject(bucket, fmt.Sprintf("p%d/Other/eu-west-1/state.json", i), nil)
@@ -366,7 +370,8 @@ func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 	})
 }
 
-func TestDestroySavesRetainedListAndReleasesStackName(t *testing.T) {
+// The list of retained resources is saved first. The name is freed even if that write fails.
+func TestDestroyFreesTheStackNameForReuse(t *testing.T) {
 	c, k := shop(t)
 	c.PutObject(bucket, markerKey, marker("cdkd"))
 	c.PutObject(bucket, recordKey, []byte(ownRecord))

@@ -64,7 +64,7 @@ func TestSavesAreSerializedAndBatched(t *testing.T) {
 
 // State need not be saved again if it has been written or is being written. It must be saved again
 // if the write failed or a different state is queued.
-func TestStateThatWasAlreadySentToS3NeedsNoFurtherSave(t *testing.T) {
+func TestUnchangedStateNeedsNoSecondSave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		release := make(chan struct{})
@@ -280,7 +280,7 @@ func TestFailedSaveWarnsAndLaterSavesContinue(t *testing.T) {
 	})
 }
 
-func TestSaveSucceedsIfResponseIsLostAndReadingStateBackFailsBriefly(t *testing.T) {
+func TestSaveRetriesVerifyingAWriteWhoseResponseWasLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := inProcessShop(t)
 		c.on("PutObject", recordName, 0, 1, loseResponse)
@@ -346,7 +346,7 @@ func TestFirstSaveSucceedsIfS3LacksConditionalWrites(t *testing.T) {
 	}
 }
 
-func TestSaveMovesOldFormatStateToTheKeyWithARegion(t *testing.T) {
+func TestSaveMigratesOldStateToARegionalS3Key(t *testing.T) {
 	c, k := shop(t)
 	const legacy = "cdkd/Shop/state.json"
 	c.PutObject(bucket, legacy, testdata(t, "records/v1.json"))
@@ -464,7 +464,7 @@ func TestNearlySimultaneousStateSavesAreBatchedIntoOneS3Write(t *testing.T) {
 
 // A write that directly follows another waits for a save that Expect announced, for at most
 // SaverOptions.Patience.
-func TestStateWriteWaitsBrieflyForAChangeThatIsAboutToBeSaved(t *testing.T) {
+func TestStateWriteIsDelayedToIncludeAnExpectedChange(t *testing.T) {
 	for name, tt := range map[string]struct {
 		comes time.Duration // the delay from the first write to the announced save
 		rows  int           // the number of resources in the second write

@@ -104,7 +104,8 @@ func TestUnusedSSMParametersAreNotFetched(t *testing.T) {
 	}
 }
 
-func TestParametersCanBeBoundAsUnknownOrNoEcho(t *testing.T) {
+// Also checks that a parameter bound with [template.Hidden] is masked.
+func TestUnknownParameterLeavesItsRefUnresolved(t *testing.T) {
 	tmpl := parse(t, `{"Parameters": {"Later": {"Type": "String"}, "Quiet": {"Type": "String"}},
 		"Resources": {"R": {"Type": "T::T::T", "Properties": {"A": {"Ref": "Later"}, "B": {"Ref": "Quiet"}}}}}`)
 	s, err := tmpl.Bind(t.Context(), env, map[string]string{"Quiet": "psst"}, &world{}, template.Unknown("Later"), template.Hidden("Quiet"))

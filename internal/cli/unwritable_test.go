@@ -8,7 +8,7 @@ import (
 
 // A step still deploys if GITHUB_OUTPUT and the runner's other files are unwritable. It warns only
 // once per file, because GitHub limits the number of annotations.
-func TestDeploySucceedsWithUnwritableRunnerFiles(t *testing.T) {
+func TestDeploySucceedsIfGitHubOutputFilesAreUnwritable(t *testing.T) {
 	p := newSignalled(t)
 	for _, name := range []string{"GITHUB_OUTPUT", "GITHUB_STATE", "GITHUB_STEP_SUMMARY"} {
 		p.cmd.Env = append(p.cmd.Env, name+"="+filepath.Join(p.dir, "missing", name))

@@ -27,7 +27,7 @@ func TestQueueThatAnEarlierReleaseAdoptedStaysInState(t *testing.T) {
 
 // The test follows the upgrade guide: find a silently adopted resource by its ownership tag, remove
 // it from state, and give the stack's own resource another name.
-func TestAdoptedQueueCanBeFoundByTagAndRemovedFromState(t *testing.T) {
+func TestAccidentallyAdoptedQueueCanBeRemovedFromState(t *testing.T) {
 	adopted.forEachBucket(t, func(a *account) {
 		a.consent = false
 		if found := a.queuesWithAnotherTag(); !slices.Equal(found, []string{"Jobs"}) {

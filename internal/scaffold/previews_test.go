@@ -82,7 +82,8 @@ func TestInitPreviewsAddsWorkflowAndRoleToExistingSetup(t *testing.T) {
 	}
 }
 
-func TestInitPreviewsRequiresOneAccountAndNoStacksFlag(t *testing.T) {
+// The setup needs exactly one --account and does not accept --stacks.
+func TestPreviewEnvironmentSetupRejectsInvalidFlags(t *testing.T) {
 	opt := stagesApp(t)
 	for _, c := range []struct{ accounts, stacks, want string }{
 		{"", "", "--account"}, {devAccount + " " + prodAccount, "", "--account"}, {devAccount, "Prod/*", "--stacks"},
@@ -108,7 +109,8 @@ func TestInitPreviewsPutsAppDirectoryInStackNames(t *testing.T) {
 	}
 }
 
-func TestRerunOfInitPreviewsSaysAccountAndRegionWereNotChanged(t *testing.T) {
+// A rerun with a different account or region must say that the existing setup was not changed.
+func TestRepeatedPreviewEnvironmentSetupReportsIgnoredSettings(t *testing.T) {
 	const account = "333333333333"
 	opt := stagesApp(t)
 	for _, c := range []struct {

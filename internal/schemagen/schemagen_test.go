@@ -214,7 +214,7 @@ func TestCloudControlSupportIsInferredFromSchema(t *testing.T) {
 	}
 }
 
-func TestEmptyCfnLintDirectoryAndUncompressedSpecAreRejected(t *testing.T) {
+func TestInvalidSchemaSourcesAreRejected(t *testing.T) {
 	folder := t.TempDir()
 	if _, err := readLint(folder); err == nil {
 		t.Error("want an error for an empty cfn-lint directory")

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-func TestOperationStaysPendingUntilStateHasItsOutcome(t *testing.T) {
+func TestOperationStaysPendingUntilItsResultIsSaved(t *testing.T) {
 	update := state.OpenOperation{LogicalID: "R", ResourceType: "Custom::R", ChangeType: state.OpUpdate, PhysicalID: "old", ResponseKey: "key"}
 	finished := inventory.Writes{Finished: []inventory.Finished{{LogicalID: "R", ChangeType: state.OpUpdate}}}
 	newID := map[operationKey]unsavedChange{keyOf(update): {changeType: state.OpCreate}}

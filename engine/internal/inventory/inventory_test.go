@@ -18,7 +18,8 @@ func withVPC(transitions ...Transition) *Inventory {
 	return v
 }
 
-func TestVerifyFailsAfterOverwritingOrRemovingAnEntryWithAnotherPhysicalID(t *testing.T) {
+// Verify fails if a change overwrites or removes the state entry of a different physical resource.
+func TestStateChangeWithTheWrongPhysicalIDIsDetected(t *testing.T) {
 	for name, tc := range map[string]struct {
 		transition Transition
 		valid      bool

@@ -6,7 +6,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-func TestRollbackUndoesNewestFirstButRecreatesDependenciesFirst(t *testing.T) {
+// The exception is that a recreated resource waits for any dependency that is also recreated.
+func TestRollbackUndoesOperationsInReverseOrder(t *testing.T) {
 	op := func(id string, deletedFirst bool, dependencies ...string) *state.Operation {
 		return &state.Operation{LogicalID: id, OldDeletedFirst: deletedFirst, Previous: &state.Resource{Dependencies: dependencies}}
 	}

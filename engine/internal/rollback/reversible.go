@@ -86,16 +86,16 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 	return run.Join(errs)
 }
 
-// mayUseUnjournaled reports whether the resource logicalID is missing from the journal and may
-// refer to the resource that op created. State may not show the reference, because the run that
-// added it was killed before saving.
+// mayUseUnjournaled reports whether the resource logicalID is missing from the rollback journal and
+// may refer to the resource that op created. For example, a run may have pointed logicalID at the
+// new resource and been killed before it saved that update in state.
 func (s *Stack) mayUseUnjournaled(logicalID string, op *state.Operation, record *state.Record, journal *state.Journal) bool {
 	row := s.inv.WithPendingUses(logicalID, record.Row(logicalID))
 	if !slices.Contains(row.Dependencies, op.LogicalID) || journalLists(journal, logicalID) {
 		return false
 	}
 	// A nested stack's dependencies are saved before its deploy, but its parameters only
-	// afterwards, so the saved parameters may not show the reference.
+	// afterwards, so the saved parameters may not yet refer to the resource that op created.
 	if row.ResourceType == restype.NestedStack {
 		return op.Previous == nil || !row.Properties.Has("TemplateURL")
 	}

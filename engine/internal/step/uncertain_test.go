@@ -10,7 +10,7 @@ import (
 
 // An interrupted update may have applied any subset of its changes. For every such subset, an
 // update from the previous value that [mergePrevious] computes must end at the wanted value.
-func TestUpdateReachesDesiredValueWhateverAnInterruptedUpdateApplied(t *testing.T) {
+func TestUpdateReachesTheDesiredValueAfterAPartialUpdate(t *testing.T) {
 	names := []string{"x", "y", "z"} // each set of names below is a bit mask over this list
 	for form, of := range map[string]func(members []any) any{
 		"list": func(members []any) any { return members },

@@ -159,7 +159,9 @@ func wantInSync(f *enginetest.Migration) {
 	}
 }
 
-func TestExportThatDeletesAResourceFirstNeedsAllowInterruption(t *testing.T) {
+// The network ACL entry and the large inline policy are unavailable during the export, so the
+// export requires allow-interruption.
+func TestExportToCloudFormationNeedsConfirmationIfItCausesDowntime(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, strings.Replace(inlinePolicyTemplate(6200), role, role+`,
 		"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}},

@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestEveryTypeThatCanBeLookedUpByNameHasAPropertyToCheckForConflicts(t *testing.T) {
+// Every type that can be looked up by name must say which property holds the name.
+func TestNameLookupsUsePropertiesThatExistInTheSchema(t *testing.T) {
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, awssdk.Resources())
 	for _, res := range awssdk.Resources() {
 		k, _ := probe.KeyOf(router, res.Type, state.BySDK, nil)
@@ -31,7 +32,9 @@ func TestEveryTypeThatCanBeLookedUpByNameHasAPropertyToCheckForConflicts(t *test
 	}
 }
 
-func TestNameConflictCheckIgnoresCloudControlIdentifiersThatNameAParent(t *testing.T) {
+// Cloud Control identifies some types by their parent, such as a warm pool by its Auto Scaling
+// group. Such an identifier is not checked for name conflicts.
+func TestParentIdentifierIsNotMistakenForTheResourceName(t *testing.T) {
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, nil)
 	for typ, want := range map[string]string{
 		"AWS::Athena::WorkGroup":       "Name",

@@ -28,7 +28,9 @@ func TestPolicyUpdateFindsPrincipalsToDetachFrom(t *testing.T) {
 	}
 }
 
-func TestDatabaseReferencesAreDetectedOnlyByIdentifierOrEndpoint(t *testing.T) {
+// Only the database's identifier or endpoint address counts as a reference. Attributes such as its
+// port do not.
+func TestReferenceToADatabaseIsRecognizedWithoutFalsePositives(t *testing.T) {
 	row := staterow.New("AWS::RDS::DBInstance", "orders", value.NewObject("KmsKeyId", "key-1"))
 	row.Attributes = value.NewObject("Endpoint", value.NewObject("Address", "orders.c1.example.com", "Port", "5432"),
 		"AvailabilityZone", "us-east-1a", "Status", "available", "KmsKeyId", "key-1", "EngineVersion", "16.3")
@@ -43,7 +45,7 @@ func TestDatabaseReferencesAreDetectedOnlyByIdentifierOrEndpoint(t *testing.T) {
 	}
 }
 
-func TestMasksAndDynamicReferencesAreDetectedAsSecrets(t *testing.T) {
+func TestPropertiesThatContainSecretsAreDetected(t *testing.T) {
 	for _, tt := range []struct {
 		name, properties string
 		masked, secret   bool

@@ -122,7 +122,7 @@ func TestDatabaseChangesApplyImmediately(t *testing.T) {
 
 // In each case, a request must contain a value that AWS does not infer. For example, DynamoDB keeps
 // an index's removed throughput limit unless the update sends -1.
-func TestRequestsIncludeValuesThatAWSDoesNotInfer(t *testing.T) {
+func TestRequestsIncludeSettingsThatAWSNeedsExplicitly(t *testing.T) {
 	rec := startRecorder(t)
 	const index = `{"BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [{"IndexName": "by"%s}]}`
 	const distribution = `{"DistributionConfig": {"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}], "CustomErrorResponses": [{"ErrorCode": 404}],

@@ -88,8 +88,9 @@ func TestLoadBalancerIsCreatedUpdatedAndDeleted(t *testing.T) {
 	}.run(t, s)
 }
 
-// Also checks that a resumed create returns the same attributes as the original create.
-func TestProtectedLoadBalancerCanBeFoundByNameAndDeleted(t *testing.T) {
+// Also checks that the load balancer is found by name, and that a resumed create returns the same
+// attributes as the original create.
+func TestLoadBalancerIsDeletedAfterDisablingDeletionProtection(t *testing.T) {
 	s := emulated(t)
 	_, subnets, _ := aNetwork(t, s)
 	d := provider.Drive(resourceDefinition(t, "AWS::ElasticLoadBalancingV2::LoadBalancer"), nil)

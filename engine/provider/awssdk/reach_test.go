@@ -388,7 +388,7 @@ func checkActionsListed(t *testing.T, typ string, seen Actions) {
 
 // A role that may write IAM policies can escalate its own privileges, so only AWS::IAM types may
 // require that permission.
-func TestOnlyIAMTypesWritePolicies(t *testing.T) {
+func TestOnlyIAMResourceTypesNeedPermissionToWriteIAMPolicies(t *testing.T) {
 	writes := regexp.MustCompile(`iam:(Attach|Put)\w+`)
 	for typ, actions := range newCallGraph(t).actionsByType() {
 		if action := writes.FindString(fmt.Sprint(actions)); action != "" && !strings.HasPrefix(typ, "AWS::IAM::") {

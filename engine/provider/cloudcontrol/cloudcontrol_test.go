@@ -75,7 +75,8 @@ func TestResourceIsCreatedUpdatedReadAndDeleted(t *testing.T) {
 	})
 }
 
-func TestCreateAddsOwnershipTagIfAllowedAndReadOmitsTheTag(t *testing.T) {
+// Read omits the tag. If tagging is denied, the create still succeeds and reports the denial.
+func TestCreateAddsAnOwnershipTagIfPermitted(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 0)
 		p := New(Options{})

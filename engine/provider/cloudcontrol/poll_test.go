@@ -158,7 +158,7 @@ func TestPollingStopsAtShutdownAndResumesInTheNextRun(t *testing.T) {
 
 // An earlier run's request is cancelled after its type's timeout, and its actual outcome is
 // returned.
-func TestResumedRequestReportsActualOutcomeAfterTimeout(t *testing.T) {
+func TestNextRunReportsTheOutcomeOfAnUnfinishedCreate(t *testing.T) {
 	for name, c := range map[string]struct {
 		takes   time.Duration
 		refused bool // the cancellation is rejected
@@ -236,7 +236,7 @@ func TestConfiguredTimeoutAppliesToARequestResumedFromAnEarlierRun(t *testing.T)
 	})
 }
 
-func TestRequestFromAnotherCallerIsNotCancelledOnTimeout(t *testing.T) {
+func TestTimeoutDoesNotCancelSomeoneElsesCloudControlRequest(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, time.Hour)
 		r, _ := startCreate(t, w)

@@ -107,7 +107,8 @@ func TestCredentialsAreRenewedBeforeSigningResponseURL(t *testing.T) {
 	})
 }
 
-func TestTimeoutErrorNamesExpiredResponseURLWithoutAnEarlierWarning(t *testing.T) {
+// Only the error mentions the expiry. No notice warns of it beforehand.
+func TestTimeoutErrorSaysThatTheResponseURLExpired(t *testing.T) {
 	bubble(t, func(w *world) {
 		end := time.Now().Add(40 * time.Minute)
 		w.session.Config.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
@@ -278,7 +279,8 @@ func (u unreadableBucket) Read(ctx context.Context, key string) ([]byte, error) 
 	return u.Bucket.Read(ctx, key)
 }
 
-func TestAuthzRetriesAcceptsZeroToTenAndDefaultsToTwo(t *testing.T) {
+// Counts from 0 to 10 are valid. A fraction is rounded down.
+func TestInvalidAuthorizationRetryCountDefaultsToTwo(t *testing.T) {
 	for text, want := range map[string]int{"": 2, "0": 0, "10": 10, "11": 2, "-1": 2, "3.9": 3, "x": 2, "NaN": 2} {
 		if got := AuthzRetries(text); got != want {
 			t.Errorf("%q: want %d, got %d", text, want, got)

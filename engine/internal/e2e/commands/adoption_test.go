@@ -96,7 +96,7 @@ func TestPolicyThatIAMRejectsIsRolledBackCompletely(t *testing.T) {
 // Each case attaches a resource P, such as a bucket policy, to a resource H of the same stack, in a
 // deploy that then fails. The rollback must delete P if the deploy created it, and keep P if it
 // already existed in AWS without being in state.
-func TestRollbackDeletesPoliciesAndOtherSubresourcesOnlyIfDeployCreatedThem(t *testing.T) {
+func TestRollbackDeletesOnlySubresourcesThatTheDeployCreated(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	tier.Require(t, tier.Integration)
 	t.Parallel()

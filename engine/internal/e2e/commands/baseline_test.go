@@ -18,7 +18,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestDriftIsDetectedAndRevertedAgainstBaseline(t *testing.T) {
+// Also checks that accepting drift saves neither a NoEcho value nor another stack's policy in
+// state.
+func TestDriftFromTheLastRecordedSettingsCanBeReverted(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

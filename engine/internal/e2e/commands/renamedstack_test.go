@@ -71,7 +71,9 @@ func TestSecondCopyOfAStackIsNotMistakenForARename(t *testing.T) {
 	}
 }
 
-func TestPointingAConsumerAtANewEmptyTableNeedsConfirmation(t *testing.T) {
+// Stack Api uses a table of stack Data. Renaming Data to Storage would give Api a new, empty table,
+// unless a mapping moves the existing table.
+func TestSwitchingAStackToAnEmptyTableNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	for name, reference := range tableReferences {
 		before, after := tableAndUser("Data", "Api", reference), tableAndUser("Storage", "Api", reference)
@@ -121,7 +123,9 @@ func TestNewTableIsNotMistakenForAMoveFromAnotherApp(t *testing.T) {
 	}
 }
 
-func TestRenamedStackThatOthersUseNeedsAMoveMappingEvenWhenDeployedAlone(t *testing.T) {
+// Stack Api uses the table. The deploy fails until a mapping moves the table to the renamed stack,
+// even though Api is not selected.
+func TestDeployingOnlyARenamedStackRequiresMovingItsTable(t *testing.T) {
 	t.Parallel()
 	for name, reference := range tableReferences {
 		t.Run(name, func(t *testing.T) {
@@ -136,7 +140,9 @@ func TestRenamedStackThatOthersUseNeedsAMoveMappingEvenWhenDeployedAlone(t *test
 	}
 }
 
-func TestExportInUseErrorAdvisesDestroyingTheOldStateOfARenamedImporter(t *testing.T) {
+// Stack Api was renamed to Web. The state left under the old name still lists its import, which
+// blocks the removal of the export.
+func TestExportInUseErrorSuggestsDestroyingTheObsoleteStack(t *testing.T) {
 	r := newRefactoring(t, tableAndUser("Data", "Api", tableReferences["import"]))
 	r.deployNewest(tableAndUser("Data", "Web", tableReferences["import"]), mapping{"Api.U": "Web.U"}, 0)
 	unrelated, refuse := revision{"Data": declare("T"), "Web": declare("S")}, func(o *engine.DeployOptions) { o.GiveUpExports = false }

@@ -22,7 +22,7 @@ const twoACLs = `"A": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {
 // In each case the replacement cannot be created while the old resource exists, because both need
 // the same unique value, such as a subnet's CidrBlock. The deploy fails and names an option that
 // deletes the old resource first. With that option it succeeds.
-func TestConflictingReplacementAdvisesDeleteFirst(t *testing.T) {
+func TestReplacementConflictSuggestsDeletingTheOldResourceFirst(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	for key, tt := range map[string]struct {
@@ -133,7 +133,7 @@ func TestInterruptedGatewayAttachmentDoesNotBlockNextDeploy(t *testing.T) {
 // A replacement of the VPC fails halfway and is not rolled back, so the first VPC is still in use.
 // When the app changes the VPC again, the advice for the next failure must name the first VPC, and
 // a rollback must return to that VPC.
-func TestConflictAdviceNamesTheReplacedVPCThatIsStillInUse(t *testing.T) {
+func TestReplacementErrorNamesTheOldVPCStillInUse(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -174,7 +174,9 @@ func TestRouteTableIsNotAssociatedTwiceIfVPCReplacementIsKilled(t *testing.T) {
 	s.WantVPCs(1)
 }
 
-func TestTopicRemovedFromTemplateIsDeletedEvenIfRecreatingItFailedEarlier(t *testing.T) {
+// Recreating the topic fails at DeleteTopic. When the topic is later removed from the template, the
+// deploy must send the delete again.
+func TestTopicCanBeDeletedAfterRecreatingItFailed(t *testing.T) {
 	t.Parallel()
 	const topic, queue = `"Topic": {"Type": "AWS::SNS::Topic"}`, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Topic"}`
 	for name, before := range map[string]func(*enginetest.Stack){

@@ -45,7 +45,7 @@ func diffRefusals(v *enginetest.MultiStack, only ...string) (refused []string) {
 // A create fails if any stack in the state bucket manages a resource with that name, even a stack
 // of another app. A diff predicts the failure. If the owning stack is not part of the app, the
 // error suggests a mapping entry that moves the resource.
-func TestCreateFailsIfAStackOutsideTheDeployHasAResourceWithThatName(t *testing.T) {
+func TestCreateFailsIfAnotherStackUsesTheResourceName(t *testing.T) {
 	t.Parallel()
 	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
 	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")

@@ -70,7 +70,7 @@ func TestSubnetOfAKilledRunIsReplacedIfItsVPCChanges(t *testing.T) {
 // The killed run pointed the ECS service at a new task definition, but did not save that update in
 // state. After the app is reverted, the next deploy must point the service back before it deletes
 // the new task definition.
-func TestDeployOfRevertedAppUndoesECSServiceUpdateOfAKilledRun(t *testing.T) {
+func TestRevertingTheAppUndoesAnInterruptedECSUpdate(t *testing.T) {
 	t.Parallel()
 	for _, failure := range []bool{false, true} {
 		t.Run(fmt.Sprint("a failure in between: ", failure), func(t *testing.T) {
@@ -100,7 +100,8 @@ func TestDeployOfRevertedAppUndoesECSServiceUpdateOfAKilledRun(t *testing.T) {
 	}
 }
 
-func TestUpdateIsNotSentIfDeployIsCancelledWhileWritingPendingFile(t *testing.T) {
+// The deploy is cancelled while it writes pending.json, before the queue's update is sent.
+func TestCancelledDeployDoesNotStartAnotherUpdate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(`"Jobs": {"Type": "AWS::SQS::Queue"}`)

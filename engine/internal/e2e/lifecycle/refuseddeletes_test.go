@@ -55,7 +55,8 @@ func TestRDSProxyTargetsAreDeregisteredIfCloudControlDeleteFails(t *testing.T) {
 	s.WantOnce("DeregisterDBProxyTargets")
 }
 
-func TestEC2TerminationIsRetriedOnlyIfDestroyDisabledTerminationProtection(t *testing.T) {
+// OperationNotPermitted is retried only if the destroy itself disabled termination protection.
+func TestEC2TerminationIsRetriedAfterDisablingProtection(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"Host": {"Type": "AWS::EC2::Instance", "Properties": {"ImageId": "ami-12c6146b", "DisableApiTermination": true}}`)
@@ -68,7 +69,7 @@ func TestEC2TerminationIsRetriedOnlyIfDestroyDisabledTerminationProtection(t *te
 	s.Want(destroyed.Stacks[0], result.Success)
 }
 
-func TestLambdaCapacityProviderGetsAGeneratedNameThatUpdatesKeep(t *testing.T) {
+func TestUpdatedLambdaCapacityProviderKeepsItsGeneratedName(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, "{}")
 	s.Declare(`"It": {"Type": "AWS::Lambda::CapacityProvider", "Properties": {"CapacityProviderScalingConfig": {"MaxVCpuCount": 20},

@@ -140,7 +140,9 @@ func TestBucketRecreatedBySomeoneElseKeepsItsPolicy(t *testing.T) {
 	}
 }
 
-func TestRerunOfKilledRollbackKeepsResourceThatSomeoneElseMayHaveRecreated(t *testing.T) {
+// The first rollback is killed after it deletes the resource. Someone else then creates a resource
+// with the same name.
+func TestResumedRollbackKeepsAResourceRecreatedBySomeoneElse(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control"]
 	s := enginetest.StartStack(t, `{"Resources": {"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {"Type": `+strings.Replace(tt.Declared, "TAGS", "[]", 1)+`}}}`)
@@ -231,7 +233,7 @@ func TestDeletingTableLeftByAKilledDeployNeedsApproval(t *testing.T) {
 
 // One deploy replaces a topic and fails. A second deploy replaces it again and is killed during the
 // create. Rolling back the first deploy must not lose track of the second deploy's topic.
-func TestRollbackKeepsTrackOfTopicThatALaterKilledDeployCreated(t *testing.T) {
+func TestRollbackDoesNotLeakATopicOfAKilledDeploy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReusedName(t, enginetest.ReusedNames["topic"].Declared)
 	s.Edit(`"old"`, `"second"`)

@@ -99,7 +99,7 @@ func TestNoEchoCustomResourceResponseIsNeverShownOrStored(t *testing.T) {
 
 // State schema version 8 cannot store masked secrets. If that version is pinned and a value turns
 // out to be secret only during the deploy, the resource fails and state stays at version 8.
-func TestResourceFailsIfPinnedStateVersionCannotMaskItsSecret(t *testing.T) {
+func TestDeployFailsIfTheStateFormatCannotMaskASecret(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	config := enginetest.ConfigOn(t, cloud)

@@ -78,7 +78,7 @@ func TestNextDeployRecreatesResourceThatFailedAfterDeployWasCancelled(t *testing
 // A run is cancelled while it creates a replacement stream, which later enters CREATING_FAILED. The
 // next deploy deletes that stream but fails to create another. A rollback must then return to the
 // original stream.
-func TestRollbackRestoresOriginalIfReplacementFailsAfterACancel(t *testing.T) {
+func TestRollbackRestoresTheOriginalStreamAfterAFailedReplacement(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "UpdateReplacePolicy": "Retain", "Properties": {
 		"DeliveryStreamName": "old", "S3DestinationConfiguration": {"BucketARN": "arn:aws:s3:::somewhere", "RoleARN": "arn:aws:iam::123456789012:role/delivery"}}}}}`)

@@ -17,7 +17,7 @@ import (
 
 // If AWS definitely rejects a create, its entry in the create-token ledger is removed. Otherwise
 // the entry stays, with the time of the failure.
-func TestCreateTokenIsKeptOnlyIfFailedCreateMayHaveSucceeded(t *testing.T) {
+func TestIdempotencyTokenIsDiscardedIfAWSRejectsTheCreate(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		fault sandbox.Fault

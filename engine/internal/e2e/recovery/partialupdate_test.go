@@ -161,7 +161,9 @@ func TestDeployOrRollbackRepairsAQueueThatWasOnlyPartlyRolledBack(t *testing.T) 
 	}
 }
 
-func TestDeployResendsPropertiesLeftUncertainByTwoUnfinishedUpdates(t *testing.T) {
+// The first update fails partway and the second is cancelled, so state does not show which settings
+// the queue has.
+func TestDeployRepairsAQueueAfterTwoUnfinishedUpdates(t *testing.T) {
 	t.Parallel()
 	s, _ := enginetest.StartPartialUpdate(t)
 	s.Edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
@@ -179,7 +181,8 @@ func TestDeployResendsPropertiesLeftUncertainByTwoUnfinishedUpdates(t *testing.T
 	s.WantSettled()
 }
 
-func TestDestroyHonorsDeletionPolicyOfUpdateThatFinishedAfterCancel(t *testing.T) {
+// The update that accompanies the new DeletionPolicy finishes in AWS after the deploy is cancelled.
+func TestDestroyHonorsRetainPolicyAddedByACancelledDeploy(t *testing.T) {
 	t.Parallel()
 	s, _ := enginetest.StartPartialUpdate(t)
 	s.CloudControl.SetDelay(time.Hour)

@@ -289,7 +289,9 @@ func TestFailedDeleteInNestedStackKeepsItsDependenciesInParent(t *testing.T) {
 	s.WantOnce("DeleteTopic")
 }
 
-func TestOldTopicsOfTwoReplacementsAreDeletedAfterTheirDependent(t *testing.T) {
+// A failed deploy replaces a topic and the queue that depends on it. The next deploy replaces the
+// topic again, and must delete the old queue before both old topics.
+func TestReplacedTopicsAreDeletedAfterTheirDependentQueue(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")
@@ -341,7 +343,7 @@ func TestReplacedResourceIsDeletedAfterDependentThatStillUsesIt(t *testing.T) {
 
 // A killed run replaces a topic and writes no rollback journal. The rollback of a later deploy
 // cannot undo that replacement, and must say so.
-func TestRollbackReportsReplacementThatIsMissingFromJournal(t *testing.T) {
+func TestRollbackReportsAReplacementThatItCannotUndo(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.OldTopic)

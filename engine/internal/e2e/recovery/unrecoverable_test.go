@@ -16,7 +16,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestRunReportsSettingsThatItLeavesDifferentFromTheTemplate(t *testing.T) {
+// A deploy leaves a removed property unchanged in AWS, and a failed destroy leaves deletion
+// protection disabled. Both must be reported.
+func TestUserIsToldWhenSettingsDifferFromTheTemplate(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	_, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
@@ -49,7 +51,8 @@ func TestRunReportsSettingsThatItLeavesDifferentFromTheTemplate(t *testing.T) {
 	}
 }
 
-func TestCreateWithUnknownOutcomeIsNotResentIfSearchForItsResourceFails(t *testing.T) {
+// CreateKey takes effect but returns HTTP 500, and the first search for the new key is denied.
+func TestKMSKeyIsNotCreatedTwiceAfterAServerError(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key"}}}`)
 	s.AddFault(sandbox.Fault{Action: "CreateKey", After: true, Status: 500, Code: "KMSInternalException", Count: 1})

@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// The title counts only the locked stacks.
-func TestTitleOfLockedRunNamesOrCountsOnlyTheLockedStacks(t *testing.T) {
+// The title names a single locked stack, and counts the locked stacks if there are several.
+func TestTitleReportsStacksLockedByAnotherRun(t *testing.T) {
 	held, done := result.Stack{Name: "Held", Outcome: result.Locked}, result.Stack{Name: "Done", Outcome: result.Success}
 	for _, tt := range []struct {
 		stacks []*result.Stack

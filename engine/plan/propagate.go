@@ -105,10 +105,11 @@ func (r *row) setPredicted(property string, v any) {
 	}
 }
 
-// unresolve takes an evaluated value (now) and its template expression (written). Each part of now
-// that producer's change will make outdated is replaced by the intrinsic function that it came
-// from. whole is false if some such part could not be matched to its function, for example because
-// of an Fn::If.
+// unresolve turns values that producer's change will make outdated back into the intrinsic
+// functions that they came from. For example, the ID of a queue that will be replaced becomes
+// {"Ref": "Queue"}. The argument now is a property's evaluated value, and written is its expression
+// in the template. The result whole is false if an outdated value could not be matched to its
+// function, for example because of an Fn::If.
 func unresolve(now, written any, producer *Change) (v any, whole bool) {
 	if !reads(written, producer) {
 		return now, true

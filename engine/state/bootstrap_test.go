@@ -69,7 +69,8 @@ func TestBootstrapRetriesUntilTheBucketIsVisible(t *testing.T) {
 	})
 }
 
-func TestBootstrapChangesAnExistingBucketOnlyIfOwnedAndForced(t *testing.T) {
+// A bucket that belongs to another account is rejected even with Force.
+func TestBootstrapChangesAnExistingBucketOnlyIfForced(t *testing.T) {
 	setup := func(t *testing.T, owner string) (*cloud, func(force bool) (Bootstrapped, error)) {
 		c := &cloud{Server: newEmptyS3(t)}
 		c.AddBucket(bucket, "eu-west-1", owner)

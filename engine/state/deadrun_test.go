@@ -11,7 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestLockIsReleasedOnlyIfItsRunHasExitedOrStoppedRenewingIt(t *testing.T) {
+// The run that owns a lock counts as dead if it is known to have exited, or if it stops renewing
+// the lock.
+func TestLockIsReleasedOnlyIfItsOwnerIsDead(t *testing.T) {
 	const (
 		owner = "runner@gha-1-1-abcdef01:1"
 		limit = 3*time.Minute + 55*time.Second // chosen to fall between two polls of the lock

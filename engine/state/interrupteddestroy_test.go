@@ -9,7 +9,7 @@ import (
 
 // Removing the lock of an interrupted destroy records a pending delete for each resource that the
 // destroy may have deleted. Removing a deploy's lock records none.
-func TestRemovingLockOfInterruptedDestroyRecordsItsDeletesAsPending(t *testing.T) {
+func TestForceUnlockRecordsPossibleDeletesOfInterruptedDestroy(t *testing.T) {
 	const record = `{"version":9,"stackName":"Shop","region":"eu-west-1","resources":{
 		"Queue":{"physicalId":"q","resourceType":"AWS::SQS::Queue","properties":{},"provisionedBy":"cc-api"},
 		"Topic":{"physicalId":"t","resourceType":"AWS::SNS::Topic","properties":{}},
@@ -99,7 +99,7 @@ func TestInterruptedDestroyIsRecordedEvenIfLockTakeoverFails(t *testing.T) {
 
 // If a dead run's creates all use idempotency tokens, force-unlock stores the run's end time in
 // each create's entry in the create-token ledger, instead of once for the whole ledger.
-func TestForceUnlockStoresDeadRunsEndTimeWithEachIdempotencyToken(t *testing.T) {
+func TestForceUnlockRecordsAnEndTimeForUnfinishedCreates(t *testing.T) {
 	cloud, k := shop(t)
 	cloud.PutObject(bucket, lockKey, fmt.Appendf(nil, `{"owner":"dead","operation":"deploy","timestamp":4,"expiresAt":%d}`, LockTTL.Milliseconds()+5))
 	cloud.PutObject(bucket, ledgerKey, []byte(`{"ledgerVersion":1,"nonce":"n","sent":{"G":{"base":"create:AWS::IAM::Group","token":"0123456789abcdef0123456789abcdef","firstSentAt":4}}}`))

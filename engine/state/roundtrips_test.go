@@ -82,7 +82,7 @@ func TestFirstDeployStartsCreatingAfterThreeS3RoundTrips(t *testing.T) {
 	})
 }
 
-func TestDeployWithoutChangesOnlyLocksListsAndReadsState(t *testing.T) {
+func TestDeployWithoutChangesWritesOnlyTheLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := slowShop(t)
 		c.PutObject(bucket, recordKey, []byte(ownRecord))
@@ -113,7 +113,9 @@ func TestDeployWithoutChangesOnlyLocksListsAndReadsState(t *testing.T) {
 	})
 }
 
-func TestDestroyUpdatesStackRegistryAndRetainedListInAtMostFourRequests(t *testing.T) {
+// The requests counted are those that remove the stack from the stack registry and record its
+// retained resources.
+func TestBookkeepingAfterDestroyTakesAtMostFourS3Requests(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		kept []Kept

@@ -222,7 +222,8 @@ func TestInvalidConditionsFailADeployButOnlyWarnInADiff(t *testing.T) {
 	}
 }
 
-func TestReferenceToUnknownValueFailsWithErrUnknownAndItsTemplatePath(t *testing.T) {
+// The error also gives the reference's path in the template.
+func TestReferenceToUnknownValueReturnsErrUnknown(t *testing.T) {
 	s := bind(t, templateWith(`{"Fn::Sub": "${DB}"}`, false), &world{})
 	_, err := s.Properties(t.Context(), "R")
 	if !errors.Is(err, template.ErrUnknown) {

@@ -15,7 +15,7 @@ import (
 
 const token = "{{resolve:secretsmanager:db:SecretString:password::}}"
 
-func TestSecretsHavePlaintextAndStoredForms(t *testing.T) {
+func TestSecretsAreResolvedButNeverStoredInPlaintext(t *testing.T) {
 	w := &world{
 		refs:       map[string]any{"DB": "db", "Child": token},
 		attributes: map[string]any{"DB.Answer": template.NoEcho{Value: json(t, `{"a": ["quiet"], "n": 7}`)}},
@@ -172,7 +172,8 @@ func TestPlanningDoesNotReadSecretsManager(t *testing.T) {
 	}
 }
 
-func TestOutputsAreEvaluatedAndInvalidExportNamesRejected(t *testing.T) {
+// An export name is rejected if it contains a secret or equals another output's logical ID.
+func TestOutputsEvaluateToTheirValuesAndExportNames(t *testing.T) {
 	w := &world{
 		refs:    map[string]any{"R": "id"},
 		dynamic: map[string]string{"secretsmanager:db:SecretString:password::": "s3cr3t!"},

@@ -146,7 +146,7 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 
 // Any process in the step can forge the saved values, so the post step accepts only this run's lock
 // owner and a valid container ID.
-func TestPostStepRejectsSavedValuesWithAnotherRunsLockOrAnInvalidContainerID(t *testing.T) {
+func TestPostStepRejectsForgedActionState(t *testing.T) {
 	const (
 		container = "4cf3a1b2c3d4e5f60718293a4b5c6d7e8f9012233445566778899aabbccddeef"
 		stacks    = `[{"Stack":"Shop","Region":"eu-west-1"}]`

@@ -63,7 +63,8 @@ func code(err error) string {
 	return "ok"
 }
 
-func TestCallerIdentityAndCloudFormationReadsWorkWithoutKumoOrMoto(t *testing.T) {
+// The sandbox itself answers GetCallerIdentity, DescribeType, DescribeStacks and ListExports.
+func TestBasicReadCallsNeedNoExternalEmulator(t *testing.T) {
 	s := start(t, sandbox.Options{AccountID: "111122223333", Upstream: sandbox.None})
 	id, err := sts.NewFromConfig(noRetryConfig(s)).GetCallerIdentity(t.Context(), nil)
 	if err != nil || *id.Account != "111122223333" || *id.Arn != "arn:aws:iam::111122223333:user/sandbox" {
@@ -228,7 +229,7 @@ func TestBlockedRequestTakesEffectOnlyAfterRelease(t *testing.T) {
 
 // Once a call appears in the log, removing the injected fault no longer saves the call from
 // failing.
-func TestInjectedFaultStillFailsALoggedCallAfterTheFaultIsRemoved(t *testing.T) {
+func TestRemovingAnInjectedFaultDoesNotRescueCallsInFlight(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "us-east-1", "")
 	c := awss3.NewFromConfig(noRetryConfig(s))
@@ -276,7 +277,8 @@ func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	}
 }
 
-func TestRequestIsLoggedAndLatencyOfItsActionOverridesThatOfItsService(t *testing.T) {
+// A latency set for an action overrides the latency set for its service.
+func TestRequestLogShowsTheCallWithItsConfiguredLatency(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "eu-west-1", "")
 	s.SetLatency("", "", time.Hour)

@@ -85,7 +85,9 @@ func TestNewVersionOfAResourceIsNotTreatedAsARename(t *testing.T) {
 	}
 }
 
-func TestMappingEntryBetweenLambdaVersionsDoesNotBlockDeploys(t *testing.T) {
+// An entry in the mapping file that maps one Lambda version to another moves nothing, and causes at
+// most a warning.
+func TestRequestToMoveOneLambdaVersionToAnotherIsIgnored(t *testing.T) {
 	for _, c := range []struct{ name, recorded, declared, movedFrom, warning string }{
 		{"the environment skipped a release", "A.V#a", "A.V#c", "", "is ignored"},
 		{"the environment never had the source", "A.V#c", "A.V#b", "", ""},

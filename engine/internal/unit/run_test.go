@@ -78,7 +78,9 @@ func TestRollingBackANestedStackKeepsChangeCountsOfItsSiblings(t *testing.T) {
 	}
 }
 
-func TestSkippedResourceIsReportedOnceUnlessItIsLaterDeleted(t *testing.T) {
+// A resource that both the rollback and the destroy skip is listed once. A resource that is skipped
+// and later deleted is not listed.
+func TestResultListsEachUndeletedResourceOnce(t *testing.T) {
 	top, childOf := newReporters()
 	rollback, destroy := childOf(top, "Db"), childOf(top, "Db")
 	for _, id := range []string{"Deleted", "Repeated", "Remaining"} {

@@ -31,7 +31,9 @@ func updateOf(t *testing.T, typeName, previous, want string) *update {
 	return u
 }
 
-func TestPropertyThatAWSRejectsIsChosenForRemovalOnlyIfNotInTemplate(t *testing.T) {
+// AWS may reject a patch because of a value that AWS itself added to the resource. The corrected
+// patch removes such a value if the error message names it.
+func TestCorrectedPatchRemovesOnlyPropertiesAbsentFromTheTemplate(t *testing.T) {
 	for _, c := range []struct{ typ, declared, live, reason, want string }{
 		{domain, `{}`, `{"AdvancedOptions":{"override_main_response_version":"false","other":"true"}}`, override, "[[AdvancedOptions override_main_response_version]]"},
 		{"AWS::WAFv2::IPSet", `{}`, `{"Description":""}`, "#/Description: failed validation constraint for keyword [pattern]", "[[Description]]"},
@@ -49,7 +51,8 @@ func TestPropertyThatAWSRejectsIsChosenForRemovalOnlyIfNotInTemplate(t *testing.
 	}
 }
 
-func TestRollbackSendsAPatchOnlyIfFailedUpdateMayHaveTakenEffect(t *testing.T) {
+// The rollback sends a patch only if the failed update may have changed the live resource.
+func TestRollbackSkipsUpdatesThatNeverTookEffect(t *testing.T) {
 	const small, master = `{"EBSOptions":{"VolumeSize":10}}`, `{"AdvancedSecurityOptions":{"Enabled":true,"MasterUserOptions":{"MasterUserName":"a"}}}`
 	for name, c := range map[string]struct {
 		typ, attempted, want, live string
@@ -73,7 +76,9 @@ func TestRollbackSendsAPatchOnlyIfFailedUpdateMayHaveTakenEffect(t *testing.T) {
 	}
 }
 
-func TestRejectedPatchFallsBackToServiceAPIOrCorrectedPatch(t *testing.T) {
+// The update calls the service's own API instead. If that is denied or unsupported, it sends a
+// corrected patch.
+func TestUpdateRecoversWhenCloudControlRejectsItsPatch(t *testing.T) {
 	const live, pipe = `{"AdvancedOptions":{"override_main_response_version":"false"}}`,
 		`{"RoleArn":"r","Source":"s","Target":"t","SourceParameters":{"DynamoDBStreamParameters":{"StartingPosition":"LATEST"}}}`
 	for name, c := range map[string]struct {

@@ -9,7 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-func TestDefaultsRecordedFromAWSAreAddedAndCanFailSchemaValidation(t *testing.T) {
+// A recorded default can violate the type's own schema, as an IP set's empty Description does.
+func TestEmulatorAddsDefaultValuesRecordedFromAWS(t *testing.T) {
 	recordings, err := ReadRecordings(strings.NewReader(`{"type": "AWS::WAFv2::IPSet", "source": "cloudcontrol",
 		"declared": {"Addresses": ["a"]}, "live": {"Addresses": ["a"], "Description": "", "Name": "theirs"}}`))
 	if err != nil {

@@ -113,7 +113,9 @@ func TestOldResourceIsDeletedOnlyAfterConsumerStacksAreUpdated(t *testing.T) {
 	}
 }
 
-func TestResourceKeptForAConsumerIsDeletedOrRestoredByALaterRun(t *testing.T) {
+// A replaced queue was kept because another stack still used it. A later run deletes that queue, or
+// switches back to it if the app is reverted.
+func TestLaterRunCleansUpAfterAPostponedDeletion(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	for name, tt := range map[string]struct {
@@ -146,7 +148,9 @@ func TestResourceKeptForAConsumerIsDeletedOrRestoredByALaterRun(t *testing.T) {
 	}
 }
 
-func TestPostponedDeletionIsSkippedIfAnotherRunHasSinceDeployedTheStack(t *testing.T) {
+// Stack Data's old queue is due to be deleted after stack Web is deployed. Another run deploys Data
+// in the meantime, so the queue is kept.
+func TestPostponedDeletionIsSkippedAfterAConcurrentDeploy(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
@@ -163,7 +167,7 @@ func TestPostponedDeletionIsSkippedIfAnotherRunHasSinceDeployedTheStack(t *testi
 	wantQueues(t, v.AWS, "later new old")
 }
 
-func TestPostponedDeletionOfOldResourceDoesNotResendTheStacksUpdates(t *testing.T) {
+func TestPostponedDeletionDoesNotRepeatTheStacksUpdates(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
@@ -208,7 +212,9 @@ func TestReplacedResourceIsKeptForConsumerInAnotherAccount(t *testing.T) {
 	wantQueues(t, o.theirs, "new")
 }
 
-func TestOldResourceIsDeletedBeforeConsumerStackDeploysOnlyIfThatStackNeedsItsName(t *testing.T) {
+// Stack Data postpones its deletions until stack Web, which uses its queue, is deployed. Only the
+// SSM parameter is deleted sooner, because Web now declares a parameter of the same name.
+func TestResourceIsDeletedEarlyIfAnotherStackNeedsItsName(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const named = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/moving", "Type": "String", "Value": "v"}}, `
@@ -237,7 +243,9 @@ func TestDeleteFirstReplacementWarnsIfAnotherStackUsesTheResource(t *testing.T) 
 	}
 }
 
-func TestMovedAndReplacedResourceIsKeptWhileItsOldStackUsesIt(t *testing.T) {
+// One deploy moves a queue from stack Web to stack Data and replaces it. The old queue is deleted
+// only after Web is updated.
+func TestReplacedQueueIsKeptWhileItsFormerStackUsesIt(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
@@ -252,7 +260,8 @@ func TestMovedAndReplacedResourceIsKeptWhileItsOldStackUsesIt(t *testing.T) {
 	wantQueues(t, v.AWS, "new")
 }
 
-func TestResourceWithAnImportedExportIsMovedOnlyIfExportsInUseIsSetToWarn(t *testing.T) {
+// The user opts in with "exports-in-use: warn".
+func TestMoveThatRemovesAnExportInUseRequiresOptIn(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	exported := strings.Replace(sharedQueue("Q", "old"), `"Value"`, `"Export": {"Name": "shared"}, "Value"`, 1)
@@ -376,7 +385,9 @@ func TestOldResourceIsKeptUntilEveryConsumerIsDeployed(t *testing.T) {
 	wantQueues(t, v.AWS, "new")
 }
 
-func TestMoveIsRejectedUntilResourceKeptForAConsumerIsDeleted(t *testing.T) {
+// Stack Data has replaced a queue, but keeps the old queue because stack Web still uses it. The
+// queue cannot move to a new logical ID until the old queue is deleted.
+func TestResourceCannotMoveWhileItsPredecessorAwaitsDeletion(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	wantRun(t, v.Deploy(appSharingQueue("old")), result.Success)

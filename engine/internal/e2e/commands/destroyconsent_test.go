@@ -58,7 +58,7 @@ func TestDestroyFailsIfAResourceIsAddedAfterThePrompt(t *testing.T) {
 
 // Another run may lock or change the stack while the state orphan command waits for the user's
 // confirmation.
-func TestOrphanCommandFailsIfStackIsLockedOrChangedDuringPrompt(t *testing.T) {
+func TestOrphanCommandFailsIfAnotherRunIntervenes(t *testing.T) {
 	t.Parallel()
 	const lock = `{"owner": "bob@laptop:1", "timestamp": 4000000000000, "expiresAt": 4000001800000, "operation": "deploy"}`
 	for name, tt := range map[string]struct {

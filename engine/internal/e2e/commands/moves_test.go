@@ -205,7 +205,9 @@ func TestRollbackKeepsTableThatMovedIntoANewNestedStack(t *testing.T) {
 	r.deploy(revision{"A": parent, "A~N": declare("T") + outputs}, moves, 0)
 }
 
-func TestRemovingAMovedQueueNeedsConfirmationIfItsOldIDIsReused(t *testing.T) {
+// A queue moves from logical ID Q to Q2, and a second queue then takes the ID Q. Removing Q2 still
+// needs confirmation.
+func TestReusingALogicalIDDoesNotBypassDeleteConfirmation(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("Q")})
 	const reused = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "second"}}`
 	r.deploy(revision{"A": declare("Q2")}, mapping{"A.Q": "A.Q2"}, 0)
@@ -215,7 +217,8 @@ func TestRemovingAMovedQueueNeedsConfirmationIfItsOldIDIsReused(t *testing.T) {
 	r.deploy(revision{"A": reused}, nil, 0)
 }
 
-func TestMappingFileDeleteListAppliesOnlyToRemovedResources(t *testing.T) {
+// The list in question is the "delete" list of the mapping file.
+func TestOnlyResourcesRemovedFromTheAppMayBeListedForDeletion(t *testing.T) {
 	enginetest.UseVersion1(t)
 	r := newRefactoring(t, revision{"A": declare("Q")})
 	r.deletions = []string{"*.Q"}
@@ -312,7 +315,7 @@ func TestStackRemovedFromTheAppIsNotDestroyed(t *testing.T) {
 
 // Stack B declares a queue name that stack A owns. The error must advise a mapping entry, because
 // if the user only removed the queue from A, then A would delete it before B is deployed.
-func TestNameConflictBetweenStacksAdvisesAMoveThatKeepsTheQueue(t *testing.T) {
+func TestNameConflictBetweenStacksSuggestsMovingTheResource(t *testing.T) {
 	const queue = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`
 	r := newRefactoring(t, revision{"A": queue})
 	defer r.forbidCreatesAndDeletes()()

@@ -61,7 +61,8 @@ func TestFailedResourceStopsAndRollsBackTheOtherNestedStacks(t *testing.T) {
 	}
 }
 
-func TestRunReportsLockedWhenALockedStackBlocksItsDependent(t *testing.T) {
+// The outcome of the whole run is "locked", not "failed".
+func TestLockedStackKeepsDependentStackFromStarting(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+enginetest.OldTopic+`}}`)
 	const stack = `{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "Slow.template.json"}`
@@ -74,7 +75,9 @@ func TestRunReportsLockedWhenALockedStackBlocksItsDependent(t *testing.T) {
 	}
 }
 
-func TestPlanReportsDataLossIfAQueueOrItsNestedStackChangesResourceType(t *testing.T) {
+// A queue becomes a topic, and so does a nested stack that contains another queue. Both queues are
+// lost.
+func TestPlanReportsDataLossWhenAResourceChangesType(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const queue = `"Jobs": {"Type": "AWS::SQS::Queue"}`

@@ -9,7 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
-func TestRejectedPlanBlocksResourceMovesButUnrelatedStacksAreStillDeployed(t *testing.T) {
+// Stack C's plan is rejected, so the queue does not move from A to B. The unrelated stack D is
+// still deployed.
+func TestRejectedPlanBlocksMovingResourcesBetweenStacks(t *testing.T) {
 	enginetest.UseVersion1(t)
 	first := revision{"A": declare("Q"), "B": "", "C": declare("T")}
 	r := newRefactoring(t, first)
@@ -40,7 +42,9 @@ func TestOneRejectedPlanCanStopAllStacksBeforeAnyChange(t *testing.T) {
 	}
 }
 
-func TestStateOfLaterStackIsReadAgainOnlyIfAnEarlierStackChanges(t *testing.T) {
+// When all stacks are planned before any is deployed, a stack's state is read one extra time only
+// if an earlier stack changes.
+func TestPlanningAllStacksFirstAvoidsNeedlessStateReads(t *testing.T) {
 	app := revision{"A": declare("S"), "B<A": declare("Q")}
 	r := newRefactoring(t, app)
 	readsOfB := func() (n int) {

@@ -56,7 +56,9 @@ func TestIdenticalListenerUnderNewLogicalIDIsNoConflict(t *testing.T) {
 	a.diff("", strings.Replace(listener, "Old", "New", 1))
 }
 
-func TestPlanWarnsOfListenerPriorityThatAnotherUpdateMustFree(t *testing.T) {
+// One rule takes a priority that another rule gives up in the same deploy. There is no warning if
+// DependsOn orders the two updates.
+func TestPlanWarnsIfListenerRulesRaceForAPriority(t *testing.T) {
 	t.Parallel()
 	rule := func(id string, priority int) string {
 		return declareAWS(id, "ElasticLoadBalancingV2::ListenerRule", fmt.Sprintf(`"ListenerArn": "l", "Actions": [], "Conditions": [], "Priority": %d`, priority))

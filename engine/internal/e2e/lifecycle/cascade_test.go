@@ -111,7 +111,7 @@ func TestRecreatedFunctionGetsItsVersionAliasAndPermissionBack(t *testing.T) {
 // A deploy recreates a Lambda function, which deletes its version, alias and permission too.
 // Whichever request of that deploy or its rollback the run is killed at, the next deploy must
 // restore all three.
-func TestLambdaVersionAndAliasAreRestoredIfRunIsKilledWhileRecreatingFunction(t *testing.T) {
+func TestDeployRepairsFunctionAfterItsRecreationIsInterrupted(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()
@@ -140,7 +140,7 @@ func TestLambdaVersionAndAliasAreRestoredIfRunIsKilledWhileRecreatingFunction(t 
 
 // After a cancel or failure at any request of the rollback, a second rollback restores everything,
 // and the next deploy has no warnings.
-func TestSecondRollbackRestoresLambdaVersionAndAliasIfFirstIsInterrupted(t *testing.T) {
+func TestSecondRollbackCompletesAnInterruptedLambdaRollback(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	app := func(code int, renamed ...string) string {
@@ -281,7 +281,7 @@ func TestCancelDiscardsTheTokenOfACreateThatWasNeverSent(t *testing.T) {
 
 // Recreating the IAM user deletes its access key. The key names the user with a literal, not a Ref,
 // so the plan shows no change for the key, but the deploy must still recreate it.
-func TestRecreatingAUserRecreatesAccessKeyThatPlanShowsAsUnchanged(t *testing.T) {
+func TestRecreatingAnIAMUserRecreatesItsAccessKey(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"It": {"Type": "AWS::IAM::User", "Properties": {"UserName": "someone"}}`,
@@ -296,7 +296,7 @@ func TestRecreatingAUserRecreatesAccessKeyThatPlanShowsAsUnchanged(t *testing.T)
 
 // State says that the stream never became ready, and the stream has since been deleted together
 // with its consumer. The template is unchanged, but the deploy must recreate both.
-func TestDeployRecreatesStreamAndConsumerIfStreamWasDeletedBeforeItWasReady(t *testing.T) {
+func TestRecreatingAMissingKinesisStreamRecreatesItsConsumer(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"It": {"Type": "AWS::Kinesis::Stream", "Properties": {"ShardCount": 1}}`,
@@ -319,7 +319,7 @@ const (
 // To undo the recreation of a Glue database, the rollback deletes the new database, which deletes
 // its table too. If the rollback does not recreate the table, state must record that the table is
 // gone, so that the next deploy creates it.
-func TestDeployRecreatesGlueTableThatRollbackDeletedWithItsDatabase(t *testing.T) {
+func TestDeployRecreatesGlueTableLostInARollback(t *testing.T) {
 	t.Parallel()
 	for name, rollBack := range map[string]func(*enginetest.Stack){
 		"it is cancelled": func(s *enginetest.Stack) {

@@ -159,7 +159,9 @@ func TestDeletionPolicyKeepsAReplacedDataStore(t *testing.T) {
 	}
 }
 
-func TestRedeployingTheOldAppRestoresOriginalUserPoolInsteadOfUpdatingTheNewOne(t *testing.T) {
+// A failed deploy replaced the user pool. Deploying the old app switches back to the original pool
+// instead of updating its replacement.
+func TestRevertingTheAppRestoresTheOriginalUserPool(t *testing.T) {
 	s := startStackRejectingTopics(t, enginetest.WithMoto)
 	user := enginetest.UserOf(`{"Ref": "R"}`)
 	s.Declare(userPool, user)
@@ -228,7 +230,9 @@ func TestRollbackKeepsDataStoreCreatedByAnEarlierKilledDeploy(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsQueueThatAnEarlierRunFailedToSaveAndTheQueuesDependencies(t *testing.T) {
+// The earlier run created the queue but failed to save state. The rollback also keeps the new queue
+// Peer, because the first queue now refers to it.
+func TestRollbackKeepsQueueCreatedByAnEarlierRun(t *testing.T) {
 	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Declare(namedQueue)
 	denied := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 403, Code: "AccessDenied"})

@@ -106,7 +106,7 @@ func TestDeleteFirstReplacementResumesAfterCancelDuringCreate(t *testing.T) {
 
 // After a failed delete, someone else may delete the resource and create another with the same
 // name. The next destroy must not delete the new resource.
-func TestRetriedDeleteKeepsAnotherResourceThatNowHasTheName(t *testing.T) {
+func TestRetriedDeleteKeepsSomeoneElsesResource(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control, timed"]
 	s := enginetest.StartReusedName(t, tt.Declared)
@@ -122,7 +122,7 @@ func TestRetriedDeleteKeepsAnotherResourceThatNowHasTheName(t *testing.T) {
 // Recreating an IAM policy, group or user must restore its attachments and memberships, whichever
 // of the two attached resources declares them. If a delete fails halfway, the rollback must restore
 // the parts that it had already removed, such as a rule's targets.
-func TestAttachmentsAreRestoredAfterRecreationOrFailedDelete(t *testing.T) {
+func TestRecreatingAResourcePreservesWhatIsAttachedToIt(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, `{"Resources": {
@@ -163,7 +163,7 @@ func TestAttachmentsAreRestoredAfterRecreationOrFailedDelete(t *testing.T) {
 // The engine infers which type a resource is attached to from the name of the property that refers
 // to it. For example, Roles in an AWS::IAM::Policy means AWS::IAM::Role. Every such property must
 // therefore contain the name of a type of the same service.
-func TestAttachmentPropertiesAreNamedAfterTheirTargetType(t *testing.T) {
+func TestPropertyNamesRevealWhichTypeAResourceAttachesTo(t *testing.T) {
 	t.Parallel()
 	all := awssdk.Resources()
 	for _, part := range all {

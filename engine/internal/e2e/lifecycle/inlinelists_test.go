@@ -73,7 +73,7 @@ func TestRulesAndPoliciesSurviveSwitchBetweenInlineAndStandalone(t *testing.T) {
 
 // An interrupted deploy gave a policy a new logical ID and overwrote its content in AWS. Deploying
 // the old app again restores the old content.
-func TestRedeployingTheOldAppRestoresPolicyOverwrittenByInterruptedDeploy(t *testing.T) {
+func TestRevertingTheAppRestoresAnOverwrittenPolicy(t *testing.T) {
 	t.Parallel()
 	const onBucket = `"Policy": {"Type": "AWS::S3::BucketPolicy", "Properties": {"Bucket": {"Ref": "Bucket"}, "PolicyDocument": {"Statement": [{"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": "*"}]}}}`
 	for put, tt := range map[string]struct {
@@ -111,7 +111,9 @@ func TestRedeployingTheOldAppRestoresPolicyOverwrittenByInterruptedDeploy(t *tes
 	}
 }
 
-func TestNextRunRestoresStandalonePolicyDeletedWithInlinePolicyOfSameName(t *testing.T) {
+// Removing a role's inline policy also deletes the AWS::IAM::Policy of the same name. The first
+// attempt to restore that policy fails, so the next deploy or rollback must restore it.
+func TestNextRunRestoresPolicyDeletedAsASideEffect(t *testing.T) {
 	t.Parallel()
 	const policy = `"Policy": {"Type": "AWS::IAM::Policy", "Properties": {"Roles": [{"Ref": "Role"}], ` + enginetest.NamedPolicy + `}}`
 	listing, bare := fmt.Sprintf(enginetest.Role, `"Policies": [{`+enginetest.NamedPolicy+`}], `), fmt.Sprintf(enginetest.Role, "")

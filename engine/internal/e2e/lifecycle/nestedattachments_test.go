@@ -121,7 +121,7 @@ func TestRecreatingARoleReportsLossOfPolicyFromAnotherStack(t *testing.T) {
 // In these cases a role is recreated while a different stack in the same tree of nested stacks
 // declares its inline policy. The policy must be restored on the stack's own role, but a role that
 // someone else created under the same name must not be touched.
-func TestPolicyOfNestedStackIsRestoredUnlessSomeoneElseRecreatedTheRole(t *testing.T) {
+func TestInlinePolicyIsRestoredOnlyOnTheStacksOwnRole(t *testing.T) {
 	t.Parallel()
 	user := sharedRole + `, ` + nestedStackWithRole("User", "user.json", `{"Ref": "R"}`)
 	createForeignRole := func(s *enginetest.Stack) {

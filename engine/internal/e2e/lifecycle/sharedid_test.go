@@ -124,7 +124,7 @@ func TestIngressRulesWithNoEchoCIDRsAreDeletedSeparately(t *testing.T) {
 }
 
 // The policy gets a new logical ID and keeps only one of its two queues.
-func TestQueuePolicyWithNewLogicalIDIsRemovedFromQueueItNoLongerLists(t *testing.T) {
+func TestRenamedQueuePolicyAppliesOnlyToItsListedQueues(t *testing.T) {
 	t.Parallel()
 	for _, stays := range []string{"One", "Two"} {
 		const both = `{"Ref": "One"}, {"Ref": "Two"}`

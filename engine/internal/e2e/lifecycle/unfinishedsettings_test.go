@@ -26,7 +26,7 @@ func securityGroup(s *enginetest.Stack) ec2types.SecurityGroup {
 
 // A deploy is interrupted while it creates a resource with a wrong setting, and the user then
 // corrects the app. The next deploy must remove the wrong setting, even if state never recorded it.
-func TestNextDeployRemovesSettingDroppedFromTheAppAfterAnInterruptedCreate(t *testing.T) {
+func TestDeployRemovesUnwantedSettingLeftByInterruptedCreate(t *testing.T) {
 	t.Parallel()
 	const (
 		group = `"AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"%s}`
@@ -110,7 +110,7 @@ func TestAdoptedResourceKeepsExistingSettings(t *testing.T) {
 // A killed create set a log retention that the app no longer declares. If removing it is cancelled
 // or denied, the next deploy tries again. If AWS rejects the removal as invalid, the deploy reports
 // that and exits with code 2.
-func TestFailureToRemoveLogRetentionSetByKilledDeployIsRetriedOrReported(t *testing.T) {
+func TestFailureToRemoveLogRetentionIsNotIgnored(t *testing.T) {
 	t.Parallel()
 	const action = "DeleteRetentionPolicy"
 	for name, tt := range map[string]struct {
@@ -151,7 +151,7 @@ func TestFailureToRemoveLogRetentionSetByKilledDeployIsRetriedOrReported(t *test
 // In one deploy, a named log group loses RetentionInDays and gets a new logical ID, either in the
 // same stack or in a nested one. It is still the same log group in AWS, so the deploy must remove
 // its retention.
-func TestDeployRemovesLogRetentionEvenIfTheLogGroupGetsANewLogicalID(t *testing.T) {
+func TestLogRetentionIsRemovedDespiteALogicalIDChange(t *testing.T) {
 	t.Parallel()
 	renamed := strings.NewReplacer(`"R"`, `"Renamed"`, `, "RetentionInDays": 1`, "").Replace(expiringLogs)
 	for _, app := range []string{renamed, enginetest.NestedStack("A", "a.json")} {

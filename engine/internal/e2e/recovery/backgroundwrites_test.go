@@ -76,7 +76,7 @@ func (p writeOrderClient) Do(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-func TestCreateTokensAreClearedConcurrentlyWithFinalStateSave(t *testing.T) {
+func TestIdempotencyTokenCleanupOverlapsTheFinalStateSave(t *testing.T) {
 	t.Parallel()
 	cloud, err := enginetest.StartSandbox(t, sandbox.Options{})
 	if err != nil {
@@ -110,7 +110,7 @@ func TestCreateTokensAreClearedConcurrentlyWithFinalStateSave(t *testing.T) {
 	}
 }
 
-func TestExportIndexWriteDoesNotWaitForCreateTokenWrite(t *testing.T) {
+func TestSavingExportsDoesNotWaitForIdempotencyTokenCleanup(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	opt := enginetest.DeployAll(t, t.TempDir())

@@ -339,7 +339,7 @@ func (m *stageRun) describeResources(stack string) string {
 // saves state, the pending operations stay valid, because it keeps the create-token ledger that
 // they are tied to. If it removes state, they become invalid. Either way, the next deploy must not
 // duplicate a resource, or adopt or delete one without proof that the stack created it.
-func TestResumeDuplicatesNothingAfterCdkdCLIChangesCancelledStack(t *testing.T) {
+func TestRunningCdkdCLIBeforeResumingADeployDuplicatesNothing(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	var all sync.WaitGroup

@@ -140,7 +140,8 @@ func TestDeployRecreatesResourceDeletedByKilledDestroyOfNestedStack(t *testing.T
 	}
 }
 
-func TestUserPoolOfKilledDeployIsReusedWithoutAddingAttributesAgain(t *testing.T) {
+// The next deploy must not add the pool's custom attributes a second time.
+func TestUserPoolCreatedByAKilledDeployIsReused(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, `{"Resources": {"Pool": {"Type": "AWS::Cognito::UserPool", "Properties": {"UsernameAttributes": ["email"],
@@ -163,7 +164,9 @@ func TestDeployOfOldTemplateWaitsForCloudControlUpdateInProgress(t *testing.T) {
 	}
 }
 
-func TestRevertingCancelledUpdateIsPartialSuccessIfListingRequestsIsDenied(t *testing.T) {
+// An update was cancelled and the template reverted. Without ListResourceRequests, the next deploy
+// cannot tell whether Cloud Control is still applying that update.
+func TestDeployOnlyPartlySucceedsIfEarlierUpdateCannotBeChecked(t *testing.T) {
 	t.Parallel()
 	s := startReverted(t)
 	s.AddFault(sandbox.Fault{Action: "ListResourceRequests", Status: 403, Code: "AccessDeniedException"})
@@ -207,7 +210,9 @@ func TestDestroyWaitsForCloudControlCreateThatGotNoResponse(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestDeployResumesCloudControlCreateThatWasRetriedAndThenCancelled(t *testing.T) {
+// The first run is killed, and its Cloud Control create fails. The second run is cancelled while it
+// retries the create.
+func TestDeployResumesACreateThatWasInterruptedTwice(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.Fail(emulated.Failure{Operation: "CREATE", Code: "InvalidRequest", Message: "quota"})

@@ -62,7 +62,8 @@ func TestDestroyAfterCancelledCreateKeepsSomeoneElsesResourceOfSameName(t *testi
 	}
 }
 
-func TestDestroyReadsResourceOfCancelledCreateBeforeDeletingIt(t *testing.T) {
+// The destroy must read the resource first, so it only partly succeeds while reads are denied.
+func TestDestroyDeletesResourceLeftByACancelledCreate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
@@ -93,7 +94,7 @@ func TestCancelBeforeNewResourceIsReadableDoesNotRepeatCreate(t *testing.T) {
 	}
 }
 
-func TestCancelledUpdateIsResentIfItsCloudControlRequestTokenHasExpired(t *testing.T) {
+func TestCancelledUpdateIsResentAfterItsRequestTokenExpires(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
 	s.Want(s.Process().Deploy(), result.Success)
@@ -112,7 +113,7 @@ func TestCancelledUpdateIsResentIfItsCloudControlRequestTokenHasExpired(t *testi
 // When a create is resent with its client token, Cloud Control repeats the original failure. By
 // then someone else's resource has the name, and it must not be deleted as a leftover of the failed
 // create.
-func TestResentCreateThatFailsDoesNotDeleteSomeoneElsesResourceOfSameName(t *testing.T) {
+func TestResumingAFailedCreateKeepsSomeoneElsesResource(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
@@ -172,7 +173,7 @@ func TestRecreatingAResourceDeletedByACancelledRunNeedsNewApproval(t *testing.T)
 	s.Want(s.Process().DeployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.PlanChanged)
 }
 
-func TestDestroyIsPartialWhileAnUnansweredCreateMayStillTakeEffect(t *testing.T) {
+func TestDestroyIsIncompleteWhileACreateMayBeInFlight(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, Drop: true})
@@ -199,7 +200,7 @@ func TestRollbackDeletesResourceWhoseDeployWasCancelledTwice(t *testing.T) {
 // A deploy is cancelled while it replaces a custom resource. The run that resumes it is denied all
 // access from its nth request on, for each n in turn. A later destroy or rollback must still know
 // both the old and the new physical resource.
-func TestResumedDeployThatLosesAccessAtAnyRequestLeaksNoResource(t *testing.T) {
+func TestLosingAWSAccessDuringAResumedDeployLeaksNoResource(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	for _, next := range []string{"destroy", "rollback"} {
@@ -277,7 +278,9 @@ func TestResourceOfKilledDeployIsNotRecreatedAfterTransientNotFound(t *testing.T
 	s.WantOnce("CreateResource")
 }
 
-func TestClusterOfKilledDeployIsReusedDespiteSecretInCreateOnlyProperty(t *testing.T) {
+// MasterUsername is a create-only property. Taking its value from a secret must not make the next
+// deploy replace the cluster.
+func TestKilledDeploysDBClusterIsReusedDespiteSecretUsername(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, `{"Resources": {"Cluster": {"Type": "AWS::RDS::DBCluster", "Properties": {"Engine": "aurora-postgresql",

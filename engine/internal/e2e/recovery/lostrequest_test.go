@@ -36,7 +36,7 @@ func captureBody(s *enginetest.Stack, action string, body *string) func(*http.Re
 
 // A create request without a response may still reach AWS up to two minutes after its run ended.
 // The next deploy waits out that time, and then resends the create with the same token.
-func TestCreateRequestWithoutResponseIsResentOnceItCanNoLongerReachAWS(t *testing.T) {
+func TestDeployWaitsBeforeResendingAnUnansweredCreate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Table"))
 	s.TableReady.Store(true)

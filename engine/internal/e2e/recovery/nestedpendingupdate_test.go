@@ -12,7 +12,7 @@ import (
 // A failed deploy adds a topic, and a killed deploy then updates an SSM parameter to refer to it.
 // The rollback must refuse to delete the topic, even if the topic or the parameter is in a nested
 // stack.
-func TestRollbackWithNestedStacksKeepsTopicThatAKilledDeployStartedToUse(t *testing.T) {
+func TestRollbackKeepsTopicStillInUseWithNestedStacks(t *testing.T) {
 	t.Parallel()
 	const topic = `"Topic": {"Type": "AWS::SNS::Topic"}`
 	const output = `{"Fn::GetAtt": ["Inner", "Outputs.Topic"]}`

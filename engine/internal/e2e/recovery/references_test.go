@@ -16,7 +16,7 @@ import (
 // A rollback gives a table's stream a new ARN, and updates the SSM parameter that refers to it. The
 // parameter's drift baseline must change too, or drift --revert would restore an ARN that no longer
 // exists.
-func TestRollbackUpdatesChangedARNInDriftBaselineOfDependent(t *testing.T) {
+func TestRollbackLeavesNoObsoleteARNInState(t *testing.T) {
 	t.Parallel()
 	const table = `"It": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "StreamSpecification": {"StreamViewType": %q},
 		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
@@ -38,7 +38,7 @@ func TestRollbackUpdatesChangedARNInDriftBaselineOfDependent(t *testing.T) {
 // After a rollback, a custom resource's attribute is us-west-2 instead of us-east-1. A dependent
 // SSM parameter contains us-east-1, but that may be a coincidence, so the rollback reports the
 // parameter instead of rewriting it.
-func TestRollbackDoesNotRewriteValueThatMayMatchAttributeByCoincidence(t *testing.T) {
+func TestRollbackDoesNotMistakeAnEqualValueForAReference(t *testing.T) {
 	t.Parallel()
 	const it = `"It": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler", "N": %d}}`
 	s := enginetest.StartStack(t, "{}")

@@ -32,7 +32,7 @@ func startNetwork(t *testing.T) *enginetest.Stack {
 // A failed deploy and then a killed one each replace a subnet. The rollback restores the original
 // and reports the killed deploy's subnet as left behind. A later deploy with that CIDR adopts the
 // subnet.
-func TestRollbackRestoresOriginalSubnetAndReportsSubnetOfKilledDeploy(t *testing.T) {
+func TestRollbackReportsSubnetLeftByAKilledDeploy(t *testing.T) {
 	t.Parallel()
 	for name, opt := range map[string]engine.DeployOptions{
 		"the original still exists": {NoRollback: true},
@@ -137,7 +137,9 @@ func TestDeployDoesNotReuseKMSKeyThatIsPendingDeletion(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsTrackOfReplacementWhoseCreateResponseWasLost(t *testing.T) {
+// The subnet is a replacement, and looking it up by tag is denied. The rollback must keep track of
+// it, so that a later destroy deletes it.
+func TestSubnetIsNotLeakedIfItsCreateResponseIsLost(t *testing.T) {
 	t.Parallel()
 	s := startNetwork(t)
 	s.Edit("10.7.1.0", "10.7.2.0")
@@ -150,7 +152,8 @@ func TestRollbackKeepsTrackOfReplacementWhoseCreateResponseWasLost(t *testing.T)
 	s.WantSubnets()
 }
 
-func TestVPCOfKilledDeployIsNotSavedWithCIDROfNewerTemplate(t *testing.T) {
+// A killed deploy created the VPC, and the template's CIDR has changed since.
+func TestStateNeverRecordsACIDRThatTheVPCLacks(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.7.0.0/16"}}}}`)
 	s.KillAfter("CreateVpc", s.Process().Deploy)

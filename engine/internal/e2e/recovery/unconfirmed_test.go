@@ -89,7 +89,7 @@ func TestDestroyDeletesResourceThatKilledDeployDidNotSaveInState(t *testing.T) {
 // A topic has the name that the create-token ledger records, but must not be deleted. Without an
 // ownership tag, nothing shows who created it, because SNS reports no creation time. With a
 // different ownership tag, it belongs to someone else.
-func TestDestroyKeepsTopicThatMatchesAnUnfinishedCreateOnlyByName(t *testing.T) {
+func TestDestroyKeepsTopicWithoutProofOfOwnership(t *testing.T) {
 	t.Parallel()
 	for name, tag := range map[string]string{"it has no tag": "", "it has another tag": "another"} {
 		t.Run(name, func(t *testing.T) {
@@ -315,7 +315,7 @@ func TestDestroyKeepsCorruptCreateTokenFile(t *testing.T) {
 	}
 }
 
-func TestErrorForInvalidPendingOperationSuggestsStateOrphan(t *testing.T) {
+func TestErrorExplainsHowToDiscardACorruptPendingOperation(t *testing.T) {
 	t.Parallel()
 	e := &engine.UnresolvedError{Stack: "Shop", Because: "its entry is invalid: operations[0] is a number"}
 	if got := e.Error(); !strings.HasPrefix(got, "an earlier run left a pending operation on an unknown resource: its entry") {

@@ -91,7 +91,7 @@ func TestLockStateAndJournalAreWrittenInSafeOrder(t *testing.T) {
 // If the stack registry says that the stack is deployed under another state prefix, its resources
 // may belong to that deployment. The rollback then skips its deletes, reports them, and keeps the
 // rollback journal.
-func TestRollbackChecksStackRegistryBeforeDeleting(t *testing.T) {
+func TestRollbackKeepsResourcesThatAnotherDeploymentMayOwn(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -8,7 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestRedactionHidesSecretsAndKeepsReferencesAndSettings(t *testing.T) {
+// References to secrets, such as a Ref or an ARN, and harmless settings, such as a password length,
+// stay visible.
+func TestOnlySensitivePropertyValuesAreHidden(t *testing.T) {
 	const S = "sup3r-s3cret-v4lue"
 	tests := []struct {
 		name, typ, property, value string

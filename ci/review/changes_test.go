@@ -93,7 +93,10 @@ func TestChangesMissingFromReviewedPlansAreListed(t *testing.T) {
 	}
 }
 
-func TestReviewedPlanIsValidOnlyWithItsOwnPullRequestAndReviewKey(t *testing.T) {
+// The review also stops counting after a deploy from outside a workflow. The fingerprints that
+// identify the reviewed changes depend on the stack's ReviewKey and must not change between
+// releases.
+func TestReviewedPlanCannotBeReusedOnAnotherPullRequest(t *testing.T) {
 	reviewed, now := queuePlan(t, "'A':1 > 'A':3"), queuePlan(t, "'A':2 > 'A':3")
 	pull := show(t, reviewed, "acme/shop#1")
 	if got := fmt.Sprintf("%x", pull.Plans[0].Fingerprints); got != "98b32b1cf178437cb233" {

@@ -133,7 +133,7 @@ func TestGrantsBroadenAccessAndRevocationsDoNot(t *testing.T) {
 	}
 }
 
-func TestNoEchoPropertiesProduceNoAccessRules(t *testing.T) {
+func TestNoEchoPolicyIsOmittedFromPermissionChanges(t *testing.T) {
 	c := change("AWS::SQS::QueuePolicy", `{"PolicyDocument":{"Statement":[]}}`, `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"s3cret","Action":"a"}]}}`)
 	c.Properties[0].NoEcho = true
 	if got := Of(&plan.Plan{Changes: []*plan.Change{c}}); len(got) > 0 {
@@ -212,7 +212,7 @@ func TestChangingAResourceTypeReportsAllItsPermissionsAsNew(t *testing.T) {
 }
 
 // A principal from a nested stack's output is unknown once that output changes.
-func TestPrincipalFromAChangingNestedOutputIsUnknown(t *testing.T) {
+func TestChangingNestedStackOutputUsedAsPrincipalBroadensAccess(t *testing.T) {
 	const policy = `{"Statement":[{"Effect":"Allow","Action":"a","Principal":%s}]}`
 	reader := &plan.Change{Type: "AWS::SQS::QueuePolicy", Action: plan.Update, Desired: object(parse(`{"PolicyDocument":` + fmt.Sprintf(policy, `"1"`) + `}`)),
 		Properties: []plan.PropertyChange{{Path: "PolicyDocument", Old: parse(fmt.Sprintf(policy, `"1"`)), HasOld: true,
@@ -225,7 +225,9 @@ func TestPrincipalFromAChangingNestedOutputIsUnknown(t *testing.T) {
 	}
 }
 
-func TestRemovedSecuritySettingIsNotAnAccessChangeIfAWSKeepsTheSetting(t *testing.T) {
+// The SDK providers leave these settings unchanged in AWS when the template drops them, so access
+// does not change.
+func TestIgnoredRemovalOfSecuritySettingIsNotReported(t *testing.T) {
 	for _, c := range []*plan.Change{
 		change("AWS::S3::Bucket", `{"PublicAccessBlockConfiguration":{"BlockPublicAcls":true,"BlockPublicPolicy":true,"IgnorePublicAcls":true,"RestrictPublicBuckets":true}}`, `{}`),
 		change("AWS::ApiGatewayV2::Route", `{"AuthorizationType":"JWT"}`, `{}`),

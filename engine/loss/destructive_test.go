@@ -6,7 +6,8 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-func TestAlertsAndApprovalsCountDifferentChangesAsDestructive(t *testing.T) {
+// Each change is classified twice, because alerts and approval prompts use different rules.
+func TestChangesAreClassifiedAsDestructive(t *testing.T) {
 	const table = "AWS::DynamoDB::Table"
 	for name, tt := range map[string]struct {
 		change          plan.Change

@@ -70,7 +70,7 @@ func TestEquivalentPropertyValuesAreEqual(t *testing.T) {
 	}
 }
 
-func TestReduceDropsFieldsThatAreEqualInTheOldAndNewValue(t *testing.T) {
+func TestUnchangedFieldsAreOmittedFromPropertyDiff(t *testing.T) {
 	for _, c := range []struct{ rule, old, new, wantOld, wantNew string }{
 		{"equal members are removed", `{"V":{"A":"1","B":"2"}}`, `{"V":{"A":"1","B":"3"}}`, `{"V":{"B":"2"}}`, `{"V":{"B":"3"}}`},
 		{"function calls stay", `{"A":"x","B":"1","C":1}`, `{"A":{"Ref":"Q"},"B":"2","C":1}`, `{"A":"x","B":"1"}`, `{"A":{"Ref":"Q"},"B":"2"}`},

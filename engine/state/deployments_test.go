@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-func TestDeploymentsKeepLatestAndLastSuccessfulCommits(t *testing.T) {
+// Both the last commit that was attempted and the last commit that succeeded are kept.
+func TestTrimmingDeployHistoryKeepsLastDeployedCommits(t *testing.T) {
 	d := Deployments{}.With(Deployment{Origin: Origin{Commit: "good"}, Outcome: DeploymentSucceeded})
 	key := d.ReviewKey
 	d = d.With(Deployment{Origin: Origin{Commit: "bad"}, Outcome: DeploymentFailed})

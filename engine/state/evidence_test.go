@@ -162,7 +162,8 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	}
 }
 
-func TestEventsOfTheParentProveThatANestedStackRetainedAResource(t *testing.T) {
+// The events count as proof of ownership only if the nested stack has no retained.json.
+func TestRetainedNestedResourceIsRecognizedFromParentStackEvents(t *testing.T) {
 	c, k := shop(t)
 	child := k.store.Stack("Shop~Child", "eu-west-1")
 	c.PutObject(bucket, shopKey+eventsFolder+"a.jsonl", []byte(

@@ -276,7 +276,7 @@ func FuzzJournal(f *testing.F) {
 	})
 }
 
-func TestOldRetainedFlagIsInferredFromUpdateReplacePolicyIfJournalLacksIt(t *testing.T) {
+func TestJournalUsesUpdateReplacePolicyAsDefaultForRetention(t *testing.T) {
 	body := []byte(`{"journalVersion":1,"stackName":"S","region":"r","segments":[{"operations":[{"logicalId":"A","changeType":"UPDATE","resourceType":"T","physicalId":"new",
 		"previousState":{"physicalId":"old","resourceType":"T","properties":{},"updateReplacePolicy":"Retain"}}]}]}`)
 	// The first pass infers OldRetained from UpdateReplacePolicy. The second reads the explicit

@@ -243,7 +243,8 @@ func TestLockingIsNotRetriedIfAccessIsDenied(t *testing.T) {
 	})
 }
 
-func TestLockIsTakenOverOnlyIfExpiredAndSafelyDeletable(t *testing.T) {
+// The takeover also requires a conditional delete of the lock to succeed.
+func TestOnlyAnExpiredLockCanBeTakenOver(t *testing.T) {
 	expired := func(c *cloud) { c.putLock("dead", at(0)) }
 	for _, tt := range []struct {
 		name  string
@@ -931,7 +932,7 @@ func TestRunCancelledWhileLockingLearnsWhetherItHoldsTheLock(t *testing.T) {
 	}
 }
 
-func TestConcurrentLockRenewalDoesNotOverwriteTheOperationShownInTheLock(t *testing.T) {
+func TestLockDescriptionCanBeUpdatedDuringRenewal(t *testing.T) {
 	for name, renewal := range map[string]func(http.ResponseWriter, *http.Request, http.Handler){
 		"in progress": beforeRequest(func() { time.Sleep(2 * time.Second) }),
 		"response lost": func(w http.ResponseWriter, r *http.Request, next http.Handler) {

@@ -338,7 +338,7 @@ func TestPropertiesAreOmittedFromPendingOperationsFileIfTooLarge(t *testing.T) {
 	}
 }
 
-func TestPendingOperationsDoNotProveOwnershipAfterStateIsDeleted(t *testing.T) {
+func TestDeletingStateInvalidatesPendingOperations(t *testing.T) {
 	record := func(modified int64) *Record { r := recordOf(); r.LastModified = modified; return r }
 	for _, tt := range []struct {
 		name   string

@@ -135,7 +135,7 @@ func TestUnsupportedStateSchemaVersionIsRejected(t *testing.T) {
 	}
 }
 
-func TestExportNamesSelectTheExportedOutputs(t *testing.T) {
+func TestStateFileDeterminesWhichOutputsAreExported(t *testing.T) {
 	for _, tt := range []struct {
 		name, members string
 		want          []string
@@ -157,7 +157,8 @@ func TestExportNamesSelectTheExportedOutputs(t *testing.T) {
 	}
 }
 
-func TestUpdateDropsTheOldDriftBaselineAndNoEchoMetadata(t *testing.T) {
+// The drift baseline and the NoEcho metadata describe the old properties, so they are dropped.
+func TestUpdatingAResourceDropsStaleMetadataFromState(t *testing.T) {
 	r, err := ParseRecord("k", testdata(t, "records/v11.json"))
 	if err != nil {
 		t.Fatal(err)

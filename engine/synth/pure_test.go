@@ -35,7 +35,9 @@ func TestJavaScriptAppCommandRunsWithNode(t *testing.T) {
 	}
 }
 
-func TestWorkflowTokensAndExcludedVariablesAreRemovedFromAppEnvironment(t *testing.T) {
+// In a workflow, GitHub's tokens and the action's inputs are removed by default. Options keep or
+// remove other variables.
+func TestSensitiveEnvironmentVariablesAreHiddenFromTheCDKApp(t *testing.T) {
 	step := []string{
 		"GITHUB_ACTIONS=true", "PATH=/bin", "INPUT_APP=a", "INPUT_ROLE-ARN=r", "STATE_x=1", "ACTIONS_RUNTIME_TOKEN=t", "GITHUB_TOKEN=t",
 		"GITHUB_OUTPUT=f", "GITHUB_ENV=f", "GITHUB_PATH=f", "GITHUB_STATE=f", "GITHUB_STEP_SUMMARY=f",

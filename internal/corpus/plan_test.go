@@ -31,9 +31,9 @@ const bucket = "corpus-state"
 
 // Every corpus assembly can be planned against an empty account, except those that lists_test.go
 // lists as expected failures. Any error or warning that is not listed as expected fails the test.
-func TestCorpusAssembliesPlanAsFirstDeploy(t *testing.T) { planEach(t, entries(t)) }
+func TestCorpusAppsCanBePlannedInAnEmptyAccount(t *testing.T) { planEach(t, entries(t)) }
 
-func TestExampleAppsPlanAsFirstDeploy(t *testing.T) { planEach(t, bundledApps(t)) }
+func TestExampleAppsCanBePlannedInAnEmptyAccount(t *testing.T) { planEach(t, bundledApps(t)) }
 
 func planEach(t *testing.T, apps []entry) {
 	accounts := accounts{t: t, running: map[string]*sandbox.Sandbox{}}
@@ -49,7 +49,7 @@ func planEach(t *testing.T, apps []entry) {
 	tally.print(t)
 }
 
-func TestExceptionListsNameOnlyExistingAssemblies(t *testing.T) {
+func TestExpectedFailureListsNameOnlyExistingApps(t *testing.T) {
 	if !outside.WholeCorpus() {
 		t.Skip("runs with CDKD_CORPUS_ALL=true")
 	}

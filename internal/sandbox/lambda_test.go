@@ -206,7 +206,7 @@ func TestInvokeRunsFunctionCreatedByCloudControl(t *testing.T) {
 }
 
 // Without kumo or moto, the sandbox assumes that every Lambda function exists.
-func TestAnyFunctionNameCanBeInvokedWithoutKumoOrMoto(t *testing.T) {
+func TestAnyFunctionCanBeInvokedWhenNoEmulatorRuns(t *testing.T) {
 	s := start(t, sandbox.Options{Region: "eu-west-1", Upstream: sandbox.None})
 	event, err := json.Marshal(request(t, s))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-func TestWorkflowsUseSlimActionUnlessTheyMayBuildImages(t *testing.T) {
+func TestWorkflowsUseSmallerActionUnlessTheyMayBuildDockerImages(t *testing.T) {
 	unsynthesized, withImage := stagesApp(t), stagesApp(t)
 	check(t, os.RemoveAll(filepath.Join(unsynthesized.Dir, "cdk.out")))
 	for name, text := range map[string]string{

@@ -57,7 +57,7 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 	}
 }
 
-func TestTypesThatKeepBackupsAreDataStores(t *testing.T) {
+func TestResourceTypesWithBackupsAreMarkedAsHoldingData(t *testing.T) {
 	for typ, entry := range catalog.All() {
 		if (entry.FinalSnapshot || entry.Replicas != "" || entry.Retention.Property != "") && entry.Data == 0 && strings.HasPrefix(typ, "AWS::") {
 			t.Errorf("%s keeps backups, so its catalog entry must set Data", typ)

@@ -35,7 +35,8 @@ func WithoutAttached(rows map[string]*state.Resource, row *state.Resource, found
 	return out
 }
 
-// WithoutAttachedByAny is like [WithoutAttached], but searches several stacks for attachments.
+// WithoutAttachedByAny returns found, an IAM principal's properties in AWS, without the managed
+// policies and groups that resources in any of the stacks attach to it. See [WithoutAttached].
 func WithoutAttachedByAny(stacks []state.Surveyed, row *state.Resource, found *value.Object) *value.Object {
 	for _, s := range stacks {
 		if s.Record != nil {

@@ -48,7 +48,8 @@ func TestUpdateDoesNotHideExistingDrift(t *testing.T) {
 	}
 }
 
-func TestRemovedPropertyThatAWSKeepsCausesNoDriftNoticeAfterUpdate(t *testing.T) {
+// Point-in-time recovery stays enabled in AWS after an update removes it from the template.
+func TestRemovingAPropertyDoesNotCauseAFalseDriftWarning(t *testing.T) {
 	const recovery = `{"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`
 	previous, row := staterow.New("AWS::DynamoDB::Table", "t", object(t, recovery)), staterow.New("AWS::DynamoDB::Table", "t", object(t, `{}`))
 	previous.Observed, row.ProvisionedBy = object(t, recovery), state.BySDK

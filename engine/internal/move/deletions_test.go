@@ -6,7 +6,9 @@ import (
 	"testing"
 )
 
-func TestDeletionsInMappingFileAreMatchedByAccountRegionAndStackPattern(t *testing.T) {
+// An entry of the mapping file's "delete" list must match the account, region, stack name pattern
+// and logical ID.
+func TestDeleteListAppliesOnlyToMatchingResources(t *testing.T) {
 	for _, c := range []struct{ environment, location, want string }{
 		{`"delete": ["A.X"]`, "A.X", "true"},
 		{`"delete": ["A.X"]`, "A.X2", "false"},

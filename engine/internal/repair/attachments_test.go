@@ -17,7 +17,7 @@ func rowOf(t *testing.T, typ, physicalID, properties string) *state.Resource {
 	return staterow.New(typ, physicalID, o)
 }
 
-func TestAttachmentDropsTargetsThatNoLongerExist(t *testing.T) {
+func TestDeletedPrincipalIsRemovedFromPropertiesThatListIt(t *testing.T) {
 	for name, tt := range map[string]struct {
 		properties string
 		outlives   bool
@@ -41,7 +41,7 @@ func TestAttachmentDropsTargetsThatNoLongerExist(t *testing.T) {
 	}
 }
 
-func TestOverlappingPoliciesAreNarrowedToTheirCommonRoles(t *testing.T) {
+func TestRolesSharedByTwoPoliciesAreFound(t *testing.T) {
 	a := rowOf(t, "AWS::IAM::Policy", "p", `{"PolicyName":"p","Roles":["a","b"],"Users":["u"]}`)
 	b := rowOf(t, "AWS::IAM::Policy", "p", `{"PolicyName":"p","Roles":["b","c"]}`)
 	previous, kept := onCommonTargets(a, b)

@@ -243,7 +243,8 @@ func TestMovingResourceBackFromRemovedStackRequiresEntryInMappingFile(t *testing
 	})
 }
 
-func TestRollbackOfFirstDeployKeepsResourceThatWasLaterMovedIntoTheStack(t *testing.T) {
+// The stream is moved into stack App between App's failed first deploy and its rollback.
+func TestRollbackKeepsResourceMovedInFromAnotherStack(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		w.synthesize(layout{"Stream": "Data.Stream", "Queue": "App.Queue", brokenID: "App.Broken"}, "a0")
 		w.runWithMoves(step{command: "deploy", noRollback: true}, nil)

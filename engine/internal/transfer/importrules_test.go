@@ -99,7 +99,7 @@ func TestExportSplitsMoreThan200ResourcesIntoBatches(t *testing.T) {
 	enginetest.DeployMigration(t, resources(entries...)).MustExport()
 }
 
-func TestExportKeepsStateIfChangeSetFailedDespiteCompleteStatus(t *testing.T) {
+func TestExportDetectsFailedChangeSetDespiteSuccessfulStackStatus(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, resources(topic))
 	f.FailOnce("ExecuteChangeSet", 2)
@@ -163,7 +163,7 @@ func TestExportDryRunReportsAllObstacles(t *testing.T) {
 	must(f.Export(func(o *engine.ExportOptions) { o.ChildNames = map[string]string{long: "Short"} }))(t)
 }
 
-func TestImportCancelsFailedExportOfSeveralStacks(t *testing.T) {
+func TestPartlyExportedStacksCanBeImportedBack(t *testing.T) {
 	t.Parallel()
 	f := deployThree(t)
 	f.FailOnce("ExecuteChangeSet", 5) // fail while the second stack is being exported

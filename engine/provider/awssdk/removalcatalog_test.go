@@ -115,7 +115,7 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 	}
 }
 
-func TestRemovedProtectiveSettingsStayUnchangedInAWS(t *testing.T) {
+func TestSafetySettingsRemovedFromTemplateStayUnchangedInAWS(t *testing.T) {
 	cases := map[string]exchange{}
 	for _, c := range [][3]string{
 		{"RDS::DBInstance", "BackupRetentionPeriod", "35"},
@@ -212,7 +212,9 @@ func TestResetValueOfARemovedPropertyDependsOnRelatedProperties(t *testing.T) {
 	})
 }
 
-func TestRemovingNestedDeletionProtectionPropertyTakesEffectOnlyInRollback(t *testing.T) {
+// If the template drops a deletion protection setting that is nested in another property, an update
+// leaves it enabled, but a rollback disables it.
+func TestOnlyRollbackDisablesDeletionProtectionImplicitly(t *testing.T) {
 	const (
 		protectedTable    = `{"Replicas": [{"Region": "r", "DeletionProtectionEnabled": true, "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": true}}]}`
 		plainTable        = `{"Replicas": [{"Region": "r"}]}`

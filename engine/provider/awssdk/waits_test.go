@@ -13,7 +13,7 @@ import (
 
 // The user's wait mode decides whether a deploy waits for these types, and for no others. Each type
 // must provide an AWS CLI command that the user can run if the wait was skipped.
-func TestOnlyListedTypesDependOnWaitMode(t *testing.T) {
+func TestWaitingIsOptionalOnlyForSpecificResourceTypes(t *testing.T) {
 	got := map[string]provider.WaitMode{}
 	for _, res := range Resources() {
 		if res.Wait == nil || res.Wait.From == provider.WaitNone {

@@ -8,7 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestNestedWriteOnlyPropertyAffectsPatchOnlyIfSet(t *testing.T) {
+// Properties that are also create-only are not resent.
+func TestPatchResendsDeclaredNestedWriteOnlyProperties(t *testing.T) {
 	typ := &schema.Type{WriteOnly: []string{"A/Once", "A/Secret", "B/Secret", "C"}, CreateOnly: []string{"A/Once", "C/Once"}}
 	for _, tt := range []struct{ old, want, patch string }{
 		{`{"A":{"Once":1},"N":1}`, `{"A":{"Once":1},"N":2}`, `[{"op":"replace","path":"/N","value":2}]`},
@@ -26,7 +27,7 @@ func TestNestedWriteOnlyPropertyAffectsPatchOnlyIfSet(t *testing.T) {
 }
 
 // Tags that are neither a map nor a list of pairs get no ownership tag.
-func TestOwnershipTagIsNotAddedIfTagsAreNeitherAMapNorKeyValuePairs(t *testing.T) {
+func TestResourceWithNonstandardTagFormatIsNotTagged(t *testing.T) {
 	typ, _ := schema.Lookup("AWS::CloudFront::AnycastIpList")
 	if got := desired(&provider.Request{OwnerTag: "ours", Properties: value.NewObject()}, typ); got.Len() > 0 {
 		t.Errorf("sent %s; want no properties", value.JSON(got))

@@ -20,7 +20,8 @@ func send(l *Layer, request string, respond func() string) string {
 
 func empty() string { return "{}" }
 
-func TestRequestIsRejectedIfInvalidOrOverQuotaOrResourceIsNotReady(t *testing.T) {
+// The cases cover a resource that is not ready, an exceeded quota and a missing parameter.
+func TestSandboxRejectsRequestsThatAWSWouldReject(t *testing.T) {
 	type exchange struct{ request, response, want string }
 	for name, exchanges := range map[string][]exchange{
 		"a new role is rejected once, and a role with a longer name is not": {

@@ -124,7 +124,8 @@ func TestSecretReadFromAnotherStackIsMaskedInState(t *testing.T) {
 	}
 }
 
-func TestStackWhoseResourcesAllMovedAwayDoesNotDelayDeletesInOtherStacks(t *testing.T) {
+// The only resource of stack Api, which uses a queue of stack Data, is moved to stack Web.
+func TestEmptiedStackDoesNotBlockDeletingAQueueItOnceUsed(t *testing.T) {
 	reader := enginetest.UserOf(readURL) + outputOf(readURL)
 	r := newRefactoring(t, revision{"Data": sharedQueue("Q", "old"), "Api": reader})
 	r.deploy(revision{"Data": sharedQueue("Q", "old"), "Web": reader}, mapping{"Api.User": "Web.User"}, 0)

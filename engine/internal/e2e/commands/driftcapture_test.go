@@ -58,7 +58,7 @@ func TestDriftBaselinesAreReadDuringDeploy(t *testing.T) {
 
 // If reading a resource's drift baseline is slow, the deploy waits only briefly, then saves state
 // and unlocks without it. CaptureBaselines saves the baseline afterwards.
-func TestSlowDriftBaselineIsSavedAfterTheDeploy(t *testing.T) {
+func TestSlowReadForDriftDetectionDoesNotBlockDeploy(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -156,7 +156,7 @@ func TestDeployRecreatesQueueDeletedByDestroyThatCouldNotSaveState(t *testing.T)
 
 // AWS accepts a table's delete but denies the calls that poll for its completion. The destroy
 // reports the table as not deleted, and the next run checks whether it still exists.
-func TestNextRunChecksWhetherTableExistsIfPollingItsDeleteWasDenied(t *testing.T) {
+func TestNextRunRecoversAfterDestroyCannotConfirmTableDeletion(t *testing.T) {
 	t.Parallel()
 	for _, next := range []string{"deploy", "destroy", "orphan"} {
 		t.Run(next, func(t *testing.T) {

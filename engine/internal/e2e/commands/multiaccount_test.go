@@ -361,7 +361,9 @@ func TestDriftContinuesPastFailedAccount(t *testing.T) {
 	}
 }
 
-func TestPlanDigestAndSuggestedCommandAreSpecificToTheAccount(t *testing.T) {
+// The stacks' plans have different digests, and the command that a failed destroy suggests names
+// the role of the right account.
+func TestIdenticalStacksInTwoAccountsAreNotConfused(t *testing.T) {
 	t.Parallel()
 	_, o := newOrganization(t)
 	config := o.config(t)

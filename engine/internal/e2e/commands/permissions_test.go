@@ -110,7 +110,7 @@ func TestFirstDeployPolicyAllowsDescribeStacks(t *testing.T) {
 
 // The IAM policies generated for the export and import commands allow every request that those
 // commands send, but no action that changes a resource.
-func TestMigrationPoliciesAllowEveryRequest(t *testing.T) {
+func TestGeneratedIAMPoliciesAreSufficientForCloudFormationMigration(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
 	for purpose, work := range map[permission.Purpose]func() error{

@@ -13,7 +13,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestRemovedRuleIsDriftWithoutBaseline(t *testing.T) {
+// The deploy saves no drift baseline here, so the security group is compared with its declared
+// properties.
+func TestManuallyRevokedIngressRuleIsReportedAsDrift(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto}, `{"Resources": {"Group": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "d",
 		"SecurityGroupIngress": [{"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "10.0.0.0/8"}]}}}}`)

@@ -36,7 +36,9 @@ func TestReplacementIsRefusedIfNewResourceWouldHaveTheSameIdentifier(t *testing.
 	deployEdited(s, result.Success)
 }
 
-func TestReplacementIsAllowedIfItsNameRefersToAReplacedResource(t *testing.T) {
+// The pipe's Name is the same Ref in both templates. It resolves to a new value because the work
+// group is renamed, so the new pipe does not collide with the old pipe.
+func TestReplacementSucceedsWhenNameChangesThroughARef(t *testing.T) {
 	s := startDeployed(t, `"G": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "first"}}`,
 		`"R": {"Type": "AWS::Pipes::Pipe", "Properties": {"Name": {"Ref": "G"}, "RoleArn": "r", "Source": "old", "Target": "t"}}`)
 	s.Edit("first", "second")
@@ -44,7 +46,9 @@ func TestReplacementIsAllowedIfItsNameRefersToAReplacedResource(t *testing.T) {
 	deployEdited(s, result.Success)
 }
 
-func TestErrorAdvisesDiscardingPendingUpdateIfOldValuesCannotBeRestored(t *testing.T) {
+// AWS rejects both an update and the attempt to restore the old value. The error suggests `state
+// orphan --pending`, which unblocks the next deploy.
+func TestErrorExplainsHowToAbandonAStuckUpdate(t *testing.T) {
 	s := startDeployed(t, `"R": {"Type": "AWS::RAM::ResourceShare", "Properties": {"Name": "s", "Principals": ["first"]}}`)
 	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "UPDATE", Code: "InvalidRequest", Message: "refused", Times: 99})
 	s.Edit("first", "second")

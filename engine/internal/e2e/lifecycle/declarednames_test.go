@@ -182,7 +182,9 @@ func TestDeploySucceedsAfterARunIsKilledWhileCreatingANamedResource(t *testing.T
 	}
 }
 
-func TestResourceIsNotCreatedIfItsNameResolvesDuringDeployToANameInUse(t *testing.T) {
+// The queue's name is taken from a new topic's ARN and resolves to "sns", which another stack
+// already uses.
+func TestNameComputedDuringDeployIsCheckedForConflicts(t *testing.T) {
 	t.Parallel()
 	preview, production := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
 	production.deploy(0, enginetest.Stacks{"Prod": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "sns"}}`})
@@ -212,7 +214,8 @@ func TestAlreadyExistsErrorFailsTheDeployUnlessTheStackRetainedTheResource(t *te
 	}
 }
 
-func TestAdoptingExistingBucketWarnsInBehaviorVersion3(t *testing.T) {
+// Behavior version 3 gives the warning, and version 2 does not.
+func TestDeployWarnsWhenItTakesOverAnExistingBucket(t *testing.T) {
 	t.Parallel()
 	preview, production := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
 	production.deploy(0, enginetest.Stacks{"Prod": declareUpsert("Bucket")})
@@ -250,7 +253,7 @@ func TestNameCheckWaitsForRecentlyDeletedBucket(t *testing.T) {
 	}
 }
 
-func TestNamedResourceMovesToAnotherStackOnlyIfItsOldStackIsDeployedToo(t *testing.T) {
+func TestMovingANamedResourceRequiresDeployingBothStacks(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
 	u.deploy(0, enginetest.Stacks{"Prod": declareUpsert("Topic")})

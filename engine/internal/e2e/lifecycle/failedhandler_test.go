@@ -177,7 +177,7 @@ func TestRollbackKeepsHandlerFunctionIfNewCustomResourceCannotBeDeleted(t *testi
 // If the handler's response cannot be read from S3, the handler may still have succeeded. The
 // rollback keeps the custom resource's dependencies, and the next run reads the response instead of
 // invoking the handler again.
-func TestNextDeployReadsCustomResourceResponseThatWasUnreadableBefore(t *testing.T) {
+func TestNextDeployRetriesReadingCustomResourceResponse(t *testing.T) {
 	t.Parallel()
 	for _, request := range []string{"Create", "Update"} {
 		t.Run(request, func(t *testing.T) {
@@ -219,7 +219,8 @@ func TestFailedCustomResourceIsDeletedBeforeItsHandlerFunction(t *testing.T) {
 	}
 }
 
-func TestCustomResourceRequestRejectedInNestedStackRollbackIsNotAwaited(t *testing.T) {
+// Lambda rejects the call to a custom resource's handler during the rollback of a nested stack.
+func TestNoResponseIsAwaitedAfterLambdaRejectsAnInvocation(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	enginetest.CreateFunction(t, s.Sandbox, "handler")

@@ -145,7 +145,7 @@ func TestRollbackRestoresDefaultEgressRuleOfSecurityGroup(t *testing.T) {
 
 // The first request takes effect but its response is lost, and AWS rejects the retry. That
 // rejection does not prove that nothing changed, so the first request must still be undone.
-func TestChangeWithLostResponseIsUndoneEvenIfItsRetryIsRejected(t *testing.T) {
+func TestChangeIsUndoneEvenIfItsResponseWasLost(t *testing.T) {
 	t.Parallel()
 	lose := func(s *enginetest.Stack, action string) {
 		s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Status: 500, Code: "InternalFailure"})
@@ -235,7 +235,7 @@ func TestRenamingDNSRecordToNameInUseFailsWithoutDeletingTheRecord(t *testing.T)
 
 // Two stacks remove their policies from a queue concurrently. Neither may skip the removal just
 // because the other's state still lists a policy.
-func TestPolicyDroppedByTwoStacksIsRemoved(t *testing.T) {
+func TestTwoStacksCanRemoveAQueuePolicyConcurrently(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.QueueA, enginetest.QueueB)

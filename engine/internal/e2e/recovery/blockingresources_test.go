@@ -114,7 +114,7 @@ func TestSubnetInANestedStackIsDeletedBeforeItsReplacedVPC(t *testing.T) {
 
 // A deploy is killed after it creates a role with a Path, and the app then drops the Path. The next
 // deploy finds the role and must replace it, because a role's path cannot be updated.
-func TestRoleCreatedByKilledDeployIsReplacedIfThePathPropertyIsRemoved(t *testing.T) {
+func TestRemovingRolePathAfterKilledDeployReplacesTheRole(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.RoleTemplate)
 	s.Edit(`"RoleName": "r", `, "")

@@ -87,7 +87,9 @@ func TestRollbackKeepsDependenciesOfResourceThatItOrphans(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsTopicFromEarlierFailedDeployIfAnOrphanedResourceUsesIt(t *testing.T) {
+// One failed deploy creates the topic, and a second makes an SSM parameter refer to it. The
+// rollback is told to orphan the parameter, which leaves it unchanged in AWS.
+func TestRollbackKeepsTopicThatASkippedResourceUses(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.UserOf(`"v"`))

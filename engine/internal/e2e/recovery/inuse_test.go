@@ -49,7 +49,9 @@ func TestRollbackKeepsNewResourceUntilItsDependentIsRolledBack(t *testing.T) {
 	}
 }
 
-func TestIncompleteRollbackKeepsOnlyNestedStackResourcesThatParentStillUses(t *testing.T) {
+// The parent's SSM parameter cannot be restored, so it still refers to the nested stack's new
+// topic. The new log group, which nothing uses, is deleted.
+func TestRollbackKeepsNestedTopicWhileParentStackUsesIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	inner := func(topic, more string) {
@@ -142,7 +144,7 @@ func TestDestroyPromptCountsReplacedResourcesThatAwaitDeletion(t *testing.T) {
 // A failed deploy renames an IAM policy. The first rollback cannot restore an SSM parameter that
 // depends on the policy, so it keeps the new policy. The second rollback restores the parameter and
 // deletes the new policy.
-func TestSecondRollbackDeletesRenamedPolicyThatFirstHadToKeep(t *testing.T) {
+func TestRetriedRollbackFinishesUndoingAPolicyRename(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	app := func(version string) []string {

@@ -38,7 +38,7 @@ func deployWithResponses(s *enginetest.Stack, opt engine.DeployOptions, cancel b
 // A custom resource's Update can have the same properties as state, for example when only a NoEcho
 // value changed. If the run is cancelled, the next deploy must still read the handler's response,
 // which here has a new physical ID.
-func TestCancelledCustomResourceUpdateResumesEvenIfPropertiesMatchState(t *testing.T) {
+func TestNextDeployFinishesCancelledCustomResourceUpdate(t *testing.T) {
 	t.Parallel()
 	failed := strings.Replace(enginetest.Succeeded, "SUCCESS", "FAILED", 1)
 	for name, tt := range map[string]struct {
@@ -134,7 +134,9 @@ func TestDestroyKeepsTableThatSomeoneElseRecreatedAfterCancelledDeploy(t *testin
 	}
 }
 
-func TestDestroyDeletesOtherResourcesIfPollingAPendingCreateIsDenied(t *testing.T) {
+// A cancelled deploy leaves a Cloud Control create in progress, and the destroy is denied
+// permission to poll it.
+func TestDestroyContinuesPastResourceWithUnreadableStatus(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.OldTopic, `"Group": {"Type": "AWS::Athena::WorkGroup", "DependsOn": "It", "Properties": {"Name": "group"}}`)

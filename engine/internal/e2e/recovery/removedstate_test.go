@@ -74,7 +74,8 @@ func TestResourceLeftByFailedCreateIsReportedButKeptIfStateWasRemoved(t *testing
 	}
 }
 
-func TestRemovingStateDoesNotInvalidatePendingOperationsOfLaterRuns(t *testing.T) {
+// Removing a stack's state invalidates only the operations that were pending at that time.
+func TestCreateStartedAfterStateRemovalCanBeResumed(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
@@ -188,7 +189,8 @@ func TestCustomResourceStaysPendingAfterResponseWithInvalidStatus(t *testing.T) 
 	s.WantSettled()
 }
 
-func TestStateOrphanAndImportClearPendingCreate(t *testing.T) {
+// Both `state orphan --pending` and `import` clear the pending operation.
+func TestInterruptedCreateCanBeResolvedManually(t *testing.T) {
 	t.Parallel()
 	t.Run("orphan without state", func(t *testing.T) {
 		s := enginetest.StartStack(t, enginetest.Only("Group"))

@@ -100,7 +100,8 @@ func TestRollbackKeepsNewResourceIfLaterFailedDeploySetItToRetain(t *testing.T) 
 	}
 }
 
-func TestDestroyAndOrphanReportReplacedResourceThatWasNotDeleted(t *testing.T) {
+// The old topic is reported by a destroy that cannot delete it, and again by `state orphan`.
+func TestResourceLeftOverFromAReplacementIsReported(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
 	s.Want(s.Process().Deploy(), result.Failed)
@@ -114,7 +115,7 @@ func TestDestroyAndOrphanReportReplacedResourceThatWasNotDeleted(t *testing.T) {
 	}
 }
 
-func TestOperationStaysPendingIfResumingDeployIsCancelled(t *testing.T) {
+func TestUnfinishedCreateIsRememberedAcrossRepeatedCancellations(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CancelAfter("GetResourceRequestStatus")
@@ -176,7 +177,9 @@ func TestResourceDeletedByParentStackRollbackIsNotReportedAsLeftBehind(t *testin
 	}
 }
 
-func TestRollbackOptionDropFailedAcceptsPathToResourceInNestedStack(t *testing.T) {
+// The DropFailed option accepts a path through nested stacks. A path that matches no failed
+// operation is an error.
+func TestRollbackCanBeToldToForgetAFailedNestedResource(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, `"Bad": {"Type": "AWS::SQS::Queue"}`)
 	s.FailDeploy()

@@ -94,8 +94,8 @@ func report(ctx context.Context, out io.Writer, o options) error {
 }
 
 // byAction returns the number of requests of each kind in log, such as "5 DescribeTable (3)". The
-// number in parentheses says how many of them are not in kept, the subset of log that counts
-// against a budget.
+// number in parentheses says how many of them are exempt from the request budgets. The kept
+// argument lists the requests that are not exempt.
 func byAction(log, kept []sandbox.Request) (all []string) {
 	sent, needed := map[string]int{}, map[string]int{}
 	for _, what := range purposes(log) {

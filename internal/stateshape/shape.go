@@ -26,7 +26,7 @@ func opt(s shape) member { return member{s, true} }
 func must(s shape) member { return member{s, false} }
 
 // members returns a validator for a JSON object with the given keys. Another key is an error unless
-// the previous version of the S3 object also had it.
+// the file being checked already had it before this write.
 func members(all map[string]member) shape {
 	return func(c *checker, at string, v any) {
 		o, ok := v.(*value.Object)

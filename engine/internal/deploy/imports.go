@@ -65,7 +65,8 @@ type importWatch struct {
 	err    error
 }
 
-// watchImports saves the new imports and verifies them in the background.
+// watchImports saves the stack's new Fn::ImportValue references to state, and checks in the
+// background that their exports still exist.
 func watchImports(ctx context.Context, cp *checkpoint.Stack, ev *planner.Evaluator, before *state.Record) *importWatch {
 	w := &importWatch{checkpoint: cp, evaluator: ev, cancel: func() {}}
 	for _, i := range ev.Imports() {

@@ -9,7 +9,7 @@ import (
 
 // Creating a resource such as a bucket policy overwrites a setting of another resource. The catalog
 // must say which setting, unless the type is listed here as harmless.
-func TestPolicyLikeResourceTypesDeclareWhatTheyOverwrite(t *testing.T) {
+func TestCatalogMarksTypesWhoseCreateOverwritesAnotherResource(t *testing.T) {
 	harmless := map[string]string{
 		"AWS::ElasticLoadBalancingV2::Listener":            "AWS rejects other settings on the same port",
 		"AWS::ElasticLoadBalancingV2::ListenerCertificate": "it only adds to a list",

@@ -17,7 +17,10 @@ import (
 // them again. It does not change state, because [Reinstate] needs the entries, and deploys are
 // blocked while an export is in progress.
 type Vacate struct {
-	Copied      map[string]*state.Resource // inline policies, which are copied before they are deleted
+	// Copied holds inline policies. Each gets a temporary copy in IAM before it is deleted, so that
+	// its permissions stay in effect.
+	Copied map[string]*state.Resource
+	// Interrupted holds the resources that are unavailable until CloudFormation recreates them.
 	Interrupted map[string]*state.Resource
 }
 

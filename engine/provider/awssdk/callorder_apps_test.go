@@ -71,7 +71,7 @@ func TestAPIGatewayCallsAreSentInRequiredOrder(t *testing.T) {
 	})
 }
 
-func TestApplicationServiceCallsAreSentInRequiredOrder(t *testing.T) {
+func TestCognitoLambdaAndOtherCallsAreSentInRequiredOrder(t *testing.T) {
 	const (
 		totp  = `{"MfaConfiguration": %q, "EnabledMfas": ["SOFTWARE_TOKEN_MFA"]}`
 		sms   = `{"MfaConfiguration": %q, "SmsConfiguration": {"SnsCallerArn": "r"}}`

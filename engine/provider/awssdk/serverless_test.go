@@ -100,7 +100,7 @@ func TestLambdaChangesSendTheExpectedAPICalls(t *testing.T) {
 }
 
 // Some services need additions before removals, and others need the reverse.
-func TestListUpdatesFollowTheOrderThatEachServiceRequires(t *testing.T) {
+func TestAddAndRemoveCallsAreSentInTheOrderThatAWSRequires(t *testing.T) {
 	const targets = `{"Targets": [{"Id": %q, "Arn": "a"}]}`
 	runAPICases(t, map[string]apiCase{
 		"an authorizer's only pool": {typ: "ApiGateway::Authorizer", old: `{"RestApiId": "a", "ProviderARNs": ["old"]}`, new: `{"RestApiId": "a", "ProviderARNs": ["new"]}`,

@@ -217,8 +217,7 @@ func TestReusingALogicalIDDoesNotBypassDeleteConfirmation(t *testing.T) {
 	r.deploy(revision{"A": reused}, nil, 0)
 }
 
-// The list in question is the "delete" list of the mapping file.
-func TestOnlyResourcesRemovedFromTheAppMayBeListedForDeletion(t *testing.T) {
+func TestMappingFileCannotDeleteAResourceThatTheAppDeclares(t *testing.T) {
 	enginetest.UseVersion1(t)
 	r := newRefactoring(t, revision{"A": declare("Q")})
 	r.deletions = []string{"*.Q"}

@@ -79,7 +79,7 @@ func TestDeployAfterKilledCreateDetachesPolicyThatTheAppDropped(t *testing.T) {
 // A deploy is killed after it creates a queue, and the app then drops the queue's tag. The tag key
 // contains a NoEcho value and was not recorded, so the next deploy warns instead of removing the
 // tag.
-func TestTagWithSecretKeyIsLeftInPlaceAfterACrash(t *testing.T) {
+func TestDeployAfterKillWarnsThatItCannotRemoveANoEchoTag(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Parameters": {"Secret": {"Type": "String", "NoEcho": true, "Default": "pw"}},
 		"Resources": {"R": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": {"Fn::Sub": "key-${Secret}"}, "Value": "1"}]}}}}`)

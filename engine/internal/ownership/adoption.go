@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -195,7 +197,9 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 	case retained || p.ownsFunction(ctx, functionOfLogGroup(req)):
 		// A CloudFormation stack may have imported or created the resource in the meantime. The
 		// permission for this lookup is optional, so a denial does not prevent the adoption.
-		owner, err := p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
+		owner, err := retry.Read(ctx, retry.Task{}, func(ctx context.Context) (*cloudformation.Owner, error) {
+			return p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
+		})
 		if err != nil && p.RejectsAdoption() {
 			if !provider.AccessDenied(err) {
 				return false, fmt.Errorf("%w: %w", errOwnerUnknown, err)

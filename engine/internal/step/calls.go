@@ -40,9 +40,10 @@ func (x *Executor) checkLock(ctx context.Context) (permit, error) {
 func (c permit) create(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Created, error) {
 	if req.Declared {
 		req.Owns = func(ctx context.Context, held *provider.Holder) bool {
-			// The error can be ignored. If the ownership check fails, ours is false and the
-			// provider reports the name conflict.
-			ours, _ := c.prover.MayAdopt(ctx, req, held)
+			ours, err := c.prover.MayAdopt(ctx, req, held)
+			if err != nil && ctx.Err() == nil { // the provider reports only that the name is taken
+				c.prover.Stack.Report.Warn("%s (%s): could not check whether %s belongs to this stack: %v", req.LogicalID, req.Type, req.Name, err)
+			}
 			return ours
 		}
 	}

@@ -358,3 +358,14 @@ func TestReusingARetainedBucketWarnsThatOldSettingsRemain(t *testing.T) {
 		u.destroy()
 	}
 }
+
+func TestRetainedResourceIsReusedDespiteCloudFormationThrottling(t *testing.T) {
+	t.Parallel()
+	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
+	app := enginetest.Stacks{"Shop": retainAll(declareUpsert("Topic"))}
+	u.deploy(0, app)
+	u.destroy()
+	// This outlasts the SDK's three attempts, both in the plan and before the create.
+	u.AWS.AddFault(sandbox.Fault{Action: "DescribeStackResources", Status: 400, Code: "Throttling", Count: 9})
+	u.deploy(0, app)
+}

@@ -3,6 +3,7 @@ package drifts
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,7 +18,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-var errMissingProperties = errors.New("a resource lacks a declared property; run drift to inspect it")
+var errMissingProperties = errors.New("declared properties are not set in AWS")
+
+// baselinePostponed reports whether an earlier run tried to save a resource's drift baseline and
+// could not, as when an import finds [MissingProperties].
+func baselinePostponed(row *state.Resource) bool {
+	return row.Observed == nil && row.BaselineFailed != 0 && !row.BaselineRefused
+}
 
 // MissingProperties returns the declared properties that a resource does not have in AWS, such as
 // indexes that the template declares for an imported table. Saving a drift baseline would hide that
@@ -47,8 +54,10 @@ func readBaseline(ctx context.Context, client *cloud.Client, id string, row *sta
 		return nil, err
 	}
 	previous := stack.AsRead().Row(id)
-	if previous.Is(row) && previous.Observed == nil && MissingProperties(client.Router(), row, actual) != nil {
-		return nil, errMissingProperties
+	if previous.Is(row) && baselinePostponed(previous) {
+		if missing := MissingProperties(client.Router(), row, actual); missing != nil {
+			return nil, fmt.Errorf("%s: %w: %s", id, errMissingProperties, strings.Join(missing, ", "))
+		}
 	}
 	baseline, notices := rebase(stack.Inventory.Rows(), previous, row, actual)
 	for _, text := range notices {

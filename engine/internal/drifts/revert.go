@@ -109,7 +109,7 @@ func (c *comparison) revertResource(ctx context.Context, r *result.DriftedResour
 	}
 	// An earlier attempt to save a drift baseline failed, for example because the resource lacked
 	// declared properties (see MissingProperties). It now matches state, so save the baseline.
-	if row.Observed == nil && row.BaselineFailed != 0 && !row.BaselineRefused {
+	if baselinePostponed(row) {
 		baseline := c.recorded.Client.Storable(actual, row.Properties)
 		c.recorded.Stack.Commit(inventory.Amended{LogicalID: r.LogicalID, Edit: func(row *state.Resource) { row.Observed = baseline }})
 	}

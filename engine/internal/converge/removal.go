@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/iosync"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -153,7 +154,8 @@ func (l *Loop) orphan(ctx context.Context, logicalID string, row *state.Resource
 	if earlier == nil {
 		return
 	}
-	kept := state.Kept{LogicalID: earlier.LogicalID, ResourceType: earlier.State.ResourceType, PhysicalID: earlier.State.PhysicalID, OwnerTag: earlier.State.OwnerTag, KeptAt: earlier.OrphanedAt}
+	kept := staterow.Retained(earlier.LogicalID, earlier.State)
+	kept.KeptAt = earlier.OrphanedAt
 	l.report.Warn("%s (%s, %s), left by an earlier rollback, is now listed as retained; delete it or import it", kept.LogicalID, kept.ResourceType, kept.PhysicalID)
 	l.stack.Retained.Add(ctx, kept)
 }

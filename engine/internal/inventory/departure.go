@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -139,7 +140,7 @@ func (v *Inventory) Retained() (all []state.Kept) {
 	defer v.mu.RUnlock()
 	for _, r := range v.released {
 		if r.Listed {
-			all = append(all, state.Kept{LogicalID: r.LogicalID, ResourceType: r.Row.ResourceType, PhysicalID: r.Row.PhysicalID, OwnerTag: r.Row.OwnerTag})
+			all = append(all, staterow.Retained(r.LogicalID, r.Row))
 		}
 	}
 	return all

@@ -106,7 +106,7 @@ func (g *goal) mayDeleteReplacement(ctx context.Context, op *state.Operation, or
 		if !g.prover.Names.Declared(id, row) {
 			// The replacement has a generated name. List it as retained, so that the next deploy
 			// generates a different name.
-			g.stack.Retained.Add(ctx, state.Kept{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, OwnerTag: row.OwnerTag})
+			g.stack.Retained.Add(ctx, staterow.Retained(id, row))
 		}
 		if g.owner.holdsLiveData(id, row) {
 			return false, g.retainLiveReplacement(op, row)

@@ -80,8 +80,9 @@ func (s *Stack) CancelWhileWaiting(what string) *result.Stack {
 
 // KillAfter calls run and simulates a kill once the given AWS action has taken effect and the
 // create-token ledger contains every string in written. It then removes the lock that the run left.
+// Requests that the caller has blocked with a fault stay blocked until the kill.
 func (s *Stack) KillAfter(action string, run func() *result.Stack, written ...string) {
-	held := s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Hold: true, Drop: true})
+	s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Hold: true, Drop: true})
 	var killed routine.Group
 	killed.Go(func() { run() })
 	s.AwaitRequest(action)
@@ -91,7 +92,7 @@ func (s *Stack) KillAfter(action string, run func() *result.Stack, written ...st
 		}
 	}
 	dead := s.AddFault(sandbox.Fault{Status: 400, Code: "Gone"})
-	s.Release(held)
+	s.Release("")
 	killed.Wait()
 	s.RemoveFault(dead)
 	Must(s.Process().Engine.ForceUnlock(s.T.Context(), []string{"Slow"}, "us-east-1"))

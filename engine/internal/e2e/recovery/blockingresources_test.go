@@ -24,11 +24,8 @@ const (
 func killBeforeSave(s *enginetest.Stack, dependsOn string, inLedger []string, resources ...string) {
 	s.Declare(append(resources, `"End": {"Type": "AWS::SSM::Parameter", "DependsOn": `+dependsOn+`, "Properties": {"Type": "String", "Value": "v"}}`)...)
 	s.ClearLog()
-	unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Hold: true, Drop: true})
-	s.KillAfter("PutParameter", func() *result.Stack {
-		go func() { s.AwaitRequest("PutParameter"); s.RemoveFault(unsaved) }()
-		return s.Process().Deploy()
-	}, inLedger...)
+	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Hold: true, Drop: true})
+	s.KillAfter("PutParameter", s.Process().Deploy, inLedger...)
 }
 
 // A killed deploy created a VPC with a subnet and routes, but saved none of them in state. Any
@@ -96,6 +93,24 @@ func TestSubnetOfKilledDeployIsDeletedBeforeItsVPC(t *testing.T) {
 		s.WantVPCs(1)
 		s.WantSubnets("10.7.1.0/24")
 	})
+}
+
+// A deploy that replaces a VPC is killed when only its first state write can have succeeded. The
+// rollback of the next deploy may keep both VPCs, but a successful deploy must leave one.
+func TestDeployDeletesTheVPCThatAKilledDeployReplaced(t *testing.T) {
+	t.Parallel()
+	otherVPC := strings.Replace(enginetest.VPC, "/16", "/17", 1)
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(enginetest.VPC, enginetest.Subnet)
+	s.Want(s.Process().Deploy(), result.Success)
+	// This fault has no effect, and takes precedence over the one that blocks state writes.
+	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Count: 1})
+	killBeforeSave(s, `"Subnet"`, nil, otherVPC, enginetest.Subnet)
+	s.Declare(otherVPC, queueAfterVPC, strings.Replace(enginetest.Subnet, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1))
+	s.FailAndRollBack()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantVPCs(1)
+	s.WantSubnets("10.7.1.0/24")
 }
 
 func TestSubnetInANestedStackIsDeletedBeforeItsReplacedVPC(t *testing.T) {

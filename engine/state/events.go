@@ -127,6 +127,7 @@ type Run struct {
 	kick         chan struct{}
 	done         chan struct{} // closed by Finish
 	writerExited chan struct{} // closed when the writer exits
+	savedBytes   int           // size of the last successful write; writes never overlap
 
 	mu       sync.Mutex
 	body     bytes.Buffer
@@ -241,14 +242,17 @@ func (r *Run) write() {
 
 func (r *Run) save(ctx context.Context) error {
 	r.mu.Lock()
-	body, unsaved := bytes.Clone(r.body.Bytes()), r.unsaved
+	body := bytes.Clone(r.body.Bytes())
 	r.unsaved = 0
 	r.mu.Unlock()
-	if unsaved == 0 {
+	if len(body) == r.savedBytes {
 		return nil
 	}
 	k := r.stack
 	_, err := k.store.put(ctx, k.key(eventsFolder+r.opt.ID+eventsSuffix), body, typeLines, always)
+	if err == nil {
+		r.savedBytes = len(body)
+	}
 	return err
 }
 

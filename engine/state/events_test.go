@@ -93,6 +93,23 @@ func TestRunEventsAreWrittenInBatches(t *testing.T) {
 	}
 }
 
+func TestFinishSavesTheEventsOfAFailedBackgroundWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, k := inProcessShop(t)
+		c.on("PutObject", ".jsonl", 0, 1, failWith(http.StatusBadRequest, "InvalidRequest"))
+		r := k.StartRun(t.Context(), RunOptions{ID: anID, Command: "deploy"})
+		// RunFinished fills the buffer, so the background write includes the last event.
+		for range eventsBuffered - 2 {
+			r.Emit(Event{EventType: ResourceStarted})
+		}
+		synctest.Wait()
+		r.Finish(t.Context(), Succeeded, nil, nil)
+		if got := strings.Count(c.body(t, runKey(anID)), "\n"); got != eventsBuffered {
+			t.Errorf("%d events saved, want %d", got, eventsBuffered)
+		}
+	})
+}
+
 func TestFinishingARunHistoryTakesTwoS3RoundTrips(t *testing.T) {
 	c, k := shop(t)
 	var both sync.WaitGroup

@@ -18,6 +18,7 @@ func TestVPCCallsAreSentInRequiredOrder(t *testing.T) {
 		gateway = `{"NatGateways": [{"State": "available", "NatGatewayAddresses": [%s]}]}`
 		old     = `{"AllocationId": "a", "AssociationId": "i", "Status": "succeeded"}`
 		added   = `{"AllocationId": "b", "Status": "succeeded"}`
+		rule    = `{"GroupName": "web", "IpProtocol": "-1", "CidrIp": "10.0.0.0/8", "Description": %q}`
 		subnet  = `{"SubnetId": "s", "Ipv6CidrBlockAssociationSet": [{"Ipv6CidrBlock": "a", "Ipv6CidrBlockState": {"State": %q}}]}`
 	)
 	f := fmt.Sprintf
@@ -42,6 +43,18 @@ func TestVPCCallsAreSentInRequiredOrder(t *testing.T) {
 			typ: "EC2::SecurityGroup", before: `{"SecurityGroupIngress": [{"IpProtocol": "-1", "CidrIp": "10.0.0.0/8"}]}`,
 			after: `{"SecurityGroupIngress": [{"IpProtocol": "-1", "CidrIp": "10.0.0.0/8", "FromPort": 0, "ToPort": 0, "Description": "d"}]}`,
 			has:   []string{"UpdateSecurityGroupRuleDescriptionsIngress"}, lacks: []string{"Authorize", "Revoke", "Port"},
+		},
+		"an ingress rule that names its group is updated by group name": {
+			typ: "EC2::SecurityGroupIngress", id: "sgr-1", before: f(rule, "a"), after: f(rule, "b"),
+			calls: "UpdateSecurityGroupRuleDescriptionsIngress", has: []string{"GroupName=web"}, lacks: []string{"GroupId="},
+		},
+		"an ingress rule that names its group is deleted by group name": {
+			typ: "EC2::SecurityGroupIngress", id: "web|-1|-1|-1", before: f(rule, "a"),
+			calls: "RevokeSecurityGroupIngress", has: []string{"GroupName=web"}, lacks: []string{"GroupId="},
+		},
+		"an ingress rule that names its group is deleted by group name and rule ID": {
+			typ: "EC2::SecurityGroupIngress", id: "sgr-1", before: f(rule, "a"),
+			calls: "RevokeSecurityGroupIngress", has: []string{"GroupName=web", "sgr-1"}, lacks: []string{"GroupId="},
 		},
 		"ec2/ec2_eip.go: an address is released in its border group": {
 			typ: "EC2::EIP", before: `{"NetworkBorderGroup": "us-west-2-lax-1"}`, calls: "ReleaseAddress", has: []string{"NetworkBorderGroup=us-west-2-lax-1"},

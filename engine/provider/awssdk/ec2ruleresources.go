@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -125,7 +126,16 @@ func ruleGroup(r *provider.Request) string {
 	if group, _, ok := strings.Cut(r.PhysicalID, "|"); ok {
 		return group
 	}
-	return text(r.Properties, "GroupId") + text(r.Properties, "GroupName")
+	return cmp.Or(text(r.Properties, "GroupId"), text(r.Properties, "GroupName"))
+}
+
+// groupIDOrName returns group as a name if it is the resource's GroupName property, and otherwise
+// as an ID. EC2 takes them in separate fields, and a name cannot start with "sg-".
+func groupIDOrName(r *provider.Request, group string) (id, name *string) {
+	if group == text(r.Properties, "GroupName") && !strings.HasPrefix(group, "sg-") {
+		return nil, &group
+	}
+	return &group, nil
 }
 
 func ingressID(r *provider.Request) string {
@@ -158,7 +168,8 @@ func (d direction) revokeByID(ctx context.Context, r *provider.Request, id strin
 	if d.outbound {
 		_, err = ec2Client(r.Session).RevokeSecurityGroupEgress(ctx, &ec2.RevokeSecurityGroupEgressInput{GroupId: &group, SecurityGroupRuleIds: []string{id}})
 	} else {
-		_, err = ec2Client(r.Session).RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{GroupId: &group, SecurityGroupRuleIds: []string{id}})
+		groupID, groupName := groupIDOrName(r, group)
+		_, err = ec2Client(r.Session).RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{GroupId: groupID, GroupName: groupName, SecurityGroupRuleIds: []string{id}})
 	}
 	return err
 }

@@ -314,7 +314,8 @@ func (d direction) revoke(ctx context.Context, r *provider.Request, group string
 	if d.outbound {
 		_, err = ec2Client(r.Session).RevokeSecurityGroupEgress(ctx, &ec2.RevokeSecurityGroupEgressInput{GroupId: &group, IpPermissions: p})
 	} else {
-		_, err = ec2Client(r.Session).RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{GroupId: &group, IpPermissions: p})
+		groupID, groupName := groupIDOrName(r, group)
+		_, err = ec2Client(r.Session).RevokeSecurityGroupIngress(ctx, &ec2.RevokeSecurityGroupIngressInput{GroupId: groupID, GroupName: groupName, IpPermissions: p})
 	}
 	return err
 }
@@ -323,7 +324,8 @@ func (d direction) updateDescriptions(ctx context.Context, r *provider.Request, 
 	if d.outbound {
 		_, err = ec2Client(r.Session).UpdateSecurityGroupRuleDescriptionsEgress(ctx, &ec2.UpdateSecurityGroupRuleDescriptionsEgressInput{GroupId: &group, IpPermissions: p})
 	} else {
-		_, err = ec2Client(r.Session).UpdateSecurityGroupRuleDescriptionsIngress(ctx, &ec2.UpdateSecurityGroupRuleDescriptionsIngressInput{GroupId: &group, IpPermissions: p})
+		groupID, groupName := groupIDOrName(r, group)
+		_, err = ec2Client(r.Session).UpdateSecurityGroupRuleDescriptionsIngress(ctx, &ec2.UpdateSecurityGroupRuleDescriptionsIngressInput{GroupId: groupID, GroupName: groupName, IpPermissions: p})
 	}
 	return err
 }

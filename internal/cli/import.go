@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -209,6 +210,9 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, planned
 		b.WriteString("\n")
 		if r.Differs != nil {
 			fmt.Fprintf(b, "    differs from the template: %s. Run drift to inspect, revert or accept the differences\n", report.Line(strings.Join(r.Differs, ", ")))
+			if plan.HoldsData(r.Type) {
+				b.WriteString("    a revert applies any declared TTL, retention period or expiration rule to the existing data\n")
+			}
 		}
 		if r.Untold != nil {
 			fmt.Fprintf(b, "    declared, but not set in or not returned by AWS: %s\n", report.Line(strings.Join(r.Untold, ", ")))

@@ -187,7 +187,7 @@ func interruptTwice(ts *testscript.TestScript, _ bool, _ []string) {
 // affect, and count limits how many are affected. "! fault" is short for count=1.
 func fault(ts *testscript.TestScript, neg bool, args []string) {
 	service, action, _ := strings.Cut(args[0], ":")
-	f := sandbox.Fault{Service: service, Action: action}
+	f := sandbox.Fault{ID: args[0], Service: service, Action: action}
 	if neg {
 		f.Count = 1
 	}
@@ -230,13 +230,13 @@ func latency(ts *testscript.TestScript, _ bool, args []string) {
 	awsOf(ts).SetLatency("", "", d)
 }
 
-// release removes all faults; "release held" removes only the faults that block requests.
+// release removes all faults; "release service:Action" removes only the faults for that call.
 func release(ts *testscript.TestScript, _ bool, args []string) {
-	if len(args) > 0 && args[0] == "held" {
-		awsOf(ts).Release("")
-		return
+	if len(args) == 0 {
+		awsOf(ts).RemoveFault("")
+	} else if !awsOf(ts).RemoveFault(args[0]) {
+		ts.Fatalf("release: there is no fault for %s", args[0])
 	}
-	awsOf(ts).RemoveFault("")
 }
 
 // await N service:Action [TEXT] waits until N such calls have finished or are blocked by a fault.

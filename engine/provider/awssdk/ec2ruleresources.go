@@ -126,6 +126,10 @@ func ruleGroup(r *provider.Request) string {
 	if group, _, ok := strings.Cut(r.PhysicalID, "|"); ok {
 		return group
 	}
+	return declaredGroup(r)
+}
+
+func declaredGroup(r *provider.Request) string {
 	return cmp.Or(text(r.Properties, "GroupId"), text(r.Properties, "GroupName"))
 }
 
@@ -145,11 +149,7 @@ func ingressID(r *provider.Request) string {
 		}
 		return "-1"
 	}
-	group := text(r.Properties, "GroupId")
-	if group == "" {
-		group = text(r.Properties, "GroupName")
-	}
-	return strings.Join([]string{group, text(r.Properties, "IpProtocol"), port("FromPort"), port("ToPort")}, "|")
+	return strings.Join([]string{declaredGroup(r), text(r.Properties, "IpProtocol"), port("FromPort"), port("ToPort")}, "|")
 }
 
 func (d direction) create(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, revoked []any, _ error) {

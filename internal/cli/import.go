@@ -211,7 +211,7 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, planned
 		if r.Differs != nil {
 			fmt.Fprintf(b, "    differs from the template: %s. Run drift to inspect, revert or accept the differences\n", report.Line(strings.Join(r.Differs, ", ")))
 			if plan.HoldsData(r.Type) {
-				b.WriteString("    a revert applies any declared TTL, retention period or expiration rule to the existing data\n")
+				b.WriteString("    drift --revert applies any declared TTL, retention period or expiration rule to the existing data\n")
 			}
 		}
 		if r.Untold != nil {

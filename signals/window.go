@@ -302,6 +302,10 @@ func (w *Window) Close() {
 // until returns a child of parent that is also cancelled when phase is.
 func until(phase, parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(parent)
+	if cause := context.Cause(phase); cause != nil {
+		// AfterFunc cancels from another goroutine, so the caller could send a request first.
+		cancel(cause)
+	}
 	stop := context.AfterFunc(phase, func() { cancel(context.Cause(phase)) })
 	return ctx, func() {
 		stop()

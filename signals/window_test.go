@@ -176,6 +176,27 @@ func TestFirstSignalCancelsWaitsButNotCallsInFlight(t *testing.T) {
 	})
 }
 
+func TestContextCreatedAfterItsPhaseIsAlreadyCancelled(t *testing.T) {
+	in := make(chan os.Signal)
+	w := Open(Options{Signals: in})
+	defer w.Close()
+
+	in <- syscall.SIGINT
+	<-w.Draining()
+	waits, cancelWaits := w.Interruptible(t.Context())
+	defer cancelWaits()
+	if got := context.Cause(waits); !errors.Is(got, ErrInterrupted) {
+		t.Errorf("cancellation cause of the context for waits: want %v, got %v", ErrInterrupted, got)
+	}
+
+	w.Seal()
+	calls, cancelCalls := w.Context(t.Context())
+	defer cancelCalls()
+	if got := context.Cause(calls); !errors.Is(got, ErrSealing) {
+		t.Errorf("cancellation cause of the context for calls: want %v, got %v", ErrSealing, got)
+	}
+}
+
 // A cleanup ends at its timeout, or two seconds before the runner's SIGKILL.
 func TestCleanupContextExpiresBeforeTheRunnerSendsSIGKILL(t *testing.T) {
 	const s = time.Second

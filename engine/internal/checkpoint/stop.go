@@ -22,8 +22,11 @@ type phase struct {
 	halt          context.CancelFunc
 	aborted, live atomic.Bool
 
-	stop atomic.Pointer[<-chan struct{}] // the channel from Stopping; nil outside a phase of work
+	current atomic.Pointer[phaseChannels] // nil outside a phase of work
 }
+
+// phaseChannels holds the channels of one call to [Stack.Stopping].
+type phaseChannels struct{ stopped, quit <-chan struct{} }
 
 // Stopping starts a phase of work, such as a deploy or a rollback, and returns a channel that
 // closes when no more operations may start or be retried. That happens when the run is cancelled or
@@ -39,7 +42,7 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 	// closes at once, without waiting for the goroutine below.
 	running, end := context.WithCancel(running)
 	stopped, quit, draining := running.Done(), make(chan struct{}), s.Run.Env.Config.Window.Draining()
-	s.phase.stop.Store(&stopped)
+	s.phase.current.Store(&phaseChannels{stopped, quit})
 
 	var wg routine.Group
 	wg.Go(func() {
@@ -57,13 +60,9 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 		}
 		end()
 	})
-	if run.IsClosed(draining) {
-		// The run is already cancelled. Wait until the channel is closed, so that no operation can
-		// start.
-		<-stopped
-	}
+	s.PropagateCancel()
 	return stopped, func() {
-		s.phase.stop.Store(nil)
+		s.phase.current.Store(nil)
 		s.Report.OnFailure(nil)
 		close(quit)
 		wg.Wait()
@@ -73,10 +72,22 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 // Stop returns the channel from the current call to [Stack.Stopping], which closes when no more
 // operations may start. It returns nil if no such call is in effect.
 func (s *Stack) Stop() <-chan struct{} {
-	if stop := s.phase.stop.Load(); stop != nil {
-		return *stop
+	s.PropagateCancel()
+	if p := s.phase.current.Load(); p != nil {
+		return p.stopped
 	}
 	return nil
+}
+
+// PropagateCancel ensures that the channel from [Stack.Stop] is closed if the run is cancelled.
+// Another goroutine closes it, so an operation could otherwise still start after the signal.
+func (s *Stack) PropagateCancel() {
+	if p := s.phase.current.Load(); p != nil && run.IsClosed(s.Run.Env.Config.Window.Draining()) {
+		select {
+		case <-p.stopped:
+		case <-p.quit:
+		}
+	}
 }
 
 // Halted reports whether a failure in the top-level stack or any of its nested stacks has stopped

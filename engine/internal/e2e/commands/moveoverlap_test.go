@@ -3,8 +3,12 @@ package commands_test
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
+	"sync"
 	"testing"
+
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
@@ -17,17 +21,29 @@ import (
 // deployAfterConcurrentRun starts a deploy with opt and pauses it just before it acquires its first
 // lock. It then calls other, lets the deploy continue, and returns the deploy's result.
 func (r *refactoring) deployAfterConcurrentRun(opt engine.DeployOptions, other func()) *result.Run {
-	hold := r.AWS.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "lock.json", Count: 1, Hold: true})
-	e, done := r.Engine(), make(chan *result.Run, 1)
+	// Pause in the client. A request held by the sandbox would time out if other is slow, and then
+	// both its retry and the original would write the lock.
+	paused, resume := make(chan struct{}), make(chan struct{})
+	pause := sync.OnceFunc(func() { close(paused); <-resume })
+	config := enginetest.ConfigOn(r.T, r.AWS)
+	config.AWS.HTTPClient = smithyhttp.ClientDoFunc(func(req *http.Request) (*http.Response, error) {
+		if req.Method == http.MethodPut && strings.HasSuffix(req.URL.Path, "/lock.json") {
+			pause()
+		}
+		return http.DefaultClient.Do(req)
+	})
+	done := make(chan *result.Run, 1)
 	go func() {
-		run, _ := e.Deploy(r.T.Context(), opt)
+		run, _ := engine.New(config).Deploy(r.T.Context(), opt)
 		done <- run
 	}()
-	if _, err := r.AWS.Await(r.T.Context(), 1, func(req sandbox.Request) bool { return req.Fault == hold }); err != nil {
-		r.T.Fatal(err)
+	select {
+	case <-paused:
+	case run := <-done:
+		r.T.Fatalf("the deploy ended with %v; want it to request a lock", messagesOf(run))
 	}
 	other()
-	r.AWS.Release(hold)
+	close(resume)
 	return <-done
 }
 

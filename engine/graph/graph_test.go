@@ -395,3 +395,15 @@ func TestConcurrentGraphsPrioritizeTheLongestDependencyChain(t *testing.T) {
 		}
 	})
 }
+
+func TestNoTaskStartsOnceTheRunIsDraining(t *testing.T) {
+	draining := make(chan struct{})
+	tasks := []Task{
+		{ID: "first", Run: func(context.Context) error { close(draining); return nil }},
+		{ID: "second", Run: func(context.Context) error { return nil }},
+	}
+	got := Run(t.Context(), tasks, Edges{"second": {"first"}}, Options{Draining: draining})
+	if got["first"].Status != Succeeded || got["second"].Status != NotStarted {
+		t.Errorf("got %v; want first to succeed and second not to start", got)
+	}
+}

@@ -42,6 +42,8 @@ type Options struct {
 	// KeepGoing starts tasks that do not depend on a failed one. By default, the first failure
 	// stops new tasks.
 	KeepGoing bool
+	// Draining is like Stop, for the cancellation of the whole run.
+	Draining <-chan struct{}
 }
 
 // Run starts each task when its dependencies, given by after, have succeeded. It returns when all
@@ -51,11 +53,13 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 	s := newSchedule(tasks, after)
 	results := make(chan ended)
 	running, stopped := 0, false
-	stop := opt.Stop
+	stop, draining := opt.Stop, opt.Draining
 	for {
 		if !stopped {
 			select {
 			case <-stop:
+				stopped = true
+			case <-draining:
 				stopped = true
 			default:
 			}
@@ -94,6 +98,8 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 			}
 		case <-stop:
 			stop, stopped = nil, true
+		case <-draining:
+			draining, stopped = nil, true
 		}
 	}
 }

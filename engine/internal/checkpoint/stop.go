@@ -60,8 +60,7 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 		}
 		end()
 	})
-	s.PropagateCancel()
-	return stopped, func() {
+	return s.Stop(), func() {
 		s.phase.current.Store(nil)
 		s.Report.OnFailure(nil)
 		close(quit)
@@ -72,22 +71,19 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 // Stop returns the channel from the current call to [Stack.Stopping], which closes when no more
 // operations may start. It returns nil if no such call is in effect.
 func (s *Stack) Stop() <-chan struct{} {
-	s.PropagateCancel()
-	if p := s.phase.current.Load(); p != nil {
-		return p.stopped
+	p := s.phase.current.Load()
+	if p == nil {
+		return nil
 	}
-	return nil
-}
-
-// PropagateCancel ensures that the channel from [Stack.Stop] is closed if the run is cancelled.
-// Another goroutine closes it, so an operation could otherwise still start after the signal.
-func (s *Stack) PropagateCancel() {
-	if p := s.phase.current.Load(); p != nil && run.IsClosed(s.Run.Env.Config.Window.Draining()) {
+	if run.IsClosed(s.Run.Env.Config.Window.Draining()) {
+		// Another goroutine closes the channel. Wait for it, so that no operation starts after the
+		// signal.
 		select {
 		case <-p.stopped:
 		case <-p.quit:
 		}
 	}
+	return p.stopped
 }
 
 // Halted reports whether a failure in the top-level stack or any of its nested stacks has stopped

@@ -101,10 +101,7 @@ func (l *Loop) HasUnfinishedWork() bool {
 
 // task returns a task that counts against the concurrency limit of the type's service.
 func (l *Loop) task(id, typ string, cost time.Duration, do func(context.Context) error) graph.Task {
-	return graph.Task{ID: id, API: l.stack.Run.API(l.stack.Target.Region, typ), Cost: cost, Run: func(ctx context.Context) error {
-		defer l.stack.PropagateCancel() // before the scheduler starts the next tasks
-		return do(ctx)
-	}}
+	return graph.Task{ID: id, API: l.stack.Run.API(l.stack.Target.Region, typ), Cost: cost, Run: do}
 }
 
 // schedule runs tasks in dependency order, until the first failure.

@@ -33,7 +33,7 @@ func (r *Run) Pace(stop <-chan struct{}) graph.Options {
 	if s == nil {
 		s = NewShare(r.Options.Concurrency)
 	}
-	return graph.Options{Share: s, Stop: stop}
+	return graph.Options{Share: s, Stop: stop, Draining: r.Env.Config.Window.Draining()}
 }
 
 // API returns a key for the rate limit that applies to calls for a resource type. AWS limits each

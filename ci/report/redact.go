@@ -130,10 +130,14 @@ func (r *redactor) at(resourceType string, path []string, v any) any {
 	if r.hides(resourceType, path, v) {
 		return r.hide(v)
 	}
+	whole := joined(v)
 	if r.inStrings {
-		if content, ok := embeddedJSON(v); ok {
+		if content, ok := embeddedJSON(whole); ok {
 			return r.embedded(resourceType, path, v, content)
 		}
+	}
+	if text, ok := plan.Joined(whole, plan.Readable); ok && hideAcrossPlaceholders(text) != text {
+		return joinOf(r.text(text))
 	}
 	switch v := v.(type) {
 	case *value.Object:
@@ -171,7 +175,11 @@ func isSecretFlag(v any) bool {
 // text replaces credentials within a string with numbered placeholders, so that a changed
 // credential still shows as a change.
 func (r *redactor) text(s string) string {
-	c := Clean(s)
+	c := s
+	if strings.Contains(s, "${") {
+		c = hideAcrossPlaceholders(s)
+	}
+	c = Clean(c)
 	if strings.Count(c, hidden) == strings.Count(s, hidden) {
 		return c
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/remote"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -52,7 +53,7 @@ var entryNameMembers = []string{"name", "key", "type", "namespace", "optionname"
 // namesSecret reports whether o is a name-value pair whose name suggests a secret.
 func namesSecret(o *value.Object) bool {
 	for _, k := range []string{"Name", "Key", "ParameterKey", "HeaderName", "OptionName"} {
-		if name := o.String(k); name != "" && secretName(name) {
+		if name, _ := templateText(joined(o.Value(k)), plan.Readable); name != "" && secretName(name) {
 			return true
 		}
 	}
@@ -64,7 +65,7 @@ func namesSecret(o *value.Object) bool {
 var secretWords = []string{
 	"password", "passwd", "pwd", "passphrase", "passcode", "secret", "secretstring", "secretbinary", "token", "credential", "credentials",
 	"userdata", "apikey", "accesskey", "secretkey", "secretaccesskey", "privatekey", "signingkey", "encryptionkeyvalue", "sharedkey",
-	"connectionstring", "authstring", "presharedkey", "secretstringtemplate", "keymaterial", "dsn",
+	"connectionstring", "authstring", "presharedkey", "secretstringtemplate", "keymaterial", "dsn", "authorization",
 }
 
 // notSecret lists names that end in a secret word but hold a reference or a setting.

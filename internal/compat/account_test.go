@@ -46,23 +46,28 @@ type account struct {
 	mu      sync.Mutex
 	changes []request
 	stacks  []url.Values
-	// interrupt is called after each SQS or SSM write request has taken effect. If it returns true,
+	buckets []bucketRequest
+	// interrupt is called after each recorded [request] has taken effect. If it returns true,
 	// the client gets no response.
 	interrupt func(request) bool
 }
 
-// A request is an API call that changes an SQS queue or an SSM parameter. Requests are recorded so
-// that a later test can replay them to recreate the resources.
+// A request is an API call that changes a queue, an SSM parameter or a table. Requests are recorded
+// so that a later test can replay them to recreate the resources.
 type request struct {
 	Target string
 	Body   json.RawMessage
 }
 
+// A bucketRequest is a PUT that creates or configures the bucket of an app.
+type bucketRequest struct{ URI, Body string }
+
 // cloudState holds what is needed to recreate the AWS resources of a recorded state bucket.
 type cloudState struct {
 	Requests     []request
 	CloudControl []cloudcontrol.Resource
-	Stacks       []url.Values `json:",omitempty"` // requests that create and update CloudFormation stacks
+	Stacks       []url.Values    `json:",omitempty"` // requests that create and update CloudFormation stacks
+	Buckets      []bucketRequest `json:",omitempty"`
 }
 
 const cloudFile = "cloud.json"
@@ -98,9 +103,14 @@ func (a *account) serve(w http.ResponseWriter, r *http.Request) {
 		a.stacks = append(a.stacks, form)
 		a.mu.Unlock()
 	}
+	if r.Method == http.MethodPut && strings.Trim(r.URL.Path, "/") == appBucket {
+		a.mu.Lock()
+		a.buckets = append(a.buckets, bucketRequest{r.RequestURI, string(body)})
+		a.mu.Unlock()
+	}
 	target := r.Header.Get("X-Amz-Target")
 	_, operation, _ := strings.Cut(target, ".")
-	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter"}, operation) {
+	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter", "CreateTable"}, operation) {
 		a.ServeHTTP(w, r)
 		return
 	}
@@ -129,10 +139,16 @@ func (a *account) send(req request) *httptest.ResponseRecorder {
 	service, version := "ssm", "1.1"
 	if strings.HasPrefix(req.Target, "AmazonSQS.") {
 		service, version = "sqs", "1.0"
+	} else if strings.HasPrefix(req.Target, "DynamoDB_") {
+		service, version = "dynamodb", "1.0"
 	}
 	r := httptest.NewRequest(http.MethodPost, a.URL+"/", bytes.NewReader(req.Body))
 	r.Header.Set("X-Amz-Target", req.Target)
 	r.Header.Set("Content-Type", "application/x-amz-json-"+version)
+	return a.sendTo(service, r)
+}
+
+func (a *account) sendTo(service string, r *http.Request) *httptest.ResponseRecorder {
 	r.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential=AKIDSANDBOX/20260101/"+region+"/"+service+"/aws4_request")
 	w := httptest.NewRecorder()
 	a.ServeHTTP(w, r)
@@ -196,7 +212,7 @@ var userAtHost = regexp.MustCompile(`("owner": ?")[^":]+`)
 func (a *account) save() []byte {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	cloud, err := json.MarshalIndent(cloudState{a.changes, a.CloudControl.Resources(), a.stacks}, "", "  ")
+	cloud, err := json.MarshalIndent(cloudState{a.changes, a.CloudControl.Resources(), a.stacks, a.buckets}, "", "  ")
 	check(a.t, err)
 	archive := &txtar.Archive{Files: []txtar.File{{Name: cloudFile, Data: cloud}}}
 	for _, o := range a.S3.Objects(bucket) {
@@ -239,6 +255,11 @@ func (a *account) restore(archive []byte) {
 	for _, r := range cloud.Requests {
 		if w := a.send(r); w.Code != http.StatusOK {
 			a.t.Fatalf("replay %s: %s", r.Target, w.Body)
+		}
+	}
+	for _, r := range cloud.Buckets {
+		if w := a.sendTo("s3", httptest.NewRequest(http.MethodPut, a.URL+r.URI, strings.NewReader(r.Body))); w.Code >= http.StatusMultipleChoices {
+			a.t.Fatalf("replay %s: %s", r.URI, w.Body)
 		}
 	}
 	for _, form := range cloud.Stacks {

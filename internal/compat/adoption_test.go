@@ -14,7 +14,7 @@ var adopted = scenario{name: "adopted", since: fourthRelease, marker: "state.jso
 	create := request{"AmazonSQS.CreateQueue", []byte(`{"QueueName": "jobs"}`)}
 	a.send(create)
 	a.changes = append(a.changes, create)
-	a.wantExit(0, "deploy --app named")
+	a.wantExit(0, "deploy --app named --behavior-version 3") // the last version that adopts
 }}
 
 func TestQueueThatAnEarlierReleaseAdoptedStaysInState(t *testing.T) {

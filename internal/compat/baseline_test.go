@@ -21,9 +21,10 @@ const (
 	secondRelease release = "8793a6f"
 	thirdRelease  release = "f6be3eb7"
 	fourthRelease release = "6740fd92"
+	fifthRelease  release = "3eaba9bd"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease}
 
 // A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
@@ -36,6 +37,8 @@ func (r release) behaviors() []behavior {
 		return []behavior{"", "2"}
 	case fourthRelease:
 		return []behavior{"3"}
+	case fifthRelease:
+		return []behavior{"4"}
 	}
 	return []behavior{""}
 }

@@ -127,6 +127,12 @@ var scenarios = []scenario{
 		a.setAlarm("OK")
 		a.killAt("deploy --app v2 --monitoring-time-minutes 5"+trigger, "the changes are live")
 	}, "rollback-journal.json --", []continuation{update, revert, destroy}},
+
+	{"killed-first", fifthRelease, func(a *account) {
+		// The queue needs a declared name. Otherwise its ownership tag would depend on a time that
+		// [backdated] changes.
+		a.runInterrupted("deploy --app v2", os.Kill, "renamed")
+	}, "create-tokens.json --", []continuation{revert, update, destroy, {"state destroy App --yes", ""}}},
 }
 
 func scenarioNamed(name string) scenario {

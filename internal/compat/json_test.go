@@ -53,7 +53,7 @@ func TestJSONOutputStaysCompatible(t *testing.T) {
 			s.run("drift --all")
 		},
 	} {
-		for b, since := range map[behavior]release{"": firstRelease, "2": thirdRelease, "3": fourthRelease} {
+		for b, since := range map[behavior]release{"": firstRelease, "2": thirdRelease, "3": fourthRelease, "4": fifthRelease} {
 			if len(releasesSince(since)) == 0 {
 				continue
 			}

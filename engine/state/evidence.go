@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/iosync"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A Holder is an existing resource that has the name that a create would use.
@@ -277,5 +278,5 @@ func (e *NameHeldError) Error() string {
 // Remedy returns advice for the user.
 func (e *NameHeldError) Remedy() string {
 	return "use another name for the stack or the resource; or, only if no other deployment uses the existing one, since this stack may then delete it, " +
-		ImportAdvice(e.Stack, e.Holder.LogicalID, e.Holder.PhysicalID, e.Recorded)
+		ImportAdvice(e.Stack, e.Holder.LogicalID, e.Holder.PhysicalID, e.Recorded) + advice.RenameEffect
 }

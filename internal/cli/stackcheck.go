@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // caller describes the command and who ran it, for the history that the events command shows.
@@ -79,11 +80,11 @@ func (s *step) checkOwner(status engine.StackStatus) (refuse bool, _ error) {
 	owner := report.Line(status.Owner.Repository)
 	err := &engine.InputError{
 		What: fmt.Sprintf("stack %s in %s belongs to repository %s", status.Stack, status.Region, owner), Page: guide.OtherRepository,
-		Next: "give your stack another name; only if the app has moved to this repository, deploy with take-over-from: " + owner,
+		Next: "give your stack another name; only if the app has moved to this repository, deploy with take-over-from: " + owner + advice.RenameStackEffect,
 	}
 	switch {
 	case !s.certainlyForeign(status):
-		err.Next = "unless that is an earlier name of this repository, give your stack another name"
+		err.Next = "unless that is an earlier name of this repository, give your stack another name" + advice.RenameStackEffect
 		return false, err
 	case status.Missing != nil:
 		err.What += ", and its state file is missing"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An ExportTakenError reports an export name that another stack of the region uses. If the
@@ -22,7 +23,8 @@ func (e *ExportTakenError) Error() string {
 
 // Remedy suggests how to resolve the error.
 func (e *ExportTakenError) Remedy() string {
-	return "rename the export, or remove it from the other stack first"
+	return "rename the export, or remove it from the other stack first" +
+		"\nNote: a changed name breaks its imports in every deployed copy. To change previews only, use `" + advice.ConditionalName + "`"
 }
 
 // CheckExportNames rejects stacks that unconditionally export the same name in one

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // stackName matches the names that CloudFormation accepts.
@@ -27,7 +28,7 @@ func ValidateStackName(name string) error {
 	case state.Reserved(name):
 		return &run.InputError{
 			What: fmt.Sprintf("stack name %s is reserved in the state bucket", name),
-			Next: "rename the stack",
+			Next: "rename the stack" + advice.RenameStackEffect,
 			Page: guide.StackName,
 		}
 	}

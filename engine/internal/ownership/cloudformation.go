@@ -26,7 +26,7 @@ func (e *FormedError) Error() string {
 
 // Remedy explains how to resolve the conflict.
 func (e *FormedError) Remedy() string {
-	return fmt.Sprintf("import it first: %s. Include the stacks that read its outputs. Or rename the stack and its resources", MigrationAdvice(e.Stack))
+	return fmt.Sprintf("import it first: %s. Include the stacks that read its outputs. Or rename the stack and its resources", MigrationAdvice(e.Stack)) + advice.RenameStackEffect
 }
 
 // MigrationAdvice returns the command and the workflow inputs that import a
@@ -105,7 +105,7 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 		if !requested {
 			return &run.RemedyError{Err: err, Next: "to leave dependencies to CloudFormation, pass --exclusively; in a workflow, exclusively: true. To migrate them instead: " + command}
 		}
-		return &run.RemedyError{Err: err, Next: "import them first: " + command + ". Or rename the stacks and their resources"}
+		return &run.RemedyError{Err: err, Next: "import them first: " + command + ". Or rename the stacks and their resources" + advice.RenameStackEffect}
 	})
 }
 

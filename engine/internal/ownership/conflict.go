@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An ExistsError reports that a create was refused because a resource with its name
@@ -64,11 +65,15 @@ func (e *ExistsError) Remedy() string {
 	if e.own != "" {
 		return e.own
 	}
+	return e.renameOrImport() + advice.RenameInCopy
+}
+
+func (e *ExistsError) renameOrImport() string {
 	advice := state.ImportAdvice(e.Stack, e.LogicalID, e.PhysicalID, e.Recorded)
 	if e.global {
 		advice += "\nIf the stack is also deployed to another account or region, set cdk-compat to generate unique names"
 	}
-	const rename = "rename the resource, which then starts empty"
+	const rename = "rename the resource"
 	switch {
 	case e.NotAsked != nil:
 		return fmt.Sprintf("%s; or, %s (the check for a CloudFormation stack failed: %v), %s", rename, importCondition, e.NotAsked, advice)

@@ -50,14 +50,14 @@ func (e *NameTakenError) Remedy() string {
 	move := fmt.Sprintf("remove %s from stack %s and add the mapping entries that diff then suggests", e.HolderID, e.Stack)
 	switch from := (plan.Location{Stack: e.Stack, LogicalID: e.HolderID}); {
 	case e.owner.Foreign:
-		return "give " + e.LogicalID + " another name: the existing resource belongs to another repository"
+		return "give " + e.LogicalID + " another name: the existing resource belongs to another repository" + advice.RenameInCopy
 	case e.OfApp:
 	case e.destination != plan.Location{}:
 		move = fmt.Sprintf("first make sure that stack %s is obsolete or no longer declares it, and is not another environment or copy; then add %q: %q to the mapping file, and run diff for related entries", e.Stack+e.owner.Caution, from, e.destination)
 	default:
 		move = fmt.Sprintf("import it here after you remove it from the state of %s: %s", e.Stack+e.owner.Caution, advice.Command("state orphan", e.Stack, "--stack-region", e.Region, "--resource", e.HolderID))
 	}
-	return "give " + e.LogicalID + " another name; to move the existing resource, " + move
+	return "give " + e.LogicalID + " another name; to move the existing resource, " + move + advice.RenameInCopy
 }
 
 // TakeName reserves a new resource's name among the stacks of the run until release is called. It

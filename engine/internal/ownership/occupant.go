@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An OccupiedError reports that a resource was not written because it would overwrite one
@@ -221,7 +222,7 @@ func (p slotCheck) checkOverwrite(ctx context.Context, c *plan.Change, s slot, d
 		next: "remove " + c.LogicalID + " from the app and make the change where the existing resource is managed",
 	}
 	if s.id() != s.host && s.occupant == "" {
-		conflict.next = "give it another name; or " + conflict.next
+		conflict.next = "give it another name; or " + conflict.next + advice.RenameEffect
 	}
 	err := p.Claims.checkWanted(ctx, wantedName{logicalID: c.LogicalID, typ: s.typ, name: plan.Name{Property: s.hostProperty, Value: s.host}, slot: &s})
 	switch taken, ok := errors.AsType[*NameTakenError](err); {

@@ -14,7 +14,7 @@ import (
 func (p *Prover) Disown(logicalID string, row *state.Resource, doubt, event, operation string) {
 	prevention := "deploy the stack from one place only (another state bucket or tool appears to manage it too)"
 	if p.Names.Declared(logicalID, row) {
-		prevention = "rename the resource in the app so that the next deploy does not overwrite it"
+		prevention = "rename the resource in the app, which replaces it in every deployed copy, so that the next deploy does not overwrite it"
 	}
 	reason := "removed from state but not deleted: " + doubt + "; the deploy's changes to it cannot be reverted"
 	remedy := "inspect the resource: if it has another owner, revert the deploy's changes and " + prevention + "; if this deploy created " +

@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A ReplacementError reports why a required replacement was refused. The resource was not changed.
@@ -99,6 +100,9 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 	// not suggest changing the key.
 	default:
 		next = "set replace to delete the old resource first, which leaves a gap until the new one exists"
+	}
+	if sameName {
+		next += advice.RenameEffect
 	}
 	return false, replacementError(c, old, because, deposedDependencyAdvice(p.stack, c.LogicalID, old)+next)
 }

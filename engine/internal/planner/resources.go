@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // desiredResources evaluates the template's resources with the values known so far.
@@ -79,7 +80,7 @@ func checkUniqueNames(stack string, resources []plan.Resource, router *provider.
 		if first := holders[k]; first != "" {
 			errs = append(errs, &run.InputError{
 				What: fmt.Sprintf("%s and %s (%s) have the same name %q; names must be unique", first, r.LogicalID, r.Type, name),
-				Next: "rename one of them, or omit its name",
+				Next: "rename one of them, or omit its name" + advice.RenameEffect,
 				Page: guide.SameName,
 			})
 			continue

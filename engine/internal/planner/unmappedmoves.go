@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An unmappedMove is the error for removing a data store while a new resource has the same physical
@@ -29,7 +30,7 @@ func (e unmappedMove) reason() string {
 
 func (e unmappedMove) Unwrap() error {
 	return &run.InputError{What: e.Error(), Page: guide.MoveRejected, Next: fmt.Sprintf(
-		"to keep it, add %q: %q to the mapping file, with the other detected entries; to start without its data, give the new resource another name", e.move.From, e.move.To)}
+		"to keep it, add %q: %q to the mapping file, with the other detected entries; to start without its data, give the new resource another name", e.move.From, e.move.To) + advice.RenameEffect}
 }
 
 // refuseUnmappedMoves refuses to remove a data store if the run also creates a resource with the

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // checkOverwrite refuses a change that would overwrite an existing resource which this stack does not
@@ -42,7 +43,7 @@ func (s *pass) checkAdoption(ctx context.Context, r *resource, key probe.Key) er
 	if !s.features.RejectAdoption {
 		s.add(finding{of: r, kind: result.Adopts,
 			message: key.Text(r.new) + " already exists; the deploy takes it over with the app's settings, or fails if AWS rejects them",
-			remedy:  "choose another " + key.Property + " if another deployment uses it, since this stack may later delete it"})
+			remedy:  "choose another " + key.Property + " if another deployment uses it, since this stack may later delete it" + advice.RenameInCopy})
 		return nil
 	}
 	err := r.plan.Prover().CheckAdoption(ctx, r.Change, r.new)

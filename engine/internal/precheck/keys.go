@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/probe"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // newKey returns the value that a change newly needs and that must be unique in AWS, such as a name
@@ -59,7 +61,7 @@ func (s *pass) collides(r *resource, key probe.Key) bool {
 // warn if other releases the value before r is deployed. wants means that other also has the value
 // in the new template.
 func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, wants bool) {
-	subject, change := key.Property+" "+key.Text(r.new), "choose another "+key.Property
+	subject, change := key.Property+" "+key.Text(r.new), "choose another "+key.Property+ifName(r, key, advice.RenameEffect)
 	switch {
 	case key.Adopts, other.Refused != "", key.FreedEarly && other.Action == plan.Delete:
 	case key.Idempotent && r.created() && plan.Equal(nil, r.new, other.old):
@@ -84,6 +86,15 @@ func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, want
 		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s until that is updated, which may happen later", subject, other.location()),
 			fmt.Sprintf("choose an unused %s, or deploy the change to %s first", key.Property, other.location()))
 	}
+}
+
+// ifName returns text if key is the name of r. Other keys, such as a listener's port, can often
+// change without a replacement.
+func ifName(r *resource, key probe.Key, text string) string {
+	if key.IsName || key.Property == catalog.Of(r.Type).Name.Property {
+		return text
+	}
+	return ""
 }
 
 // lookUp asks AWS whether an existing resource has the unique value that r needs, and reports any
@@ -133,7 +144,8 @@ func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe
 	case managed && key.Adopts:
 	case managed:
 		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s", subject, manager),
-			fmt.Sprintf("choose another %s; or, only if the resource has moved here and no other environment uses it, add %q: %q to the mapping file", key.Property, manager, r.location()))
+			fmt.Sprintf("choose another %s; or, only if the resource has moved here and no other environment uses it, add %q: %q to the mapping file", key.Property, manager, r.location())+
+				ifName(r, key, advice.RenameInCopy))
 	case holder.Problem != "":
 		s.likelyToFail(r, holder.Problem, holder.Remedy)
 	case key.Adopts:
@@ -143,7 +155,7 @@ func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe
 	// Do not warn if a custom resource runs first, because it could free the value, for example by
 	// deleting a DNS record.
 	case !s.followsHandler(r):
-		s.likelyToFail(r, fmt.Sprintf("%s conflicts with the existing %s", subject, holder.PhysicalID), "choose another "+key.Property+", or free it before the deploy")
+		s.likelyToFail(r, fmt.Sprintf("%s conflicts with the existing %s", subject, holder.PhysicalID), "choose another "+key.Property+", or free it before the deploy"+ifName(r, key, advice.RenameInCopy))
 	}
 	return nil
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A Holder is the existing AWS resource that has a unique key, such as a name. The zero value means
@@ -144,7 +145,7 @@ func userPoolDomainNamed(ctx context.Context, _ *provider.Driver, r *provider.Re
 }
 
 func bucketNamed(ctx context.Context, _ *provider.Driver, r *provider.Request) (Holder, error) {
-	const rename = "choose another BucketName, or omit it to generate one"
+	const rename = "choose another BucketName, or omit it to generate one" + advice.RenameInCopy
 	_, err := awssdk.S3Client(r.Session).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &r.Name})
 	if response, ok := errors.AsType[*awshttp.ResponseError](err); ok {
 		switch response.HTTPStatusCode() {
@@ -167,7 +168,7 @@ func secretNamed(ctx context.Context, _ *provider.Driver, r *provider.Request) (
 	h := Holder{PhysicalID: aws.ToString(out.ARN)}
 	if out.DeletedDate != nil {
 		h.Problem = "secret " + r.Name + " is scheduled for deletion, and keeps its name until then"
-		h.Remedy = "choose another Name; or restore the secret in Secrets Manager and import it"
+		h.Remedy = "choose another Name; or restore the secret in Secrets Manager and import it" + advice.RenameInCopy
 	}
 	return h, nil
 }

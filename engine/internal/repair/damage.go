@@ -83,7 +83,7 @@ func (r *Repairer) restoreStripped(ctx context.Context, logicalID string, row *s
 	if identity, err := r.prover.SinceDelete(ctx, logicalID, row); err != nil {
 		return err
 	} else if identity == authorship.Another {
-		return &run.RemedyError{Next: "rename it in the app", Err: fmt.Errorf("%s: %s", row.PhysicalID, ownership.RecreatedElsewhere)}
+		return &run.RemedyError{Next: "rename it in the app, which replaces it in every deployed copy", Err: fmt.Errorf("%s: %s", row.PhysicalID, ownership.RecreatedElsewhere)}
 	}
 	attached, exists, err := r.attachedPart(ctx, logicalID, row)
 	if err != nil {

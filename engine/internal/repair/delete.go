@@ -30,7 +30,7 @@ func (r *Repairer) DeleteFirst(ctx context.Context, c *plan.Change, old *state.R
 		r.ReportOtherStacks(ctx, id, old)
 	}
 	if provider.HasCode(err, "ResourceInUse", "DependencyViolation") {
-		err = &run.RemedyError{Next: "the resource is in use, possibly by this stack: change its name or construct ID so that the replacement is created before this resource and its data are deleted", Err: err}
+		err = &run.RemedyError{Next: "the resource is in use, possibly by this stack: change its name or construct ID, which replaces it in every deployed copy, so that the replacement is created before this resource and its data are deleted", Err: err}
 	}
 	if err != nil {
 		return fmt.Errorf("could not delete %s before creating its replacement: %w", old.PhysicalID, err)

@@ -59,7 +59,7 @@ func (e *UnresolvedError) Remedy() string {
 func (e *UnresolvedError) manualRemedy() string {
 	discard := DiscardCommand(e.Stack, cmp.Or(e.LogicalID, AllPending))
 	if e.Disputed != "" {
-		return fmt.Sprintf("check the owner of %s. If it has another owner, rename the resource in the app and remove it from state: %s\nIf it belongs to this stack, discard only the pending operation: %s",
+		return fmt.Sprintf("check the owner of %s. If it has another owner, rename the resource in the app, which replaces it in every deployed copy, and remove it from state: %s\nIf it belongs to this stack, discard only the pending operation: %s",
 			e.Disputed, advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes"), discard)
 	}
 	if e.Change != "create" {

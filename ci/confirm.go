@@ -37,30 +37,51 @@ func (s *Surface) ask(ctx context.Context, question, choice, defaultAnswer strin
 	defer func() { release(answered) }()
 	in := bufio.NewReader(s.in)
 	for {
-		s.mu.Lock()
-		fmt.Fprintf(s.err, "%s %s ", s.scrubAndEscape(question), choice)
-		s.mu.Unlock()
-		// A terminal read cannot be cancelled. After a signal the process is about to exit, so
-		// leaking the goroutine is harmless.
-		answer := make(chan string, 1)
-		go func() {
-			line, err := in.ReadString('\n')
-			if err != nil {
-				line = "no"
-			}
-			answer <- line
-		}()
-		select {
-		case <-ctx.Done():
+		line, err := s.readLine(ctx, in, question+" "+choice)
+		if answered = ctx.Err() == nil; err != nil {
 			return false
-		case a := <-answer:
-			answered = true
-			switch cmp.Or(strings.ToLower(strings.TrimSpace(a)), defaultAnswer) {
-			case "y", "yes":
-				return true
-			case "n", "no":
-				return false
-			}
 		}
+		switch cmp.Or(strings.ToLower(line), defaultAnswer) {
+		case "y", "yes":
+			return true
+		case "n", "no":
+			return false
+		}
+	}
+}
+
+// Prompt asks for one line of text on the terminal. It returns "" without a terminal, at the end of
+// input and on cancellation.
+func (s *Surface) Prompt(ctx context.Context, question string) string {
+	if !s.Interactive() {
+		return ""
+	}
+	release := s.live.hold()
+	line, err := s.readLine(ctx, bufio.NewReader(s.in), question)
+	release(err == nil)
+	return line
+}
+
+func (s *Surface) readLine(ctx context.Context, in *bufio.Reader, prompt string) (string, error) {
+	s.mu.Lock()
+	fmt.Fprintf(s.err, "%s ", s.scrubAndEscape(prompt))
+	s.mu.Unlock()
+	// A terminal read cannot be cancelled. After a signal the process is about to exit, so leaking
+	// the goroutine is harmless.
+	answer, failed := make(chan string, 1), make(chan error, 1)
+	go func() {
+		if line, err := in.ReadString('\n'); err != nil {
+			failed <- err
+		} else {
+			answer <- line
+		}
+	}()
+	select {
+	case <-ctx.Done():
+		return "", ctx.Err()
+	case err := <-failed:
+		return "", err
+	case line := <-answer:
+		return strings.TrimSpace(line), nil
 	}
 }

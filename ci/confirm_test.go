@@ -51,3 +51,14 @@ func TestConfirmDoesNotPromptWithoutATerminal(t *testing.T) {
 		t.Errorf("want false without a prompt; printed %q", out.String())
 	}
 }
+
+func TestPromptReturnsOnlyACompleteLine(t *testing.T) {
+	for typed, want := range map[string]string{" 123456\r\n": "123456", "123": ""} {
+		var out strings.Builder
+		s := New(nil, io.Discard, &out)
+		s.in = strings.NewReader(typed)
+		if got := s.Prompt(t.Context(), "Code:"); got != want || out.String() != "Code: " {
+			t.Errorf("got %q after the prompt %q, want %q", got, out.String(), want)
+		}
+	}
+}

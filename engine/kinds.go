@@ -37,6 +37,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/internal/awserror"
 )
 
 // A kind maps a class of errors to a documentation page and a failure reason. An error uses the
@@ -65,6 +66,7 @@ var kinds = []kind{
 	{guide.BucketsDiffer, result.ReasonStateConflict, run.Is[*state.MigratingError]},
 	{guide.Credentials, result.ReasonCredentials, run.CredentialsRefused},
 	{guide.Credentials, result.ReasonCredentials, run.Is[*run.RoleError]},
+	{guide.Credentials, result.ReasonCredentials, run.Is[*awserror.SourceError]},
 	{guide.Network, "", func(err error) bool { return run.Is[*run.CredentialsError](err) && run.Unreachable(err) }},
 	{guide.Credentials, result.ReasonCredentials, run.Is[*run.CredentialsError]},
 	{guide.RecordNotSaved, result.ReasonStateConflict, run.Is[*checkpoint.RecordError]},

@@ -52,17 +52,23 @@ func stackText(s *result.Stack) string {
 	var b strings.Builder
 	name := oneLine(s.Name) + " in " + oneLine(s.Place())
 	b.WriteString(messageText(s.Message, s.Remedy, name+": "))
+	unlessGiven := func(remedy string) string {
+		if remedy == s.Remedy {
+			return ""
+		}
+		return remedy
+	}
 	for _, f := range s.FailuresBesideLeft() {
 		fmt.Fprintf(&b, "%s: %s of %s (%s) %s\n", name, strings.ToLower(label(f.Action)), oneLine(f.LogicalID), oneLine(f.Type), f.Verb())
-		b.WriteString(indented(messageText(f.Message, f.Remedy, "")))
+		b.WriteString(indented(messageText(f.Message, unlessGiven(f.Remedy), "")))
 	}
 	for _, u := range s.Unaddressed {
 		if u.LogicalID == "" { // the problem concerns the whole stack
-			b.WriteString(messageText(u.Reason, u.Remedy, name+": "))
+			b.WriteString(messageText(u.Reason, unlessGiven(u.Remedy), name+": "))
 			continue
 		}
 		fmt.Fprintf(&b, "%s: left %s (%s) %s\n", name, oneLine(u.PathIn(s.Name)), oneLine(u.Type), oneLine(u.PhysicalID))
-		b.WriteString(indented(messageText(u.Reason, u.Remedy, "")))
+		b.WriteString(indented(messageText(u.Reason, unlessGiven(u.Remedy), "")))
 	}
 	for _, o := range s.Pending {
 		fmt.Fprintf(&b, "%s: pending: %s (%s): %s; the next run resumes it\n",

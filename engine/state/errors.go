@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/awserror"
 )
 
 // A VersionError means that an object has a schema version that this engine does not support.
@@ -91,6 +93,11 @@ func (e *AccessError) Unwrap() error { return e.Err }
 
 // Remedy returns advice for the user.
 func (e *AccessError) Remedy() string {
+	for _, action := range awserror.DeniedActions(fmt.Sprint(e.Err)) {
+		if strings.HasPrefix(action, "kms:") {
+			return "allow " + action + " on the bucket's KMS key, and check that the key policy permits it and that no policy denies it"
+		}
+	}
 	text := fmt.Sprintf("allow %s on the bucket, and check that it belongs to this account", e.Permission)
 	if strings.Contains(fmt.Sprint(e.Err), "explicit deny") {
 		text = fmt.Sprintf("a policy explicitly denies %s, so allowing it has no effect: check that policy's conditions", e.Permission)

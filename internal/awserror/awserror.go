@@ -1,6 +1,6 @@
-// Package awserror shortens the AWS SDK's error messages for people.
+// Package awserror interprets the AWS SDK's errors, and shortens their messages for people.
 //
-// It works on text, because errors reach reports and the run history as text.
+// Shortening works on text, because errors reach reports and the run history as text.
 // JSON output and stored objects keep the SDK's full message.
 package awserror
 

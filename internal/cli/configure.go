@@ -27,6 +27,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
+	"github.com/org/cdkd-action/internal/awsconfig"
 	"github.com/org/cdkd-action/internal/stall"
 )
 
@@ -100,6 +101,10 @@ func (s *step) accounts(ctx context.Context) (all []engine.Account, err error) {
 
 // sourceConfig loads the AWS configuration before any role is assumed.
 func (s *step) sourceConfig(ctx context.Context) (aws.Config, error) {
+	return s.loadConfig(ctx, s.askMFA)
+}
+
+func (s *step) loadConfig(ctx context.Context, askMFA func(device string) string) (aws.Config, error) {
 	options := []func(*config.LoadOptions) error{
 		config.WithHTTPClient(httpClient()),
 		config.WithAPIOptions([]func(*middleware.Stack) error{stall.Middleware}),
@@ -112,7 +117,7 @@ func (s *step) sourceConfig(ctx context.Context) (aws.Config, error) {
 		}
 		options = append(options, config.WithRegion(region))
 	}
-	cfg, err := config.LoadDefaultConfig(ctx, options...)
+	cfg, err := awsconfig.Loader{InWorkflow: s.surface.InStep(), AskMFA: askMFA}.Load(ctx, options...)
 	if missing, ok := errors.AsType[config.SharedConfigProfileNotExistError](err); ok && missing.Profile == s.project.Profile {
 		return cfg, &engine.InputError{
 			What: fmt.Sprintf("profile %q from cdk.json is not configured on this machine", missing.Profile),

@@ -20,6 +20,7 @@ import (
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/internal/awsconfig"
 )
 
 const (
@@ -202,14 +203,21 @@ func (s *step) withoutCredentials(ctx context.Context) bool {
 	}
 	ctx, cancel := s.window.Interruptible(ctx)
 	defer cancel()
-	cfg, err := s.sourceConfig(ctx)
+	cfg, err := s.loadConfig(ctx, nil)
 	if err != nil {
 		return false // the run reports this error later
 	}
 	asking, done := context.WithTimeout(ctx, 15*time.Second) // outside EC2, the metadata endpoint may never respond
 	defer done()
 	_, err = cfg.Credentials.Retrieve(asking)
-	return err != nil && ctx.Err() == nil
+	return err != nil && ctx.Err() == nil && !errors.Is(err, awsconfig.ErrNoMFACode)
+}
+
+// askMFA prompts for the code of a profile's MFA device.
+func (s *step) askMFA(device string) string {
+	ctx, cancel := s.window.Interruptible(context.Background())
+	defer cancel()
+	return s.surface.Prompt(ctx, "MFA code for "+device+":")
 }
 
 // An idToken requests the job's OIDC token from GitHub for each session, because tokens expire

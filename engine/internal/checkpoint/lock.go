@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -77,17 +78,26 @@ func (l *Lock) lost() <-chan struct{} {
 func (l *Lock) release(last saveOutcome) {
 	held := l.held.Load()
 	defer l.env.UntrackLock(held)
+	warnOfLock := func(reason string) {
+		l.report.Warn("the lock of %s %s in %s was not released because %s; it expires at %s, or remove it with force-unlock",
+			l.report.Subject(), l.objects.Name, l.objects.Region, reason, held.Record().Expires.UTC().Format(time.RFC3339))
+	}
 	if last == saveUnknown {
 		held.Leave()
-		l.report.Warn("the lock of %s %s in %s was not released because S3 did not confirm the state write; it expires at %s, "+
-			"or remove it with force-unlock", l.report.Subject(), l.objects.Name, l.objects.Region, held.Record().Expires.UTC().Format(time.RFC3339))
+		warnOfLock("S3 did not confirm the state write")
 		return
 	}
 	ctx, cancel := l.env.Config.Window.Cleanup(releaseTimeout)
 	defer cancel()
+	release := held.Release
 	if last == saveFailed {
-		l.warnIf(held.GiveUp(ctx))
-	} else {
-		l.warnIf(held.Release(ctx))
+		release = held.GiveUp
 	}
+	err := release(ctx)
+	if run.CredentialsEnded(err) {
+		l.report.LeftLocked()
+		warnOfLock("the AWS credentials are no longer valid")
+		return
+	}
+	l.warnIf(err)
 }

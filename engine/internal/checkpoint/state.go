@@ -250,5 +250,5 @@ func (c unsavedChange) describe(takenOver bool) (reason, remedy string) {
 	if takenOver {
 		return reason, "another run has written the state file: " + afterTakeover
 	}
-	return reason, "once state can be saved, " + remedy
+	return reason, run.OnceSaved + remedy
 }

@@ -151,6 +151,7 @@ func (s *stack) outcome(err error) *result.Stack {
 	switch {
 	case err != nil:
 		s.env.FailStack(res, err)
+		s.report.AdviseAfterExpiry()
 	case len(res.Unaddressed) > 0:
 		res.Outcome = result.Partial
 	case res.Changed:

@@ -12,7 +12,10 @@ import (
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/internal/awserror"
 )
+
+const renewCredentials = "the AWS credentials are invalid or expired: renew them and rerun the command"
 
 // A RoleError reports that STS refused to assume a role.
 type RoleError struct {
@@ -36,7 +39,11 @@ func (e *RoleError) Remedy() string {
 type CredentialsError struct{ Err error }
 
 func (e *CredentialsError) Error() string {
-	return fmt.Sprintf("identify the AWS account of the credentials: %v", e.Err)
+	cause := e.Err
+	if source, ok := errors.AsType[*awserror.SourceError](cause); ok {
+		cause = source // omit the SDK's chain of callers
+	}
+	return fmt.Sprintf("identify the AWS account of the credentials: %v", cause)
 }
 
 func (e *CredentialsError) Unwrap() error { return e.Err }
@@ -51,11 +58,7 @@ func (e *CredentialsError) Remedy() string {
 	}
 	// Blame the network only if the innermost failed call went to STS. Without credentials, the SDK
 	// tries other sources, such as EC2 instance metadata, which are normally unreachable.
-	last, _ := errors.AsType[*smithy.OperationError](e.Err)
-	for last != nil && Is[*smithy.OperationError](last.Err) {
-		last, _ = errors.AsType[*smithy.OperationError](last.Err)
-	}
-	if last != nil && last.ServiceID == sts.ServiceID && Unreachable(last.Err) {
+	if awserror.Service(e.Err) == sts.ServiceID && Unreachable(e.Err) {
 		return "AWS could not be reached: check the network and proxy settings; state is unchanged"
 	}
 	if response, ok := errors.AsType[*smithyhttp.ResponseError](e.Err); ok && response.HTTPStatusCode() == http.StatusProxyAuthRequired {
@@ -68,8 +71,10 @@ func (e *CredentialsError) Remedy() string {
 	case retry.Throttle, retry.Server:
 		return "AWS is unavailable or throttling requests: try again later; nothing was changed"
 	}
-	return "configure AWS credentials in an earlier step, for example with aws-actions/configure-aws-credentials; " +
-		"OIDC requires the workflow permission id-token: write"
+	if CredentialsRefused(e.Err) {
+		return renewCredentials
+	}
+	return "check the AWS credentials: the AWS_ environment variables, and the profile that they or --profile select"
 }
 
 // Unreachable reports whether a request failed before it received a response.

@@ -8,11 +8,13 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/awserror"
 )
 
 // Advice for the user that several packages attach to their errors.
 const (
 	RetryDeleteRemedy = "the next successful deploy or destroy retries the deletion"
+	OnceSaved         = "once state can be saved, "
 	RetryLookupRemedy = "fix the lookup failure and rerun the command; `cdkd-action permissions` prints the required permissions"
 )
 
@@ -31,6 +33,9 @@ func Remedy(err error) string {
 		return "the server's certificate is not trusted; for a corporate CA, set SSL_CERT_FILE to a PEM file that includes it (on macOS, add it to the keychain). " +
 			"AWS_CA_BUNDLE takes precedence for AWS, and does not apply to GitHub"
 	}
+	if source, ok := errors.AsType[*awserror.SourceError](err); ok {
+		return source.Remedy()
+	}
 	if role, ok := errors.AsType[*RoleError](err); ok {
 		return role.Remedy()
 	}
@@ -39,7 +44,7 @@ func Remedy(err error) string {
 	case ok && !(Is[*state.RequestError](r) && CredentialsRefused(err)):
 		return r.Remedy()
 	case CredentialsRefused(err):
-		return "the AWS credentials are invalid or expired: renew them and rerun the command"
+		return renewCredentials
 	case Unreachable(err):
 		return "AWS could not be reached: check the network and proxy settings, then rerun the command"
 	}

@@ -29,11 +29,14 @@ type Reporter struct {
 	detached atomic.Bool
 	logged   Set[string] // the logical IDs that have had a ResourceFailed event
 
+	warnedOfExpiry atomic.Bool
+
 	mu           sync.Mutex
 	result       *result.Stack
 	foreign      int // how many skipped resources may not belong to this stack
 	firstFailure error
 	onFailure    func()
+	leftLocked   []string // see LeftLocked
 }
 
 // NewReporter returns the Reporter of a stack. parent is nil for a top-level
@@ -98,6 +101,10 @@ func (r *Reporter) Detail(format string, args ...any) {
 // Warn emits a warning and adds it to the result.
 func (r *Reporter) Warn(format string, args ...any) {
 	text := r.env.Mask(r.env.Aim(fmt.Sprintf(format, args...)))
+	if r.repeatsExpiry(text) {
+		r.Detail("%s", text)
+		return
+	}
 	owner := r
 	if r.detached.Load() {
 		owner = r.Top()

@@ -180,14 +180,14 @@ func interruptTwice(ts *testscript.TestScript, _ bool, _ []string) {
 	}
 }
 
-// fault service:Action (hold | drop | drop-after | STATUS CODE) [mentions=TEXT] [nth=N] [count=N]
+// fault service:Action (hold | drop | drop-after | STATUS CODE) [message=TEXT] [mentions=TEXT] [nth=N] [count=N]
 // makes matching AWS calls block, lose their connection or return an error.
 //
 // The option mentions selects calls with TEXT in their path or body, nth is the first call to
 // affect, and count limits how many are affected. "! fault" is short for count=1.
 func fault(ts *testscript.TestScript, neg bool, args []string) {
 	service, action, _ := strings.Cut(args[0], ":")
-	f := sandbox.Fault{ID: args[0], Service: service, Action: action}
+	f := sandbox.Fault{ID: args[0], Service: service, Action: action, Message: "as the script wants it"}
 	if neg {
 		f.Count = 1
 	}
@@ -195,6 +195,8 @@ func fault(ts *testscript.TestScript, neg bool, args []string) {
 		switch name {
 		case "mentions":
 			f.Mentions = v
+		case "message":
+			f.Message = v
 		case "nth":
 			n, err := strconv.Atoi(v)
 			ts.Check(err)
@@ -218,7 +220,7 @@ func fault(ts *testscript.TestScript, neg bool, args []string) {
 	default:
 		status, err := strconv.Atoi(args[1])
 		ts.Check(err)
-		f.Status, f.Code, f.Message = status, args[2], "as the script wants it"
+		f.Status, f.Code = status, args[2]
 	}
 	awsOf(ts).AddFault(f)
 }

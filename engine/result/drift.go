@@ -26,7 +26,7 @@ const (
 	InSync           Drift = "in-sync"
 	DriftFound       Drift = "drifted"
 	DriftDeleted     Drift = "deleted"
-	DriftUnsupported Drift = "unsupported" // no provider can read the type
+	DriftUnsupported Drift = "unsupported" // no provider can read the type, or only with access to its data
 	DriftRefused     Drift = "refused"     // drift detection is disabled in the resource's state entry
 	DriftOpen        Drift = "open"        // an earlier run's operation is still pending
 	DriftFailed      Drift = "failed"      // the resource could not be read

@@ -46,7 +46,6 @@ func (l *lab) drift(t *testing.T, ctx context.Context, assembly string, selectio
 						}
 						faults = append(faults, fmt.Sprintf("%s: %s %s: %s: %s -> %s", baseline, r.LogicalID, r.Type, d.Path, plan.Readable(d.Expected), value.JSON(d.Actual)))
 					}
-				case r.Drift == result.DriftFailed && l.isExpectedDenial(r.Type, r.Reason):
 				case r.Drift != result.InSync && r.Drift != result.DriftUnsupported:
 					faults = append(faults, fmt.Sprintf("%s: %s %s: %s %s", baseline, r.LogicalID, r.Type, r.Drift, r.Reason))
 				}

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/awserror"
 )
 
 // A comparison detects the drift of one stack.
@@ -188,7 +189,7 @@ func (c *comparison) compareResource(ctx context.Context, logicalID string, row 
 	client := c.recorded.Client
 	actual, err := readOwn(ctx, client, logicalID, row)
 	switch {
-	case run.Is[*cloud.NotReadableError](err):
+	case run.Is[*cloud.NotReadableError](err), deniedOnlyData(err):
 		r.Drift, r.Reason = result.DriftUnsupported, c.env.Mask(err.Error())
 		return r, nil
 	case errors.Is(err, provider.ErrNotFound):
@@ -209,6 +210,18 @@ func (c *comparison) compareResource(ctx context.Context, logicalID string, row 
 		d.Actual, _ = c.env.Config.Secrets.Redact(d.Actual, nil)
 	}
 	return r, actual
+}
+
+// deniedOnlyData reports whether a resource's read failed only for lack of access to secret values
+// or objects, which the drift policy withholds on purpose.
+func deniedOnlyData(err error) bool {
+	if err == nil || run.Is[*state.AccessError](err) {
+		return false
+	}
+	denied := awserror.DeniedActions(err.Error())
+	return len(denied) > 0 && !slices.ContainsFunc(denied, func(action string) bool {
+		return action != "secretsmanager:GetSecretValue" && action != "s3:GetObject"
+	})
 }
 
 // differences compares a resource's state entry with its properties in AWS, as returned by readOwn.

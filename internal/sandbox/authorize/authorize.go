@@ -53,7 +53,7 @@ func (p Policy) Check(c strict.Call, account string, reference *Reference) *stri
 	for _, n := range slices.Concat(direct(c, account), indirect(c, account), reference.handlerNeeds(c, account)) {
 		if !slices.ContainsFunc(p, func(s statement) bool { return s.actions.MatchString(n.action) && s.resources.MatchString(n.resource) }) {
 			return &strict.Rejection{Status: http.StatusForbidden, Code: "AccessDenied", Source: Source,
-				Message: "no identity-based policy allows " + n.action + " on " + n.resource}
+				Message: "no identity-based policy allows the " + n.action + " action on " + n.resource}
 		}
 	}
 	return nil

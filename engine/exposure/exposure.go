@@ -2,7 +2,7 @@
 //
 // It recognizes policy documents in any property, policy attachments, security group rules and
 // network ACL entries. It compares statements individually, so reordering is not a change. It does
-// not evaluate policies: an added statement may grant access that another already granted. The
+// not evaluate policies: an added statement may grant access that a wildcard already granted. The
 // package is pure, and shows anything that it cannot interpret instead of omitting it.
 package exposure
 
@@ -42,13 +42,15 @@ type Rule struct {
 
 	// hiddenDetails holds details that are compared but not displayed, such as condition values and the
 	// resources that a policy is attached to.
-	hiddenDetails string
+	hiddenDetails  string
+	allows         *allowance // nil unless the rule is a plain Allow statement
+	alreadyAllowed bool       // the added rule only narrows or regroups earlier statements
 }
 
 // key returns a form of the rule for use as a map key. Rules that list the same principals,
 // actions, resources and conditions in a different order have the same key.
 func (r Rule) key() Rule {
-	r.Condition = nil
+	r.Condition, r.allows = nil, nil
 	for _, text := range []*string{&r.Who, &r.What, &r.On, &r.Conditions, &r.hiddenDetails} {
 		*text = strings.Join(slices.Sorted(strings.SplitSeq(*text, ", ")), ", ")
 	}
@@ -56,7 +58,7 @@ func (r Rule) key() Rule {
 }
 
 // Broadens reports whether the change grants more access.
-func (r Rule) Broadens() bool { return r.Added != r.Deny }
+func (r Rule) Broadens() bool { return r.Added != r.Deny && !r.alreadyAllowed }
 
 // Public reports whether a rule allows access to everyone.
 func (r Rule) Public() bool {
@@ -265,6 +267,7 @@ func difference(c *plan.Change) []Rule {
 			if same[r.key()] {
 				continue
 			}
+			r.alreadyAllowed = added && r.allowedBy(others)
 			if r.hiddenDetails = ""; added && alike[r.key()] && r.Conditions != "" {
 				r.Conditions += " (values changed)"
 			}
@@ -361,6 +364,7 @@ func statements(identity string, document any) []Rule {
 		if r.Who == "" {
 			r.Who = identity
 		}
+		r.allows = allowanceOf(o, r.Who)
 		r.What = texts(o.Value("Action"))
 		if o.Has("NotAction") {
 			r.What = "all except " + texts(o.Value("NotAction"))

@@ -11,10 +11,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// exposures writes the table of IAM permission and network rule changes.
+// exposures writes the list of IAM permission and network rule changes.
 func (p *page) exposures() {
-	var rows [][]string
-	var public strings.Builder
+	var items, public strings.Builder
 	n := map[exposure.Kind]int{}
 	var plans []*plan.Plan
 	for _, s := range p.run.Stacks {
@@ -22,29 +21,27 @@ func (p *page) exposures() {
 	}
 	for _, s := range p.run.Stacks {
 		eachPlan(s.Plan, func(pl *plan.Plan) {
-			for _, r := range readableRules(p.rules[pl], pl, plans...) {
-				n[r.Kind]++
-				stack := ""
+			for _, group := range byPrincipal(readableRules(p.rules[pl], pl, plans...)) {
+				items.WriteString("-" + clause("", principal(group[0]), maxCellLength))
 				if len(p.run.Stacks) > 1 || pl != s.Plan {
-					stack = code(pl.Stack + p.run.Apart(s))
+					items.WriteString(" in " + code(pl.Stack+p.run.Apart(s)))
 				}
-				if r.Broadens() && r.Public() {
-					fmt.Fprintf(&public, "- %s allows **public access**: %s\n", resource(r.Change.Path, r.Change.LogicalID, r.Change.Type), code(r.What))
+				items.WriteString("\n")
+				for _, r := range group {
+					n[r.Kind]++
+					if r.Broadens() && r.Public() {
+						fmt.Fprintf(&public, "- %s allows **public access**: %s\n", resource(r.Change.Path, r.Change.LogicalID, r.Change.Type), code(r.What))
+					}
+					items.WriteString(ruleItem(r))
 				}
-				rows = append(rows, []string{effect(r), cell(r.Who), code(shorten(r.What, maxValueLength)), cell(r.On), code(shorten(r.Conditions, maxValueLength)), cmp.Or(construct(r.Change.Path), code(r.Change.LogicalID)), stack})
 			}
 		})
 	}
-	if len(rows) == 0 {
+	if items.Len() == 0 {
 		return
 	}
 	if public.Len() > 0 {
 		p.alert("WARNING", public.String())
-	}
-	show := func() {
-		// The "Defined in" column is on the right, because long construct paths do not wrap and
-		// would push the columns after them out of view.
-		p.line(table([]string{"", "Principal", "Action", "Resource", "Condition", "Defined in", "Stack"}, rows))
 	}
 	var parts []string
 	if k := n[exposure.Permission]; k > 0 {
@@ -53,25 +50,28 @@ func (p *page) exposures() {
 	if k := n[exposure.Network]; k > 0 {
 		parts = append(parts, amount.Of(k, "network rule"))
 	}
-	p.folded("<b>IAM and network changes:</b> "+strings.Join(parts, " and "), len(rows) <= maxExpandedLines, show)
+	open := n[exposure.Permission]+n[exposure.Network] <= maxExpandedLines
+	p.folded("<b>IAM and network changes:</b> "+strings.Join(parts, " and "), open, func() { p.line(items.String()) })
 }
 
-func cell(text string) string { return code(shorten(text, maxCellLength)) }
+func ruleItem(r exposure.Rule) string {
+	verb := effect(r)
+	if !r.Added {
+		verb = "remove " + verb
+	}
+	if r.Broadens() && (r.Deny || r.Public()) {
+		verb = "**" + verb + "**"
+	}
+	return "  - " + verb + clause("", r.What, maxValueLength) + clause("on ", r.On, maxCellLength) + clause("if ", r.Conditions, maxValueLength) +
+		", defined in " + cmp.Or(construct(r.Change.Path), code(r.Change.LogicalID)) + "\n"
+}
 
-func effect(r exposure.Rule) string {
-	what := "allow"
-	if r.Deny {
-		what = "deny"
+// clause returns a space, the label and the text as code, or "" for an empty text.
+func clause(label, text string, limit int) string {
+	if text = code(shorten(text, limit)); text == "" {
+		return ""
 	}
-	switch {
-	case !r.Added && r.Deny:
-		return "**remove deny**"
-	case !r.Added:
-		return "remove allow"
-	case r.Public():
-		return "**" + what + "**"
-	}
-	return what
+	return " " + label + text
 }
 
 // rulesOf returns the IAM and network rule changes of each plan. It computes them from run, which

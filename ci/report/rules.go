@@ -58,3 +58,27 @@ func conditionText(condition *value.Object) string {
 	}
 	return strings.Join(tests, "; ")
 }
+
+// byPrincipal groups rules by their principal or network peer, in order of first appearance.
+func byPrincipal(rules []exposure.Rule) (groups [][]exposure.Rule) {
+	index := map[string]int{}
+	for _, r := range rules {
+		if _, seen := index[r.Who]; !seen {
+			index[r.Who], groups = len(groups), append(groups, nil)
+		}
+		groups[index[r.Who]] = append(groups[index[r.Who]], r)
+	}
+	return groups
+}
+
+func principal(r exposure.Rule) string { return cmp.Or(r.Who, "(no principal)") }
+
+func effect(r exposure.Rule) string {
+	switch {
+	case r.Deny:
+		return "deny"
+	case r.Added && !r.Broadens():
+		return "still allow"
+	}
+	return "allow"
+}

@@ -1,72 +1,65 @@
 package report
 
 import (
+	"slices"
 	"strings"
-
-	grid "github.com/jedib0t/go-pretty/v6/table"
-	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// exposureText renders tables of the IAM and network rule changes in a plan and its nested plans.
-// It returns "" if there are none.
+// exposureText lists the IAM and network rule changes in a plan and its nested plans. It returns ""
+// if there are none.
 func exposureText(p *plan.Plan) string {
 	var b strings.Builder
-	for _, part := range []struct {
-		kind  exposure.Kind
-		title string
-		head  grid.Row
-	}{
-		{exposure.Permission, "Permission changes", grid.Row{"", "DEFINED IN", "EFFECT", "PRINCIPAL", "ACTION", "RESOURCE", "CONDITION"}},
-		{exposure.Network, "Network rule changes", grid.Row{"", "DEFINED IN", "EFFECT", "PEER", "TRAFFIC", "RESOURCE"}},
-	} {
-		w := borderlessTable()
-		eachPlan(p, func(pl *plan.Plan) {
-			for _, r := range readableRules(exposure.Of(pl), pl, p) {
-				if r.Kind != part.kind {
-					continue
-				}
-				sign, resource := "[-]", r.Change.LogicalID
-				if r.Added {
-					sign = "[+]"
-				}
-				if pl != p {
-					resource = pl.Stack + "/" + resource
-				}
-				effect := "Allow"
-				if r.Deny {
-					effect = "Deny"
-				}
-				row := grid.Row{sign, oneLine(resource), effect, oneLine(r.Who), oneLine(r.What), oneLine(r.On), oneLine(r.Conditions)}
-				w.AppendRow(row[:len(part.head)])
+	eachPlan(p, func(pl *plan.Plan) {
+		for _, group := range byPrincipal(readableRules(exposure.Of(pl), pl, p)) {
+			heading := principal(group[0])
+			if pl != p {
+				heading += " in " + pl.Stack
 			}
-		})
-		if w.Length() > 0 {
-			w.AppendHeader(part.head)
-			b.WriteString("\n" + part.title + ":\n")
-			for line := range strings.Lines(w.Render()) {
-				b.WriteString(strings.TrimRight("  "+line, " \n") + "\n")
+			b.WriteString(hanging("  ", heading))
+			for _, r := range group {
+				sign := "[-] "
+				if r.Added {
+					sign = "[+] "
+				}
+				b.WriteString(hanging("    "+sign+effect(r)+" ", r.What))
+				b.WriteString(hanging("        on ", r.On))
+				b.WriteString(hanging("        if ", r.Conditions))
+				b.WriteString(hanging("        defined in ", r.Change.LogicalID))
 			}
 		}
+	})
+	if b.Len() == 0 {
+		return ""
+	}
+	return "\nIAM and network changes:\n" + b.String()
+}
+
+// hanging wraps text to 80 columns, to the right of its label. It returns "" for an empty text.
+func hanging(label, text string) string {
+	var b strings.Builder
+	width := 80 - len(label)
+	for rest := []rune(oneLine(text)); len(rest) > 0; label = strings.Repeat(" ", len(label)) {
+		end := lineEnd(rest, width)
+		b.WriteString(label + strings.TrimSpace(string(rest[:end])) + "\n")
+		rest = rest[end:]
 	}
 	return b.String()
 }
 
-// borderlessTable returns a borderless table that wraps long cells.
-func borderlessTable() grid.Writer {
-	const width = 32
-	t := grid.NewWriter()
-	style := grid.StyleDefault
-	style.Options = grid.OptionsNoBordersAndSeparators
-	style.Box.PaddingLeft, style.Box.PaddingRight = "", "  "
-	style.Format.Header = text.FormatDefault
-	t.SetStyle(style)
-	var columns []grid.ColumnConfig
-	for n := range 7 {
-		columns = append(columns, grid.ColumnConfig{Number: n + 1, WidthMax: width, WidthMaxEnforcer: text.WrapSoft})
+// lineEnd returns where to break text: between words if possible, or else between the parts of an ARN.
+func lineEnd(text []rune, width int) int {
+	if len(text) <= width {
+		return len(text)
 	}
-	t.SetColumnConfigs(columns)
-	return t
+	for _, separators := range []string{" ", "/:"} {
+		for i, r := range slices.Backward(text[:width]) {
+			if i > 0 && strings.ContainsRune(separators, r) {
+				return i + 1
+			}
+		}
+	}
+	return width
 }

@@ -21,7 +21,7 @@ var (
 	punctuation = regexp.MustCompile(`[^a-z0-9]`)
 )
 
-// misspelledSettings describes the keys of cdk.json that resemble a setting, but have no effect.
+// misspelledSettings describes the keys of cdk.json that look like a setting, but have no effect.
 func misspelledSettings(file *value.Object) (warnings []string) {
 	for _, key := range file.Keys() {
 		for _, setting := range cdkSettings {
@@ -36,6 +36,8 @@ func misspelledSettings(file *value.Object) (warnings []string) {
 			path := append(slices.Clip(parent), key)
 			if setting := intendedSetting(path); setting != "" && !slices.Equal(path, []string{"context", "cdkd", setting}) {
 				warnings = append(warnings, fmt.Sprintf("%s is ignored; did you mean %s?", asJSON(path...), asJSON("context", "cdkd", setting)))
+			} else if setting == "" && slices.Equal(parent, []string{"context", "cdkd"}) && key != "prefixUserSuppliedNames" { // ReadProject reports that one
+				warnings = append(warnings, fmt.Sprintf("%s is ignored; the settings there are %s", asJSON(path...), strings.Join(ownSettings, ", ")))
 			}
 			visit(o.Object(key), path)
 		}

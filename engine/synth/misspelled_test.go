@@ -15,9 +15,10 @@ func TestMisspelledSettingsCauseAWarning(t *testing.T) {
 		`{"context": {"CDKD_BEHAVIOR_VERSION": 3}}`:      `{"CDKD_BEHAVIOR_VERSION": …} is ignored`,
 		`{"context": {"behaviorVersion": 3}}`:            `"context": {"behaviorVersion": …} is ignored`,
 		`{"context": {"cdkd": 3}}`:                       `it is a number, not an object`,
+		`{"context": {"cdkd": {"statePrefix": "a"}}}`:    `{"statePrefix": …}} is ignored`,
 		`{"require-approval": "broadening"}`:             `did you mean "requireApproval"?`,
 
-		`{"context": {"cdkd": {"behaviorVersion": 3, "stateBucket": "b", "comment": "x"}}}`:          "",
+		`{"context": {"cdkd": {"behaviorVersion": 3, "stateBucket": "b"}}}`:                          "",
 		`{"context": {"stateBucket": "b", "tfStateBucket": "b", "prod": {"behaviorVersion": 1}}}`:    "",
 		`{"app": "x", "output": "o", "watch": {"include": []}, "progress": "bar", "rollback": true}`: "",
 	}

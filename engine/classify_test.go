@@ -17,6 +17,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A rejected command and a CloudFormation failure are expected errors, and must not be classified
@@ -67,9 +68,9 @@ func TestAdviceDistinguishesMissingCredentialsFromNetworkFailures(t *testing.T) 
 		want     string
 	}{
 		{gone.URL, given, "AWS could not be reached"},
-		{gone.URL, none, "configure AWS credentials in an earlier step"},
+		{gone.URL, none, "check the AWS credentials"},
 		{answers(http.StatusServiceUnavailable), given, "AWS is unavailable or"},
-		{answers(http.StatusForbidden), given, "configure AWS credentials in an earlier step"},
+		{answers(http.StatusForbidden), given, "check the AWS credentials"},
 	} {
 		e := New(Config{AWS: aws.Config{Region: "us-east-1", BaseEndpoint: &tt.endpoint, Credentials: tt.provider, Retryer: func() aws.Retryer { return aws.NopRetryer{} }}})
 		_, err := e.Account(t.Context())
@@ -94,5 +95,11 @@ func TestUnreachableSTSAdvisesCheckingTheNetwork(t *testing.T) {
 func TestExpiredTokenFromS3AdvisesRenewingCredentials(t *testing.T) {
 	if got := Remedy(&state.RequestError{Err: &smithy.GenericAPIError{Code: "ExpiredToken"}}); !strings.Contains(got, "renew them") {
 		t.Error(got)
+	}
+}
+
+func TestWarningsRecommendTheLatestBehaviorVersion(t *testing.T) {
+	if want := fmt.Sprint("behavior-version ", LatestBehaviorVersion); advice.NewestVersion != want {
+		t.Errorf("warnings recommend %q, want %q", advice.NewestVersion, want)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // scope identifies the run's pull request, or returns "" if there is none.
@@ -140,7 +141,7 @@ func (s *step) reviewed(ctx context.Context, run *result.Run) error {
 		}
 	}
 	if _, err := s.reviewedBeforeMerge(reading, run); err != nil && !s.window.Interrupted() {
-		s.surface.Warning(ci.Annotation{Title: "Reviewed plan", Message: "behavior-version 2 refuses this deploy: " + err.Error(), Page: page(err)})
+		s.surface.Warning(ci.Annotation{Title: "Reviewed plan", Message: advice.NewestVersion + " refuses this deploy: " + err.Error(), Page: page(err)})
 	}
 	s.log.Info().Msgf("the plan matches the plan reviewed on %s", pr)
 	return nil

@@ -2,8 +2,10 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
+	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
@@ -46,6 +48,20 @@ func (s *step) resolveVersion() error {
 // cdk.json, instead of leaving it at its default.
 func (s *step) hasExplicitVersion() bool {
 	return s.explicit("behavior-version") || s.projectVersion() > 0
+}
+
+// noteMissingVersion tells a run that plans or changes stacks that it has the oldest defaults,
+// unless the user chose them.
+func (s *step) noteMissingVersion() {
+	plansOrChanges := hasStackReport(s.in.Command) || slices.Contains([]ci.Name{ci.Check, ci.Import, ci.Export, ci.Refactor}, s.in.Command)
+	if !plansOrChanges || s.hasExplicitVersion() {
+		return
+	}
+	remedy := setVersionAdvice(engine.LatestBehaviorVersion)
+	if s.surface.InStep() {
+		remedy = fmt.Sprintf("set behavior-version: %d", engine.LatestBehaviorVersion)
+	}
+	s.surface.Notice(ci.Annotation{Title: "Behavior version", Message: "none is set, so this run uses version 1, which has the fewest safety checks; " + remedy})
 }
 
 func setVersionAdvice(version int) string {

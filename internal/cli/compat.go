@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // resolveCompat applies the cdk-compat input, which makes this program follow the cdk CLI's
@@ -63,7 +64,7 @@ func (s *step) useProfile(name string) error {
 }
 
 func (s *step) warnIgnored(setting, value string) {
-	s.surface.Warning(ci.Annotation{Title: "cdk.json", Message: fmt.Sprintf("%s %q is ignored; set cdk-compat to apply it", setting, value)})
+	s.surface.Warning(ci.Annotation{Title: "cdk.json", Message: fmt.Sprintf("%s %q is ignored; set "+advice.CDKDefaults+" to apply it", setting, value)})
 }
 
 // warnOfSkippedApproval warns if requireApproval in cdk.json covers the run's changes, but was
@@ -106,7 +107,7 @@ func (s *step) checkUnusedContext(assembly string) error {
 	if s.in.CDKCompat {
 		return err
 	}
-	s.surface.Warning(ci.Annotation{Title: "Input without effect", Message: err.What + "; " + err.Next + ". With cdk-compat this is an error"})
+	s.surface.Warning(ci.Annotation{Title: "Input without effect", Message: err.What + "; " + err.Next + ". With " + advice.CDKDefaults + " this is an error"})
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // hasCommit reports whether the environment identifies a repository and commit, as it does in a
@@ -58,7 +59,7 @@ func (s *step) revision(ctx context.Context) engine.Revision {
 			return nil
 		case s.in.AllowOlderCommit:
 		case s.in.BehaviorVersion < 2:
-			message += " (behavior-version 2 refuses this deploy)"
+			message += " (" + advice.NewestVersion + " refuses this deploy)"
 		default:
 			return &engine.InputError{
 				What: "deploy refused: " + message, Page: guide.OlderCommit,

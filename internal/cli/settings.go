@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // resolveSettings applies the region and rollback settings of cdk.json, which take effect from
@@ -36,7 +37,7 @@ func (s *step) resolveSettings() {
 // setting. If not, it warns that the setting is ignored.
 func (s *step) appliesSetting(setting, caveat string) bool {
 	if s.in.BehaviorVersion < 2 {
-		s.surface.Warning(ci.Annotation{Title: "cdk.json", Message: setting + " is ignored; behavior-version: 2 applies it" + caveat})
+		s.surface.Warning(ci.Annotation{Title: "cdk.json", Message: setting + " is ignored; " + advice.NewestVersion + " applies it" + caveat})
 	}
 	return s.in.BehaviorVersion >= 2
 }

@@ -100,6 +100,7 @@ func (s *step) run(ctx context.Context, in *ci.Inputs) error {
 	if s.engine, err = s.newEngine(ctx, owner); err != nil {
 		return s.refuse(err)
 	}
+	s.noteMissingVersion()
 	if err := s.checkOutputPaths(); err != nil {
 		return s.refuse(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/stacktags"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A Selection names a cloud assembly and stacks in it.
@@ -201,7 +202,7 @@ func readAndSelect(env *run.Env, s Selection) (*assembly.Assembly, []*assembly.S
 		s.ByPath = true
 		// An error here means that the cdk CLI would select no stack, which the warning then says.
 		if inCDK, _ := a.Select(s.Selection); !slices.Equal(stacks, inCDK) {
-			env.WarnConfig("selected %s, where the cdk CLI selects %s; set cdk-compat to follow cdk, or use the pattern '**' for all stacks including Stages", stackPaths(stacks), stackPaths(inCDK))
+			env.WarnConfig("selected %s, where the cdk CLI selects %s; set "+advice.CDKDefaults+" to follow cdk, or use the pattern '**' for all stacks including Stages", stackPaths(stacks), stackPaths(inCDK))
 		}
 	}
 	return a, stacks, nil

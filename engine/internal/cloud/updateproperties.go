@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // PreviousProperties returns the old properties that a provider compares an update with.
@@ -52,7 +53,7 @@ func NoticeResent(req *provider.Request, planned []plan.PropertyChange) {
 			slices.ContainsFunc(planned, func(p plan.PropertyChange) bool { return p.Path == name })
 	})
 	if len(names) > 0 && !req.Unsure && !restype.IsCustom(req.Type) {
-		req.Notice("resending " + strings.Join(names, ", ") + " with current secret values, which overwrites manual changes; behavior version 3 does not")
+		req.Notice("resending " + strings.Join(names, ", ") + " with current secret values, which overwrites manual changes; " + advice.NewestVersion + " does not")
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A hold postpones the deletion of a stack's replaced and removed resources while other stacks
@@ -102,7 +103,7 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 			// If the consumer reads an output that the plan changes, the plan checks have already
 			// warned about that consumer.
 			if !d.readsOldOutput(ctx, c) || len(d.plan.Plan.Outputs) == 0 {
-				s.report.Warn("stack %s is not in this run and still uses %s, which this deploy removes; deploy that stack next. Behavior version 3 keeps such resources",
+				s.report.Warn("stack %s is not in this run and still uses %s, which this deploy removes; deploy that stack next. With "+advice.NewestVersion+", such resources are kept",
 					c.Describe(self.Account), describeInstances(uses))
 			}
 			continue

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // In this file, an exchange is a change that gives the app a new, empty data store while the old
@@ -39,7 +40,7 @@ func describeOldStore(v inventory.Verdict) string {
 func exchangeWarning(at plan.Location, typ, successor string, v inventory.Verdict) string {
 	text := fmt.Sprintf("%s (%s) is exchanged for an empty data store%s; %s", at, typ, successor, describeOldStore(v))
 	if v.Lacks != "" {
-		text += "; behavior-version 3 requires consent for this"
+		text += "; " + advice.NewestVersion + " requires consent for this"
 	}
 	return text
 }

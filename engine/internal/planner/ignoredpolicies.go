@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/rollout"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // creationPolicies describes the effect of ignoring each member of a CreationPolicy.
@@ -64,7 +65,7 @@ func ignoredPolicies(d *app.Desired, features app.StackFeatures) (warnings []str
 					if features.ApplyUpdatePolicies {
 						continue
 					}
-					policy.text += ". Set cdk-compat to apply it"
+					policy.text += ". Set " + advice.CDKDefaults + " to apply it"
 				}
 				if known && concerns && !isFalse(v) {
 					warn("UpdatePolicy", member, policy.text)

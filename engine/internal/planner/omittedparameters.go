@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // checkOmittedParameters tells the user about the template parameters that were not passed and
@@ -32,7 +33,7 @@ func (p *Plan) checkOmittedParameters(record *state.Record) error {
 		case o.Mode == app.UsePreviousValues:
 			p.notices = append(p.notices, "parameter "+name+" keeps its previous value")
 		default:
-			p.warnings = append(p.warnings, "parameter "+name+" was omitted and changes to its default; pass it, or set cdk-compat to keep previous values as cdk does")
+			p.warnings = append(p.warnings, "parameter "+name+" was omitted and changes to its default; pass it, or set "+advice.CDKDefaults+" to keep previous values as cdk does")
 		}
 	}
 	return nil
@@ -57,7 +58,7 @@ func (p *Plan) checkUnstoredParameters(record *state.Record) error {
 			}
 		}
 		if changed != nil {
-			p.warnings = append(p.warnings, text+", so its default applies to "+strings.Join(changed, ", ")+"; cdk-compat keeps a value once it has been passed")
+			p.warnings = append(p.warnings, text+", so its default applies to "+strings.Join(changed, ", ")+"; "+advice.CDKDefaults+" keeps a value once it has been passed")
 		}
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // stackTags returns the stack-level tags to add to the stack's resources. A nested stack takes them
@@ -82,7 +83,7 @@ func missingTags(p *Plan) (warnings []string) {
 	if n := len(resources); n > 1 {
 		resources = append(resources[:n-2], resources[n-2]+" and "+resources[n-1])
 	}
-	compat := "set cdk-compat, or "
+	compat := "set " + advice.CDKDefaults + ", or "
 	if p.target.Features.ApplyTags {
 		compat = ""
 	}

@@ -27,6 +27,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // readTimeout limits the time that one check can add to a plan.
@@ -130,7 +131,7 @@ func (s *pass) warn(unchecked []string) {
 	}
 	for _, f := range s.findings {
 		if f.taken != nil && f.of.Refused == "" {
-			report.Warn("%s (%s) is likely to fail: %s; behavior-version 3 stops before the first change", f.of.location(), f.of.Type, f.message)
+			report.Warn("%s (%s) is likely to fail: %s; "+advice.NewestVersion+" stops before the first change", f.of.location(), f.of.Type, f.message)
 		}
 	}
 }

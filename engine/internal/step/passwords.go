@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // State stores only a mask for a NoEcho password, so the plan counts the password as changed
@@ -58,7 +59,7 @@ func (s Update) comparePassword(ctx context.Context, x *Executor) (Update, error
 		}
 	}
 	if providerCompares := restype.ComparesSecretValue(c.Type) && s.Row.ProvisionedBy != state.ByCloudControl; !compares && password != "" && property.NoEcho && !providerCompares {
-		x.report.Warn("%s (%s): %s is sent again, which undoes any rotation; with behavior-version 2, it is sent only when it changes", c.LogicalID, c.Type, property.Path)
+		x.report.Warn("%s (%s): %s is sent again, which undoes any rotation; with "+advice.NewestVersion+", it is sent only when it changes", c.LogicalID, c.Type, property.Path)
 	}
 	if err := x.stack.ForgetPassword(ctx, c.LogicalID, s.Row); err != nil && !run.Is[*state.AccessError](err) {
 		return s, err

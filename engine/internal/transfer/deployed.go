@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // planDeployed makes the importer i compute the stack's new state from the template, parameters and
@@ -90,7 +91,7 @@ func (i *importer) useDeployedTemplate(live *cloudformation.Live) error {
 			}
 		}
 		if text, has := value.Text(p.Default); ok && has && !p.NoEcho && v != cloudformation.Lossy(text) && v != text && i.opt.DryRun && i.opt.OmittedParameters != app.UsePreviousValues {
-			i.stack.Report.Warn("parameter %s differs from its Default in CloudFormation; pass it in parameters on later deploys to keep that value, or set cdk-compat", p.Name)
+			i.stack.Report.Warn("parameter %s differs from its Default in CloudFormation; pass it in parameters on later deploys to keep that value, or set "+advice.CDKDefaults, p.Name)
 		}
 		if stored, had := live.Stored[p.Name]; had && !p.NoEcho {
 			// Use the deployed value: the SSM parameter may have changed since.

@@ -31,18 +31,18 @@ func TestStackTagsThatAreNotAppliedToResourcesCauseAWarning(t *testing.T) {
 		want                   []string
 	}{
 		"names an untagged resource": {tags: `{"team": "a"}`, resources: topic + `, "Q": ` + queue + `}`,
-			want: []string{"stack tag team is not applied to Q; set cdk-compat, or add it with Tags.of(stack).add()"}},
+			want: []string{"stack tag team is not applied to Q; set behavior-version 4 or cdk-compat, or add it with Tags.of(stack).add()"}},
 		"names two of many resources and the missing tags": {tags: `{"team": "a", "cost": "b"}`,
 			resources: topic + `, "A": ` + queue + `}, "B": ` + queue + `}, "C": ` + queue + `}`,
-			want:      []string{"stack tags cost, team are not applied to T, A and 2 more; set cdk-compat, or add them with Tags.of(stack).add()"}},
+			want:      []string{"stack tags cost, team are not applied to T, A and 2 more; set behavior-version 4 or cdk-compat, or add them with Tags.of(stack).add()"}},
 		"ignores tagged resources":                          {tags: `{"team": "other value"}`, resources: topic},
 		"ignores untaggable types":                          {tags: `{"team": "a"}`, resources: `"P": {"Type": "AWS::SNS::TopicPolicy", "Properties": {"Topics": ["arn:aws:sns:us-east-1:123456789012:news"], "PolicyDocument": {}}}`},
 		"ignores resources with a false condition":          {tags: `{"team": "a"}`, resources: `"Q": ` + queue + `, "Condition": "Never"}`},
 		"ignores unresolved tags":                           {tags: `{"team": "a"}`, resources: topic + `, "Q": ` + queue + `, "Properties": {"Tags": [{"Key": {"Ref": "T"}, "Value": "x"}]}}`},
 		"ignores CDK helpers that Tags cannot reach":        {tags: `{"team": "a"}`, resources: topic + `, "CustomS3AutoDeleteObjectsCustomResourceProviderRole3B1BD092": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": []}}}`},
 		"tags may be a map":                                 {tags: `{"team": "a"}`, resources: `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "x", "Tags": {"team": "b"}}}`},
-		"a resource of a nested stack is named by its path": {tags: `{"team": "a"}`, resources: nested(``), below: `"Q": ` + queue + `}`, want: []string{"stack tag team is not applied to N/Q; set cdk-compat, or add it with Tags.of(stack).add()"}},
-		"includes a nested stack's own tags":                {resources: nested(`, "Tags": [{"Key": "mine", "Value": "x"}]`), below: `"Q": ` + queue + `}`, want: []string{"stack tag mine is not applied to N/Q; set cdk-compat, or add it with Tags.of(stack).add()"}},
+		"a resource of a nested stack is named by its path": {tags: `{"team": "a"}`, resources: nested(``), below: `"Q": ` + queue + `}`, want: []string{"stack tag team is not applied to N/Q; set behavior-version 4 or cdk-compat, or add it with Tags.of(stack).add()"}},
+		"includes a nested stack's own tags":                {resources: nested(`, "Tags": [{"Key": "mine", "Value": "x"}]`), below: `"Q": ` + queue + `}`, want: []string{"stack tag mine is not applied to N/Q; set behavior-version 4 or cdk-compat, or add it with Tags.of(stack).add()"}},
 		"ignores tagged nested resources":                   {tags: `{"team": "a"}`, resources: nested(`, "Tags": [{"Key": "team", "Value": "x"}]`), below: topic},
 	} {
 		t.Run(rule, func(t *testing.T) {

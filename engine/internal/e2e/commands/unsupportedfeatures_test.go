@@ -59,7 +59,7 @@ func TestIgnoredCreationPolicyAndUpdatePolicyProduceWarnings(t *testing.T) {
 		t.Errorf("a change that does not trigger the UpdatePolicy caused warnings: %q", got)
 	}
 	write(`["us-east-1a"]`, `["us-east-1a", "us-east-1b"]`)
-	rolled := []string{"Group (AWS::AutoScaling::AutoScalingGroup): AutoScalingRollingUpdate in its UpdatePolicy is not applied: existing instances are not updated; start an instance refresh. Set cdk-compat to apply it"}
+	rolled := []string{"Group (AWS::AutoScaling::AutoScalingGroup): AutoScalingRollingUpdate in its UpdatePolicy is not applied: existing instances are not updated; start an instance refresh. Set behavior-version 4 or cdk-compat to apply it"}
 	if d := cmp.Diff(rolled, warnings(diff)); d != "" {
 		t.Errorf("warnings of the plan that updates the group (-want +got):\n%s", d)
 	}

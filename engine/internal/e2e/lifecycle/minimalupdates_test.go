@@ -61,7 +61,7 @@ func TestChangingImmutableAppSyncVisibilityNeedsConfirmation(t *testing.T) {
 	s.Edit("PRIVATE", "GLOBAL")
 	options.LoseData, options.Features.RejectUnchangeable = nil, false
 	deploy(3)
-	if !strings.Contains(s.Output.String(), "behavior-version 3 requires consent") {
+	if !strings.Contains(s.Output.String(), "behavior-version 4 requires consent") {
 		t.Errorf("no warning in\n%s", &s.Output)
 	}
 }

@@ -61,7 +61,7 @@ func (p *Prover) RefuseCloudFormationStack(ctx context.Context) error {
 // DuplicateWarning returns the warning for a first deploy when CloudFormation has a stack with the
 // same name.
 func DuplicateWarning(stack string) string {
-	return fmt.Sprintf("CloudFormation also has a stack %s: a deploy creates a second, empty set of its resources, which behavior-version 2 refuses", stack)
+	return fmt.Sprintf("CloudFormation also has a stack %s: a deploy creates a second, empty set of its resources, which %s refuses", stack, advice.NewestVersion)
 }
 
 // RefuseDuplicates fails a deploy of several stacks before any of them starts, if a stack without

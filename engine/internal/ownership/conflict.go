@@ -69,16 +69,16 @@ func (e *ExistsError) Remedy() string {
 }
 
 func (e *ExistsError) renameOrImport() string {
-	advice := state.ImportAdvice(e.Stack, e.LogicalID, e.PhysicalID, e.Recorded)
+	importing := state.ImportAdvice(e.Stack, e.LogicalID, e.PhysicalID, e.Recorded)
 	if e.global {
-		advice += "\nIf the stack is also deployed to another account or region, set cdk-compat to generate unique names"
+		importing += "\nIf the stack is also deployed to another account or region, set " + advice.CDKDefaults + " to generate unique names"
 	}
 	const rename = "rename the resource"
 	switch {
 	case e.NotAsked != nil:
-		return fmt.Sprintf("%s; or, %s (the check for a CloudFormation stack failed: %v), %s", rename, importCondition, e.NotAsked, advice)
+		return fmt.Sprintf("%s; or, %s (the check for a CloudFormation stack failed: %v), %s", rename, importCondition, e.NotAsked, importing)
 	case e.Owner == nil:
-		return fmt.Sprintf("%s; or, %s, %s", rename, importCondition, advice)
+		return fmt.Sprintf("%s; or, %s, %s", rename, importCondition, importing)
 	case e.Fresh == e.Owner.Root:
 		return fmt.Sprintf("import the stack: %s. Or %s", MigrationAdvice(e.Fresh), rename)
 	}

@@ -92,7 +92,7 @@ func TestImportOfACloudFormationStackWarnsOfSideEffects(t *testing.T) {
 	}{
 		{false, engine.UseDefaults, "will have two owners", true},
 		{true, engine.UseDefaults, "parameter Stage differs from its Default", true},
-		{true, engine.UsePreviousValues, "set cdk-compat", false},
+		{true, engine.UsePreviousValues, "or cdk-compat", false},
 	} {
 		var logged atomic.Bool
 		config, opt := enginetest.ConfigOn(t, f.AWS), engine.ImportOptions{Selection: f.Selection(), DryRun: true, FromCloudFormation: c.migrate}

@@ -42,6 +42,9 @@ func (p Program) help(c *cobra.Command, _ []string) {
 		fmt.Fprint(w, "\nExamples:\n", c.Example)
 	}
 	w.flags(c.Flags())
+	if !c.HasParent() {
+		fmt.Fprintf(w, "\nShell completion: %s completion bash|zsh|fish\n", c.Name())
+	}
 	fmt.Fprintf(w, "\nReference: %s\n", referenceURL)
 }
 

@@ -199,6 +199,7 @@ type Inputs struct {
 	StrictGetAtt     bool
 	ExportsInUse     OnExportsInUse
 	CFNProvider      bool
+	ViaCCAPI         []string
 	PinCCAPI         bool
 	CFNFallback      bool
 	AggressiveVPC    bool

@@ -450,6 +450,9 @@ inputs:
     description: 'Use CloudFormation for types that no other provider supports.'
     required: false
     default: 'true'
+  via-cc-api:
+    description: 'Resources or types to deploy through Cloud Control, without recreating them.'
+    required: false
   pin-cc-api:
     description: 'Keep Cloud Control resources from returning to the SDK provider.'
     required: false

@@ -96,6 +96,8 @@ func changeNode(c *plan.Change) *value.Object {
 	case c.Gone():
 	case len(r.Unhandled) > 0:
 		o.Set("ccApi", list(r.Unhandled, func(name string) string { return name }))
+	case r.Requested:
+		o.Set("ccApi", []any{"requested"})
 	case r.Returning:
 		o.Set("returningToSdk", true)
 	case r.Sticky:

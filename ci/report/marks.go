@@ -49,6 +49,8 @@ func annotation(c *plan.Change) string {
 		return " [via CloudFormation]"
 	case len(r.Unhandled) > 0:
 		return " [via CC API: " + oneLine(strings.Join(r.Unhandled, ", ")) + "]"
+	case r.Requested:
+		return " [via CC API: from now on]"
 	case r.Returning:
 		return " [returning to SDK provider]"
 	case r.Sticky:

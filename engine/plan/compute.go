@@ -292,6 +292,9 @@ func (c *computation) route() (errs []error) {
 			if err != nil {
 				errs = append(errs, fmt.Errorf("plan %s (%s) of stack %s: %w", r.LogicalID, r.Type, c.in.Stack, err))
 			}
+			if route.Requested && r.MetadataOnly() { // no provider is called
+				route = recorded(record)
+			}
 			r.Route = route
 		}
 	}

@@ -217,6 +217,7 @@ type Route struct {
 	ProvisionedBy string
 	// Unhandled are the properties that the SDK provider does not handle.
 	Unhandled []string
+	Requested bool // the user sends the resource to Cloud Control, where it then stays
 	Sticky    bool // the resource stays with Cloud Control because Cloud Control already manages it
 	Returning bool // the resource moves from Cloud Control back to the SDK provider
 }

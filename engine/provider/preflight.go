@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An Unroutable is the error for a resource that no provider supports.
@@ -18,9 +19,14 @@ type Unroutable struct {
 	// if the type has no SDK provider.
 	Properties []string
 	Reason     string
+	// Requested is set if only the user's choice of Cloud Control is unsupported.
+	Requested bool
 }
 
 func (e *Unroutable) Error() string {
+	if e.Requested {
+		return fmt.Sprintf("%s (%s) cannot use via-cc-api: %s", e.LogicalID, e.Type, e.Reason)
+	}
 	if len(e.Properties) == 0 {
 		return fmt.Sprintf("%s: type %s is not supported: %s", e.LogicalID, e.Type, e.Reason)
 	}
@@ -50,10 +56,12 @@ func (e *PreflightError) Remedy() string {
 	newer := ""
 	for _, f := range e.Faults {
 		way := others
-		if is[*Unroutable](f) {
+		if unroutable, ok := errors.AsType[*Unroutable](f); ok && unroutable.Requested {
+			way = "remove these entries from via-cc-api. If a provider is at fault, " + ManualChangeAdvice("STACK", "LOGICAL_ID", "")
+		} else if ok {
 			way = types
 		} else if unknown, ok := errors.AsType[*UnknownPropertyError](f); ok {
-			newer = cmp.Or(newer, "correct or remove unknown properties; to omit one that is newer than this release, set allow-unsupported-properties "+unknown.Type+":"+unknown.Properties[0])
+			newer = cmp.Or(newer, "correct or remove unknown properties; to deploy without one, set allow-unsupported-properties "+unknown.Type+":"+unknown.Properties[0])
 			way = newer
 		}
 		if !slices.Contains(ways, way) {
@@ -63,7 +71,12 @@ func (e *PreflightError) Remedy() string {
 	return strings.Join(ways, "; ")
 }
 
-func is[T error](err error) bool { _, ok := errors.AsType[T](err); return ok }
+// ManualChangeAdvice says how to get past a faulty provider without Cloud Control. physicalID is ""
+// if it is unknown.
+func ManualChangeAdvice(stack, logicalID, physicalID string) string {
+	return "make the change in AWS yourself, then record it with `" +
+		advice.Command("import", stack, "--resource", logicalID+"="+cmp.Or(physicalID, "PHYSICAL_ID"), "--force") + "`"
+}
 
 // An UnknownPropertyError reports properties that the resource type does not define.
 type UnknownPropertyError struct {

@@ -24,8 +24,7 @@ import (
 // listed in package catalog. A Router makes no AWS calls.
 type Router struct {
 	RouterOptions
-	// Described holds the types fetched from the CloudFormation registry: those newer than the
-	// embedded schemas, and the account's third-party types.
+	// Described holds the types fetched from the CloudFormation registry: see [Router.NeedsRegistry].
 	Described map[string]Description
 	// CloudFormation is the provider of last resort; nil rejects the types that need it.
 	CloudFormation Provider
@@ -34,6 +33,7 @@ type Router struct {
 	own           map[string]Provider
 	types         map[string]*Driver
 	coverage      sync.Map // caches Coverage.Unhandled by type name
+	extended      sync.Map // caches the results of Schema by the registry's *schema.Type
 }
 
 // A Description is the CloudFormation registry's information about a type.
@@ -51,6 +51,9 @@ type RouterOptions struct {
 	AllowProperties map[string][]string
 	// AllowTypes lists types to try with Cloud Control even though they are considered unsupported.
 	AllowTypes []string
+	// ViaCloudControl lists the types and resources (LogicalID or Stack:LogicalID) to create and
+	// update through Cloud Control instead of their SDK provider.
+	ViaCloudControl []string
 	// PinCloudControl keeps resources on Cloud Control even if they could return to the SDK
 	// provider.
 	PinCloudControl bool
@@ -83,7 +86,11 @@ type Want struct {
 	// Layer is state.BySDK or state.ByCloudControl if the user asked to recreate the resource with
 	// that provider, and "" otherwise.
 	Layer string
+	// ViaCloudControl is set if [RouterOptions.ViaCloudControl] lists the resource or its type.
+	ViaCloudControl bool
 }
+
+func (w Want) onCloud() bool { return w.Exists && w.Recorded == state.ByCloudControl }
 
 // A Decision is the result of routing a resource.
 type Decision struct {
@@ -103,25 +110,31 @@ type Decision struct {
 // Route chooses the provider for one resource. The error is an *Unroutable, an
 // *UnknownPropertyError or a *MistypedError.
 func (r *Router) Route(w Want) (Decision, error) {
-	d, err := r.route(w)
-	driver := r.types[w.Type]
-	if err != nil || driver == nil || d.Route.ProvisionedBy != state.BySDK {
-		// The checks below are for SDK providers only. Cloud Control validates properties itself.
-		return d, err
-	}
-	var unknown []string
-	for _, name := range driver.Unknown(w.Properties) {
-		if slices.Contains(r.AllowProperties[w.Type], name) {
-			d.Dropped = append(d.Dropped, name)
-			d.Warnings = append(d.Warnings, fmt.Sprintf("%s: %s has no property %s; it is not sent", w.LogicalID, w.Type, name))
-		} else {
-			unknown = append(unknown, name)
+	if w.ViaCloudControl && !w.onCloud() {
+		if reason := r.CloudControlRefusal(w.Type); reason != "" {
+			return Decision{}, &Unroutable{LogicalID: w.LogicalID, Type: w.Type, Reason: reason, Requested: true}
 		}
 	}
-	if len(unknown) > 0 {
-		return d, &UnknownPropertyError{LogicalID: w.LogicalID, Type: w.Type, Properties: unknown}
+	unknown := r.sortUnknown(w)
+	d, err := r.route(w, unknown.newer)
+	// A resource that is recreated through Cloud Control, or needs it for a property of the
+	// embedded schema, is sent as declared.
+	sentAsDeclared := w.Layer == state.ByCloudControl || len(d.Route.Unhandled) > len(unknown.newer)
+	if err != nil || r.types[w.Type] == nil || sentAsDeclared || d.Route.ProvisionedBy == state.ByCloudFormation {
+		return d, err
 	}
-	if typ, ok := schema.Lookup(w.Type); ok {
+	staysOnCloud := w.onCloud() && d.Route.ProvisionedBy == state.ByCloudControl
+	for _, name := range unknown.allowed {
+		if staysOnCloud && slices.Contains(r.types[w.Type].Unknown(w.Had), name) {
+			continue // it is deployed, so omitting it would remove it
+		}
+		d.Dropped = append(d.Dropped, name)
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%s: %s has no property %s; it is not sent", w.LogicalID, w.Type, name))
+	}
+	if len(unknown.invalid) > 0 && !staysOnCloud {
+		return d, &UnknownPropertyError{LogicalID: w.LogicalID, Type: w.Type, Properties: unknown.invalid}
+	}
+	if typ, ok := schema.Lookup(w.Type); ok && d.Route.ProvisionedBy == state.BySDK {
 		if faults := mistyped(typ, Without(w.Properties, d.Dropped), w.Had); faults != nil {
 			return d, &MistypedError{LogicalID: w.LogicalID, Type: w.Type, Faults: faults}
 		}
@@ -142,7 +155,7 @@ func (r *Router) Unsent(typeName string, recorded *value.Object) []string {
 	return append(driver.Unknown(recorded), left...)
 }
 
-func (r *Router) route(w Want) (Decision, error) {
+func (r *Router) route(w Want, newer []string) (Decision, error) {
 	if d, ok := r.engineOwn(w.Type); ok {
 		return d, nil
 	}
@@ -155,11 +168,12 @@ func (r *Router) route(w Want) (Decision, error) {
 	driver := r.types[w.Type]
 	typ, _ := schema.Lookup(w.Type)
 	unhandled, dropped := r.unhandled(w, driver, typ)
+	unhandled = append(unhandled, newer...)
 	d := Decision{Dropped: dropped}
 	if len(dropped) > 0 {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("%s (%s): %s will not be sent: not supported, and listed in allow-unsupported-properties", w.LogicalID, w.Type, strings.Join(dropped, ", ")))
 	}
-	onCloud := w.Exists && w.Recorded == state.ByCloudControl
+	onCloud := w.onCloud()
 	switch {
 	case w.Layer == state.ByCloudControl:
 		return r.toCloud(w, d, unhandled, typ)
@@ -177,11 +191,17 @@ func (r *Router) route(w Want) (Decision, error) {
 	case onCloud && catalog.Of(w.Type).CloudControl == catalog.Broken:
 		d.Notices = append(d.Notices, fmt.Sprintf("%s (%s) returns to the SDK: Cloud Control cannot address it", w.LogicalID, w.Type))
 		return d.returning(driver, r.cloud), nil
-	case onCloud && catalog.Of(w.Type).CloudControl == catalog.Inferior && len(unhandled) == 0 && w.Mutating && !r.PinCloudControl:
+	case onCloud && catalog.Of(w.Type).CloudControl == catalog.Inferior && len(unhandled) == 0 && w.Mutating && !r.PinCloudControl && !w.ViaCloudControl:
 		d.Notices = append(d.Notices, fmt.Sprintf("%s (%s) returns to the SDK, which handles every property it uses", w.LogicalID, w.Type))
 		return d.returning(driver, r.cloud), nil
 	case onCloud:
 		d.Route.Sticky = len(unhandled) == 0
+		return r.toCloud(w, d, unhandled, typ)
+	case w.ViaCloudControl:
+		d.Route.Requested = true
+		if driver.res.FinalSnapshot {
+			d.Warnings = append(d.Warnings, fmt.Sprintf("%s (%s): Cloud Control takes no final snapshot; with a Snapshot policy, deleting or replacing it will need a manual one and skip-final-snapshot", w.LogicalID, w.Type))
+		}
 		return r.toCloud(w, d, unhandled, typ)
 	case len(unhandled) > 0 && driver.res.SDKOnly != "":
 		return d, &Unroutable{LogicalID: w.LogicalID, Type: w.Type, Properties: unhandled, Reason: driver.res.SDKOnly}
@@ -206,22 +226,13 @@ func (r *Router) Recorded(logicalID, typeName, provisionedBy string) (Decision, 
 		return Decision{}.bySDK(driver), nil
 	}
 	typ, _ := schema.Lookup(typeName)
-	d, err := r.toCloud(Want{LogicalID: logicalID, Type: typeName}, Decision{}, nil, typ)
+	d, err := r.toCloud(Want{LogicalID: logicalID, Type: typeName, Exists: true, Recorded: provisionedBy}, Decision{}, nil, typ)
 	if provisionedBy == state.ByCloudControl && !strings.HasPrefix(typeName, "AWS::") {
 		// A destroy does not look up third-party types in the registry, so toCloud rejects them.
 		// Cloud Control created this resource, which shows that it supports the type.
 		err = nil
 	}
 	return d, err
-}
-
-// Schema returns a type's embedded schema, or else the one fetched from AWS.
-func (r *Router) Schema(typeName string) (*schema.Type, bool) {
-	if t, ok := schema.Lookup(typeName); ok {
-		return t, true
-	}
-	t := r.Described[typeName].Schema
-	return t, t != nil
 }
 
 // thirdPartyType matches the names of third-party types.
@@ -277,8 +288,11 @@ func (r *Router) toCloud(w Want, d Decision, unhandled []string, typ *schema.Typ
 	}
 	reason := ""
 	switch {
+	case r.types[w.Type] != nil && w.onCloud(): // state shows that Cloud Control manages it
+	case r.types[w.Type] != nil:
+		reason = r.CloudControlRefusal(w.Type)
 	case typ != nil && !typ.Provisionable:
-		reason = "Cloud Control cannot manage it"
+		reason = noHandlers
 	case typ == nil && r.Described[w.Type] != (Description{}):
 		reason = r.Described[w.Type].Refuse
 	case !strings.HasPrefix(w.Type, "AWS::"):

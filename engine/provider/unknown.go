@@ -19,6 +19,10 @@ func (d *Driver) Unknown(properties *value.Object) (paths []string) {
 	if !ok {
 		return nil
 	}
+	return d.unknownTo(typ, properties)
+}
+
+func (d *Driver) unknownTo(typ *schema.Type, properties *value.Object) (paths []string) {
 	for name, v := range properties.All() {
 		switch shape := typ.Properties[name]; {
 		case absent(v) || name == d.res.Tags.Property:

@@ -262,6 +262,7 @@ func looksLikeFolder(app string) bool {
 // routerOptions returns the provider routing options from the inputs.
 func (s *step) routerOptions() (provider.RouterOptions, error) {
 	o := provider.RouterOptions{AllowTypes: s.in.AllowUnsupportedTypes, PinCloudControl: s.in.PinCCAPI, NoCloudFormation: !s.in.CFNProvider, AllowProperties: map[string][]string{}}
+	o.ViaCloudControl = s.in.ViaCCAPI
 	for _, entry := range s.in.AllowUnsupportedProperties {
 		i := strings.LastIndex(entry, ":")
 		if i <= 0 || i == len(entry)-1 || strings.HasSuffix(entry[:i], ":") {

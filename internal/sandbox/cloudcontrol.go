@@ -18,6 +18,7 @@ import (
 // read resources that were created through the services' own APIs.
 func (s *Sandbox) newCloudControl() *cloudcontrol.Server {
 	o := cloudcontrol.Options{AccountID: s.account, Region: s.region, Types: s.types, Delay: s.progress, Elsewhere: s.upstreamModel}
+	o.DeleteElsewhere = s.deleteUpstream
 	if s.strict != nil {
 		// The error can be ignored, because [Start] has already made this call and checked it.
 		o.Recordings, _ = recordings()
@@ -52,6 +53,15 @@ func (s *Sandbox) upstreamModel(region, typ, id string) map[string]any {
 	t, _ := s.types(typ)
 	found, _ := model.Read(ctx, config, t, id)
 	return found
+}
+
+// deleteUpstream deletes a resource that [Sandbox.upstreamModel] found.
+func (s *Sandbox) deleteUpstream(region, typ, id string) error {
+	ctx, cancel := context.WithTimeout(s.life, upstreamTimeout)
+	defer cancel()
+	config := s.upstreamConfig(region)
+	config.HTTPClient = smithyhttp.ClientDoFunc(s.serveInternal)
+	return model.Delete(ctx, config, typ, id)
 }
 
 // serveInternal serves a request that the sandbox itself makes. The request is not logged, and

@@ -52,6 +52,9 @@ func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptio
 	if err != nil {
 		return nil, err
 	}
+	if err := stacks.CheckViaCloudControl(opt.Router.ViaCloudControl); err != nil {
+		return nil, err
+	}
 	targets := stacks.Targets()
 	b := &policyBuilder{env: env, opt: opt, router: offlineRouter(env, opt.Router), buckets: map[string]string{},
 		withheld: map[string][]string{}, scopes: map[grant][]string{}}

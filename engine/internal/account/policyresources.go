@@ -60,22 +60,22 @@ type policyResource struct {
 	physicalID    string // "" if the resource is not in state
 }
 
-func (b *policyBuilder) route(r policyResource) (provider.Decision, error) {
+func (b *policyBuilder) route(t *app.Target, r policyResource) (provider.Decision, error) {
 	if r.provisionedBy != "" {
 		return b.router.Recorded(r.LogicalID, r.Type, r.provisionedBy)
 	}
-	return b.router.Route(provider.Want{LogicalID: r.LogicalID, Type: r.Type, Properties: r.Properties})
+	return b.router.Route(t.Want(b.opt.Router, r.Resource))
 }
 
 func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resources []policyResource) {
 	cloud, read, checked := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, resource := range resources {
 		r := resource.Resource
-		if catalog.Of(r.Type).MayLackHandlers || b.router.Unknown(r.Type) {
+		if b.router.NeedsRegistry(t.Want(b.opt.Router, r)) {
 			b.policy.Allow("", []string{"cloudformation:DescribeType"}, permission.Anything)
 		}
 		b.addPasswordHash(r)
-		decision, err := b.route(resource)
+		decision, err := b.route(t, resource)
 		if err == nil && b.addPrechecks(r, decision.Route.ProvisionedBy) {
 			checked[r.Type] = true
 		}
@@ -89,6 +89,10 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 		case decision.Provider == nil && decision.Route.ProvisionedBy != state.ByCloudControl, decision.Direct:
 		case decision.Route.ProvisionedBy == state.ByCloudControl:
 			cloud[r.Type] = true
+			// A resource keeps its SDK provider until it changes. That provider also empties it.
+			if decision.Route.Requested || awssdk.EmptiedOnDelete(r.Type, r.Properties) {
+				b.addSDK(t, r)
+			}
 		default:
 			b.addSDK(t, r)
 			if b.opt.For == permission.Plan {

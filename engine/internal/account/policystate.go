@@ -44,7 +44,7 @@ func (b *policyBuilder) addDeployed(ctx context.Context, store *state.Store, t *
 				removed = append(removed, r)
 			}
 		default:
-			if d, _ := b.route(policyResource{Resource: declared}); r.provisionedBy != "" && d.Route.ProvisionedBy != r.provisionedBy {
+			if d, _ := b.route(t, policyResource{Resource: declared}); r.provisionedBy != "" && d.Route.ProvisionedBy != r.provisionedBy {
 				rerouted = append(rerouted, r)
 			}
 			b.addPrevious(t, r.Resource)

@@ -22,10 +22,11 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// CheckTypes rejects resource types that no provider can manage. It asks AWS only about types that
-// have no embedded schema, such as new and third-party types, and about types that may lack Cloud
-// Control handlers.
+// CheckTypes rejects resource types that no provider can manage.
 func (s *Stacks) CheckTypes(ctx context.Context, options provider.RouterOptions) error {
+	if err := s.CheckViaCloudControl(options.ViaCloudControl); err != nil {
+		return err
+	}
 	return s.EachAccount(func(a *AccountStacks) error { return a.checkTypes(ctx, options) })
 }
 
@@ -53,7 +54,13 @@ func (a *AccountStacks) checkTypes(ctx context.Context, options provider.RouterO
 				// condition and checks the type then.
 				continue
 			}
-			if _, err := router.Route(provider.Want{LogicalID: where + r.LogicalID, Type: r.Type}); err != nil {
+			want := provider.Want{LogicalID: where + r.LogicalID, Type: r.Type}
+			// If the registry is unreadable, only the plan knows whether the resource already uses
+			// Cloud Control.
+			if where == "" && router.Described[r.Type] != (provider.Description{}) {
+				want.ViaCloudControl = t.ViaCloudControl(options, r.LogicalID, r.Type)
+			}
+			if _, err := router.Route(want); err != nil {
 				faults = append(faults, fmt.Errorf("stack %s: %w", t.Name, err))
 			}
 		}
@@ -67,8 +74,8 @@ func (a *AccountStacks) checkTypes(ctx context.Context, options provider.RouterO
 // Described returns the types that ReadRegistry read, by region.
 func (a *AccountStacks) Described() map[string]map[string]provider.Description { return a.described }
 
-// DescribeTypes calls DescribeType for each of the stacks' resource types that has no embedded
-// schema or may lack Cloud Control handlers. It returns the results by region and type.
+// DescribeTypes calls DescribeType for each of the stacks' resource types whose route depends on
+// the registry. It returns the results by region and type.
 func (a *AccountStacks) DescribeTypes(ctx context.Context, router *provider.Router) map[string]map[string]provider.Description {
 	described := map[string]map[string]provider.Description{}
 	asked := map[[2]string]bool{}
@@ -76,10 +83,10 @@ func (a *AccountStacks) DescribeTypes(ctx context.Context, router *provider.Rout
 	var wg routine.Group
 	ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
-	for _, t := range a.Targets {
-		for _, r := range t.Declared() {
+	for _, t := range withNested(a.Targets) {
+		for _, r := range t.Template.Resources {
 			key := [2]string{t.Region, r.Type}
-			if asked[key] || !router.Unknown(r.Type) && !catalog.Of(r.Type).MayLackHandlers {
+			if asked[key] || !router.NeedsRegistry(t.Want(router.RouterOptions, r)) {
 				continue
 			}
 			asked[key] = true
@@ -118,11 +125,14 @@ func describeType(ctx context.Context, env *run.Env, region, typ string) (d prov
 	case err == nil:
 		d.Schema, err = schema.Parse(typ, []byte(aws.ToString(out.Schema)), true)
 	}
-	switch {
+	switch _, embedded := schema.Lookup(typ); {
 	case err == nil:
 	case catalog.Of(typ).MayLackHandlers:
 		env.Observe(run.Event{Kind: run.Warning, Region: region, Text: fmt.Sprintf(
 			"could not check whether Cloud Control supports %s (cloudformation:DescribeType), so it is assumed to: %v", typ, err)})
+	case embedded:
+		env.Observe(run.Event{Kind: run.Warning, Region: region, Text: fmt.Sprintf(
+			"could not read the current schema of %s, so this release's copy applies; allow cloudformation:DescribeType: %v", typ, err)})
 	case firstParty:
 		env.Observe(run.Event{Kind: run.Warning, Region: region, Text: fmt.Sprintf(
 			"type %s is newer than this release and its schema cannot be read (cloudformation:DescribeType), so replacements cannot be predicted: %v", typ, err)})

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider/cfnstack"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/provider/customresource"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 )
@@ -46,6 +47,7 @@ func New(stack *checkpoint.Stack) *Client {
 	c.cloudControl = cloudcontrol.New(cloudcontrol.Options{
 		Recorded:       func(_ provider.Stack, typ, id string) bool { return stack.Inventory.Names(typ, id) },
 		Timeout:        c.Timeout,
+		Schema:         func(typ string) (*schema.Type, bool) { return c.router.Schema(typ) },
 		DeleteDirectly: awssdk.DirectDelete,
 		UpdateDirectly: awssdk.DirectUpdate,
 	})

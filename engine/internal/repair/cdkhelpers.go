@@ -21,8 +21,8 @@ import (
 // allowed only if the target is certain to be deleted.
 //
 // In doubtful cases the result depends on the target's provider. The SDK provider's delete empties
-// a target that has the auto-delete tag, so the custom resource can be skipped. Cloud Control's
-// delete does not.
+// a target that has the auto-delete tag, so the custom resource can be skipped. A role that deletes
+// through Cloud Control may lack the permissions for that.
 func (r *Repairer) mayEmpty(ctx context.Context, target *state.Resource) (bool, error) {
 	id := r.inventory.Heir(r.router, "", target, nil)
 	row := r.inventory.Row(id)

@@ -26,7 +26,7 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	}
 	failure := result.Failure{
 		LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: c.Action, PhysicalID: physicalID, Refused: refused,
-		Message: r.env.Mask(err.Error()), Remedy: Remedy(err),
+		Message: r.env.Mask(err.Error()), Remedy: cmp.Or(Remedy(err), r.providerFaultRemedy(c, err)),
 		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version),
 	}
 	// No ResourceFailed event has been emitted yet if the resource failed before its first request,

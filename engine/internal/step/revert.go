@@ -71,6 +71,13 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	if out.Err = cmp.Or(x.inventory.Disputed(id, row), err); out.Err != nil {
 		return out
 	}
+	// If the update moved the resource to Cloud Control, the SDK provider could not make it, and so
+	// cannot be trusted to undo it.
+	if op.ProvisionedBy == state.ByCloudControl {
+		if decision, out.Err = x.router.Recorded(id, req.Type, op.ProvisionedBy); out.Err != nil {
+			return out
+		}
+	}
 	if out.Err = effects.BeforeRevert(ctx, req, s.Leaving); out.Err != nil {
 		return out
 	}

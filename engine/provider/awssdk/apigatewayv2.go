@@ -193,6 +193,7 @@ var (
 func httpStage() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ApiGatewayV2::Stage",
+		SDKOnly: "Cloud Control cannot identify it by its physical ID, the stage name",
 		Inputs:  []provider.Input{createHTTPStageInput},
 		Updates: []provider.Input{updateHTTPStageInput},
 		Tags:    httpTags(func(r *provider.Request) string { return "/apis/" + *httpAPIOf(r) + "/stages/" + *childID(r) }),

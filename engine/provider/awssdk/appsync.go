@@ -226,6 +226,7 @@ func graphKey() provider.Resource {
 	keyOf := func(r *provider.Request) *string { return aws.String(lastSegment(graphID(r), "|")) }
 	return provider.Resource{
 		Type:    "AWS::AppSync::ApiKey",
+		SDKOnly: "Cloud Control does not manage it",
 		Inputs:  []provider.Input{createGraphKeyInput},
 		Updates: []provider.Input{updateGraphKeyInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {

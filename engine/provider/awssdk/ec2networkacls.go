@@ -69,6 +69,7 @@ func networkACLEntry() provider.Resource {
 	k := composite{"NetworkAclId", "RuleNumber", "Egress=false"}
 	return childResource(k, provider.Resource{
 		Type:    "AWS::EC2::NetworkAclEntry",
+		SDKOnly: "Cloud Control cannot read network ACL entries",
 		Inputs:  []provider.Input{createACLEntryInput},
 		Updates: []provider.Input{replaceACLEntryInput},
 		Create:  k.creator(provider.Call(ec2Once, (*ec2.Client).CreateNetworkAclEntry, createACLEntryInput)),

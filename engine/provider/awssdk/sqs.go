@@ -232,8 +232,9 @@ func queuePolicy() provider.Resource {
 		})
 	}
 	return provider.Resource{
-		Type:  "AWS::SQS::QueuePolicy",
-		PutOn: []string{"Queues"},
+		Type:    "AWS::SQS::QueuePolicy",
+		SDKOnly: "Cloud Control cannot read queue policies",
+		PutOn:   []string{"Queues"},
 		Satellites: []provider.Satellite{{
 			Properties: []string{"Queues", "PolicyDocument"},
 			Put: func(ctx context.Context, r *provider.Request) error {

@@ -38,8 +38,11 @@ type Options struct {
 	// Timeout returns how long to wait for a Cloud Control request that an earlier run started, by
 	// resource type. The default, and the minimum, is [Limit].
 	Timeout func(typeName string) time.Duration
+	// Schema, if set, returns an embedded schema extended by the properties that AWS added since.
+	Schema func(typeName string) (*schema.Type, bool)
 	// DeleteDirectly returns a function that deletes a resource of the type through the service's
-	// own API, or nil. It is the fallback when Cloud Control's delete handler fails.
+	// own API, or nil. It is the fallback when Cloud Control's delete handler fails. The handler's
+	// error stands if the function returns [errors.ErrUnsupported].
 	DeleteDirectly func(typeName string) func(context.Context, *provider.Request) error
 	// UpdateDirectly updates a resource through the service's own API. It is the fallback for a
 	// change that no Cloud Control patch can make. If it cannot make the change either, it changes
@@ -56,13 +59,22 @@ type Provider struct {
 // New returns a provider.
 func New(o Options) *Provider { return &Provider{Options: o} }
 
+// schemaOf returns nil for a type without an embedded schema.
+func (p *Provider) schemaOf(typeName string) *schema.Type {
+	typ, ok := schema.Lookup(typeName)
+	if ok && p.Schema != nil {
+		typ, _ = p.Schema(typeName)
+	}
+	return typ
+}
+
 func client(r *provider.Request) *cloudcontrol.Client {
 	return provider.Client(r.Session, cloudcontrol.NewFromConfig)
 }
 
 // Create creates the resource and waits for its handler to finish.
 func (p *Provider) Create(ctx context.Context, r *provider.Request) (provider.Created, error) {
-	typ, _ := schema.Lookup(r.Type)
+	typ := p.schemaOf(r.Type)
 	want := desired(r, typ)
 	event, err := p.create(ctx, r, want)
 	if hasHandlerCode(err, types.HandlerErrorCodeUnauthorizedTaggingOperation) && tagged(want, r, typ) && RemnantOf(err) == "" {
@@ -129,6 +141,8 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	}
 	remnant := *r
 	remnant.PhysicalID, remnant.Token = f.Identifier, ""
+	// Never empty it: a bucket or repository with contents did not come from this create.
+	remnant.Properties = provider.Without(r.Properties, []string{"Tags", "EmptyOnDelete"})
 	if _, err := p.Delete(ctx, &remnant); err != nil {
 		f.Remnant = f.Identifier
 		notice(r, fmt.Sprintf("%s (%s): the failed create left %s behind, which could not be deleted: %v", r.LogicalID, r.Type, f.Identifier, err))
@@ -178,7 +192,9 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 	}
 	if _, failed := errors.AsType[*FailedError](err); failed && p.DeleteDirectly != nil {
 		if remove := p.DeleteDirectly(r.Type); remove != nil {
-			err = remove(ctx, r)
+			if direct := remove(ctx, r); !errors.Is(direct, errors.ErrUnsupported) {
+				err = direct
+			}
 		}
 	}
 	return provider.Deleted{}, err
@@ -190,7 +206,7 @@ func (p *Provider) Read(ctx context.Context, r *provider.Request) (*value.Object
 	if err != nil {
 		return nil, err
 	}
-	return withoutOwner(props, r), nil
+	return withoutAttachedPolicies(withoutOwner(props, r), r), nil
 }
 
 func read(ctx context.Context, r *provider.Request, identifier string) (*value.Object, error) {

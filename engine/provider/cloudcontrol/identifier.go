@@ -1,6 +1,7 @@
 package cloudcontrol
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/attribute"
@@ -101,6 +102,17 @@ var conversions = map[string]func(id string, r *provider.Request) string{
 		_, revision, _ := strings.Cut(id, ":job-definition/")
 		name, _, _ := strings.Cut(revision, ":")
 		return name
+	},
+	// The physical ID is the ARN. A service without a Cluster is in the default one.
+	"AWS::ECS::Service": func(id string, r *provider.Request) string {
+		if strings.Contains(id, "|") {
+			return ""
+		}
+		cluster := "default"
+		if parts := strings.Split(id, "/"); len(parts) == 3 {
+			cluster = parts[1]
+		}
+		return id + "|" + cmp.Or(text(cmp.Or(r.Previous, r.Properties), "Cluster"), cluster)
 	},
 	// The physical ID is name or bus|name; the identifier is the ARN.
 	"AWS::Events::Rule": func(id string, r *provider.Request) string {

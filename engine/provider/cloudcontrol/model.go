@@ -244,7 +244,7 @@ func missingAttributes(typ *schema.Type, known *value.Object) (names []string) {
 }
 
 // attributes returns the Fn::GetAtt attributes, keyed by dotted name: those in the schema, or all
-// properties if the type has no schema.
+// properties if the type has no schema. Secret attributes are left out, because state must not have them.
 func attributes(typ *schema.Type, live *value.Object, id string, r *provider.Request) *value.Object {
 	out := value.NewObject()
 	if typ == nil {
@@ -252,7 +252,7 @@ func attributes(typ *schema.Type, live *value.Object, id string, r *provider.Req
 		return out
 	}
 	for _, name := range typ.Attributes {
-		if v, ok := at(live, strings.Split(name, ".")); ok {
+		if v, ok := at(live, strings.Split(name, ".")); ok && !attribute.Secret(r.Type, name) {
 			out.Set(name, v)
 		}
 	}

@@ -31,7 +31,7 @@ type update struct {
 
 // Update patches the resource from its recorded properties to the desired ones.
 func (p *Provider) Update(ctx context.Context, r *provider.Request) (out provider.Updated, _ error) {
-	typ, _ := schema.Lookup(r.Type)
+	typ := p.schemaOf(r.Type)
 	recorded := r.Previous
 	r = r.WithoutUnchangedCredentials()
 	u := &update{p: p, r: r, typ: typ, previous: conform(r.Previous, typ), want: desired(r, typ)}
@@ -56,7 +56,8 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (out provide
 		if u.diff.removed != nil {
 			notice(r, fmt.Sprintf("%s (%s): the write-only %s is no longer sent; AWS may keep its value", r.LogicalID, r.Type, strings.Join(u.diff.removed, ", ")))
 		}
-		out.Attributes, _ = p.readAttributes(ctx, r, typ, r.PhysicalID, attributes(typ, model(u.done), r.PhysicalID, r))
+		id := Identifier(r)
+		out.Attributes, _ = p.readAttributes(ctx, r, typ, id, attributes(typ, model(u.done), id, r))
 	case u.diff.removed != nil:
 		out.Partial, out.Effective = strings.Join(u.diff.removed, ", ")+" is write-only and cannot be removed through Cloud Control", recorded
 	// An earlier update with an unknown outcome may still be running, and permission to list the
@@ -121,6 +122,9 @@ func (u *update) send(ctx context.Context) (err error) {
 		if tags := withReservedTags(u.want.Value(u.typ.TagProperty), live.Value(u.typ.TagProperty)); tags != nil {
 			ops = u.diff.opsWithValue(u.typ.TagProperty, tags)
 		}
+	}
+	if ops, err = u.keepingOthersEntries(ctx, ops); err != nil {
+		return err
 	}
 	u.done, err = u.p.patch(ctx, u.r, slices.Concat(u.removals, ops))
 	return err

@@ -2,8 +2,10 @@
 // schema.
 //
 // Only a resource's properties (its model) are stored, so a queue created here is unknown to the
-// emulated SQS. Resources created through other APIs can be read but not changed; see
-// Options.Elsewhere. The schema is enforced: property names, scalar types, and required,
+// emulated SQS. Resources created through other APIs can be read and deleted, but an update changes
+// only a copy; see Options.Elsewhere.
+//
+// The schema is enforced: property names, scalar types, and required,
 // create-only, read-only and write-only properties. ARNs, IDs and addresses are generated, and
 // service-specific rules are not checked.
 //
@@ -36,6 +38,8 @@ type Options struct {
 	// Elsewhere, if set, returns the properties of a resource that was not created through this
 	// server, or nil if the resource does not exist.
 	Elsewhere func(region, typeName, id string) map[string]any
+	// DeleteElsewhere, if set, deletes such a resource, once this server has updated it.
+	DeleteElsewhere func(region, typeName, id string) error
 	// Recordings, if set, supplies the values that real AWS adds to a resource, such as defaults.
 	// They are added after each create and update.
 	Recordings Recordings
@@ -51,6 +55,7 @@ type Server struct {
 	now             func() time.Time
 	types           func(string) (*schema.Type, bool)
 	elsewhere       func(region, typeName, id string) map[string]any
+	deleteElsewhere func(region, typeName, id string) error
 	recordings      Recordings
 	registry        *Registry
 
@@ -64,13 +69,14 @@ type Server struct {
 type resourceKey struct{ region, typeName, id string }
 
 type resource struct {
-	model map[string]any // all properties, including write-only ones
+	model  map[string]any // all properties, including write-only ones
+	copied bool           // the resource was created through another API
 }
 
 // New returns a Server without resources.
 func New(o Options) *Server {
 	s := &Server{account: o.AccountID, region: o.Region, now: o.Now, types: o.Types, delay: o.Delay, elsewhere: o.Elsewhere, resources: map[resourceKey]*resource{}}
-	s.recordings, s.registry = o.Recordings, o.Registry
+	s.recordings, s.registry, s.deleteElsewhere = o.Recordings, o.Registry, o.DeleteElsewhere
 	if s.account == "" {
 		s.account = "123456789012"
 	}

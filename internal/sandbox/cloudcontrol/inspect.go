@@ -47,7 +47,7 @@ func (s *Server) Put(region, typeName string, model map[string]any) (id string, 
 	if id, err = identifier(t, model); err != nil {
 		return "", err
 	}
-	s.resources[resourceKey{region, typeName, id}] = &resource{model}
+	s.resources[resourceKey{region, typeName, id}] = &resource{model: model}
 	return id, nil
 }
 

@@ -37,13 +37,18 @@ func (s *Server) create(region string, t *schema.Type, in *input) (any, error) {
 			return &handlerError{code: "AlreadyExists", message: fmt.Sprintf("Resource of type '%s' with identifier '%s' already exists.", t.Name, id)}
 		}
 		s.recordings.complete(t, model)
-		s.resources[at] = &resource{model}
+		s.resources[at] = &resource{model: model}
 		return nil
 	})
 }
 
 func (s *Server) update(region string, t *schema.Type, in *input) (any, error) {
 	at := resourceKey{region, t.Name, in.Identifier}
+	if s.resources[at] == nil && s.elsewhere != nil {
+		if model := s.elsewhere(region, t.Name, in.Identifier); model != nil {
+			s.resources[at] = &resource{model: model, copied: true}
+		}
+	}
 	r := s.resources[at]
 	if r == nil {
 		return nil, notFound(t, in.Identifier)
@@ -77,7 +82,7 @@ func (s *Server) update(region string, t *schema.Type, in *input) (any, error) {
 			return &handlerError{code: "InvalidRequest", message: "Model validation failed (" + invalid + ")"}
 		}
 		s.recordings.complete(t, model)
-		s.resources[at] = &resource{model}
+		s.resources[at] = &resource{model: model, copied: r.copied}
 		return nil
 	})
 }
@@ -155,6 +160,11 @@ func (s *Server) delete(region string, t *schema.Type, in *input) (any, error) {
 	return s.start(region, "DELETE", t, in.Identifier, in, func() *handlerError {
 		if s.resources[at] == nil {
 			return missing(t, in.Identifier)
+		}
+		if s.resources[at].copied && s.deleteElsewhere != nil {
+			if err := s.deleteElsewhere(region, t.Name, in.Identifier); err != nil {
+				return &handlerError{code: "GeneralServiceException", message: err.Error()}
+			}
 		}
 		delete(s.resources, at)
 		return nil

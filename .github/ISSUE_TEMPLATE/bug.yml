@@ -26,7 +26,7 @@ body:
     id: happened
     attributes:
       label: What happened
-      description: What you expected, what came instead, and the log from the first error on
+      description: What you expected, what came instead, and the log of a run with `verbose`
     validations:
       required: true
   - type: textarea

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/requestlog"
 )
 
 // Lookup returns the existing resource with the request's name. It returns nil if there is none or
@@ -15,7 +16,7 @@ func (d *Driver) Lookup(ctx context.Context, r *Request) (*Holder, error) {
 	if d.res.Lookup == nil {
 		return nil, nil
 	}
-	return retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*Holder, error) {
+	return retry.Read(r.logged(ctx), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*Holder, error) {
 		return d.res.Lookup(ctx, d.prepare(r))
 	})
 }
@@ -27,7 +28,7 @@ func (d *Driver) Holder(ctx context.Context, r *Request) (*Holder, error) {
 	if d.res.Lookup != nil || d.res.Holder == nil {
 		return d.Lookup(ctx, r)
 	}
-	return retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*Holder, error) {
+	return retry.Read(r.logged(ctx), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*Holder, error) {
 		return d.res.Holder(ctx, d.prepare(r))
 	})
 }
@@ -95,7 +96,7 @@ func (d *Driver) search(ctx context.Context, r *Request, find func(context.Conte
 	if find == nil {
 		return "", nil
 	}
-	id, err := retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
+	id, err := retry.Read(r.logged(ctx), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
 		return find(ctx, d.prepare(r))
 	})
 	// "Not found" means that the parent of the resource being searched for does not exist, so there
@@ -122,7 +123,7 @@ func (r Resource) findOwned(ctx context.Context, req *Request) (string, error) {
 // Candidates lists the resources that a create with an unknown outcome may have produced. The type
 // must define Resource.Candidates.
 func (d *Driver) Candidates(ctx context.Context, r *Request, since time.Time) ([]Candidate, error) {
-	all, err := retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) ([]Candidate, error) {
+	all, err := retry.Read(r.logged(ctx), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) ([]Candidate, error) {
 		return d.res.Candidates(ctx, d.prepare(r), since)
 	})
 	if err != nil && errors.Is(d.translateNotFound(r, err), ErrNotFound) {
@@ -137,7 +138,7 @@ func (d *Driver) Adopt(ctx context.Context, r *Request) (string, error) {
 	if d.res.Adopt == nil {
 		return r.PhysicalID, nil
 	}
-	return retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
+	return retry.Read(r.logged(ctx), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
 		return d.res.Adopt(ctx, d.prepare(r))
 	})
 }
@@ -153,11 +154,16 @@ func (d *Driver) Existing(ctx context.Context, r *Request) (*value.Object, error
 	if d.res.Attributes == nil {
 		return known, nil
 	}
-	read, err := retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*value.Object, error) {
+	read, err := retry.Read(r.logged(ctx), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*value.Object, error) {
 		return d.res.Attributes(ctx, r)
 	})
 	if err != nil {
 		return nil, d.translateNotFound(r, err)
 	}
 	return merge(known, read), nil
+}
+
+// logged returns a context whose requests the verbose log attributes to the resource.
+func (r *Request) logged(ctx context.Context) context.Context {
+	return requestlog.For(ctx, r.Stack.Name, r.LogicalID, r.Type)
 }

@@ -87,7 +87,7 @@ func (w *retrying) task(r *Request) retry.Task {
 // inSteps returns a context in which individual API calls are retried, for example when they are
 // throttled. [Retrying] normally provides such a context, but a Driver can also be called directly.
 func inSteps(ctx context.Context, r *Request) context.Context {
-	return retry.WithDefaultTask(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining})
+	return retry.WithDefaultTask(r.logged(ctx), retry.Task{Name: r.LogicalID, Draining: r.Draining})
 }
 
 func (w *retrying) do(ctx context.Context, p retry.Policy, r *Request, op func(context.Context) error) error {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -12,14 +11,13 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	"github.com/rs/zerolog"
 
-	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
-
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/internal/awserror"
+	"github.com/org/cdkd-action/internal/requestlog"
 )
 
 // newLog returns the human-readable logger.
@@ -208,18 +206,7 @@ func verb(ev engine.Event) string {
 	return v
 }
 
-// traceRequests logs the operation, outcome and duration of every AWS request, but never its
-// content.
+// traceRequests adds every AWS request to the verbose log.
 func (s *step) traceRequests(stack *middleware.Stack) error {
-	return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("TraceRequests",
-		func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
-			start := time.Now()
-			out, metadata, err := next.HandleInitialize(ctx, in)
-			outcome := "ok"
-			if err != nil {
-				outcome = "failed"
-			}
-			s.log.Debug().Msgf("%s.%s %s in %s", awsmiddleware.GetServiceID(ctx), awsmiddleware.GetOperationName(ctx), outcome, round(time.Since(start)))
-			return out, metadata, err
-		}), middleware.After)
+	return requestlog.To(func(line string) { s.log.Debug().Msg(report.Line(line)) })(stack)
 }

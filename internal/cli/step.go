@@ -89,6 +89,8 @@ func (s *step) run(ctx context.Context, in *ci.Inputs) error {
 	s.postWriter.begin(owner)
 	if hasStackReport(in.Command) && s.surface.InStep() && !in.JSON { // log something before the first AWS call
 		s.log.Info().Msgf("cdkd-action %s: %s", version, in.Command)
+	} else {
+		s.log.Debug().Msgf("cdkd-action %s: %s", version, in.Command)
 	}
 	var err error
 	if err = report.CheckShowValues(in.ShowValues); err != nil {

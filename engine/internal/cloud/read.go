@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/requestlog"
 )
 
 // ViaCloudFormation is the reason why drift, import and export do not support resources that are
@@ -45,6 +46,7 @@ func (c *Client) Read(ctx context.Context, logicalID string, row *state.Resource
 	if c.stack.Target.Template == nil {
 		req.Recorded = func(typ string) ([]*value.Object, error) { return c.RecordedOfType(ctx, typ) }
 	}
+	ctx = requestlog.For(ctx, req.Stack.Name, logicalID, req.Type)
 	var found *value.Object
 	err = retry.Do(ctx, retry.ForReading(), retry.Task{Name: logicalID, Draining: req.Draining}, func(ctx context.Context) (err error) {
 		found, err = decision.Provider.Read(ctx, req)
@@ -90,6 +92,7 @@ func (c *Client) Attributes(ctx context.Context, logicalID string, row *state.Re
 
 func (c *Client) readAttributes(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error) {
 	req := c.RowRequest(logicalID, row)
+	ctx = requestlog.For(ctx, req.Stack.Name, logicalID, req.Type)
 	if driver := c.router.Driver(row.ResourceType); driver != nil && row.ProvisionedBy != state.ByCloudControl {
 		if read := driver.Resource().Attributes; read != nil {
 			return read(ctx, req)

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/requestlog"
 )
 
 // A Step is one operation on one physical resource.
@@ -122,7 +123,7 @@ func (x *Executor) perform(ctx context.Context, ev run.Event, timeout time.Durat
 	})
 	var id string
 	err = routine.Try(func() (err error) {
-		id, err = send(ctx, call)
+		id, err = send(requestlog.For(ctx, x.stack.Target.Name, ev.LogicalID, ev.Type), call)
 		return err
 	})
 	stop()

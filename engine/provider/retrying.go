@@ -158,7 +158,9 @@ func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 }
 
 func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err error) {
-	err = w.do(ctx, w.Policies.Update, r, func(ctx context.Context) error {
+	policy := w.Policies.Update
+	policy.Updating = true
+	err = w.do(ctx, policy, r, func(ctx context.Context) error {
 		var err error
 		if out, err = w.p.Update(ctx, r); Ambiguous(err) || w.partlyApplied(ctx) {
 			again := *r

@@ -131,7 +131,8 @@ func (p Policy) classOf(err error) Class {
 
 // handlerBudget limits the total time for retrying a Cloud Control create or update. It counts the
 // attempts as well as the delays between them, because each attempt may create and delete a whole
-// resource. An IAM propagation error gets one retry even after this time.
+// resource. An IAM propagation error gets one retry even after this time, and so does a throttled
+// update.
 const handlerBudget = 47 * time.Second
 
 // handlerRan reports whether a Cloud Control resource handler worked on the operation and failed. A
@@ -145,6 +146,7 @@ type sequence struct {
 	retries        int // total for all error classes
 	propagation    int
 	server         int
+	throttle       int
 	backoff        time.Duration // total delay of IAM propagation retries
 	slept          time.Duration
 	handlerTime    time.Duration // time spent in Cloud Control handlers that then failed
@@ -178,7 +180,10 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 	if p.Schedule == nil && class != Propagation && s.retries-s.propagation >= Generic.Retries {
 		return 0, false
 	}
-	if s.handlerTime > 0 && s.handlerTime+s.slept >= handlerBudget && (class != Propagation || s.propagation > 0) {
+	overBudget := s.handlerTime > 0 && s.handlerTime+s.slept >= handlerBudget
+	firstPropagation := class == Propagation && s.propagation == 0
+	firstThrottledUpdate := class == Throttle && p.Updating && s.throttle == 0
+	if overBudget && !firstPropagation && !firstThrottledUpdate {
 		return 0, false
 	}
 	schedule := Generic
@@ -202,6 +207,8 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 		s.backoff += delay
 	case class == Server:
 		s.server++
+	case class == Throttle:
+		s.throttle++
 	}
 	return delay, true
 }

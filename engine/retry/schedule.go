@@ -46,6 +46,8 @@ type Policy struct {
 	// NameTaken retries a name conflict as a [Cooldown] error, which means that a deleted
 	// resource's name is not free yet. Set it when recreating a resource that was just deleted.
 	NameTaken bool
+	// Updating is set for an update, whose retry does not rebuild the resource.
+	Updating bool
 	// MaxSleep limits the total delay. Zero means no limit.
 	MaxSleep time.Duration
 }

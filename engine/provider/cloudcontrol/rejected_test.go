@@ -126,6 +126,7 @@ func TestTimeSpentInFailedCreatesCountsTowardRetryLimit(t *testing.T) {
 	}{
 		"not stabilized":           {"NotStabilized", "check the logs", 0, time.Hour, true, 1},
 		"a slow internal error":    {"ServiceInternalError", "text", time.Minute, time.Hour, true, 1},
+		"throttled late":           {"Throttling", "Rate exceeded", time.Minute, time.Hour, false, 1},
 		"a busy resource":          {"ResourceConflict", "busy", time.Minute, time.Hour, true, 9},
 		"an old role":              {"InvalidRequest", role, 0, time.Hour, false, 1},
 		"a new role":               {"InvalidRequest", role, 0, time.Hour, true, 27},
@@ -142,6 +143,21 @@ func TestTimeSpentInFailedCreatesCountsTowardRetryLimit(t *testing.T) {
 			_, err := p.Create(ctx, w.request(t, workgroup, `{"Name":"w"}`, ""))
 			if n := len(w.times("CreateResource")); n != c.creates || !strings.Contains(fmt.Sprint(err), c.message+" ("+c.code+")") {
 				t.Errorf("%s: %d creates, want %d: %v", name, n, c.creates, err)
+			}
+		})
+	}
+}
+
+func TestSlowUpdateIsRetriedOnceWhenThrottled(t *testing.T) {
+	for _, throttles := range []int{1, 9} {
+		bubble(t, func(t *testing.T) {
+			w := newWorld(t, 48*time.Second)
+			r := w.request(t, domain, `{"ClusterConfig":{"InstanceCount":3}}`, `{}`)
+			r.PhysicalID, _ = w.Put(region, domain, map[string]any{})
+			w.Fail(emulator.Failure{Code: "Throttling", Message: "Rate exceeded", Times: throttles})
+			_, err := provider.Retrying(New(Options{}), provider.Policies{}).Update(t.Context(), r)
+			if n := len(w.times("UpdateResource")); n != 2 || (err == nil) != (throttles == 1) {
+				t.Errorf("throttled %d times: %d updates, want 2: %v", throttles, n, err)
 			}
 		})
 	}

@@ -38,18 +38,22 @@ var securitySetting = regexp.MustCompile(`(?i)polic|principal|permission|role|au
 	`vpc|subnet|network|cidr|endpoint|firewall|ingress|egress|(?-i:Port)|dns|` +
 	`protect|retention|backup|snapshot|lock|log|audit|(?-i:Tags)`)
 
-// rejectedAdditions returns the paths of the live values that the template does not declare and
-// that AWS's error message (reason) names. It skips paths that the patch already sets or removes.
-func (u *update) rejectedAdditions(live *value.Object, reason string) (paths [][]string) {
-	ops := slices.Concat(u.removals, u.diff.ops)
+// rejectedAdditions returns the additions that AWS's error message (reason) names.
+func (u *update) rejectedAdditions(live *value.Object, reason string) [][]string {
+	return u.additions(live, func(path []string) bool { return mentions(reason, path) })
+}
+
+// additions returns the selected paths of the removable live values that the template does not
+// declare. It skips paths that the patch already sets or removes.
+func (u *update) additions(live *value.Object, selected func(path []string) bool) (paths [][]string) {
 	// declared holds every template value that may correspond to the live value v. AWS reorders
 	// lists, so any element of a list may be the match.
 	var visit func(at, inSchema []string, v any, declared []any)
 	visit = func(at, inSchema []string, v any, declared []any) {
-		if u.diff.fixed(inSchema) || slices.ContainsFunc(ops, func(op any) bool { return op.(*value.Object).String("path") == pointer(at) }) {
+		if u.diff.fixed(inSchema) || u.patches(at) {
 			return
 		}
-		if len(at) > 0 && inSchema[len(at)-1] != "*" && removable(at, v, declared) && mentions(reason, at) {
+		if len(at) > 0 && inSchema[len(at)-1] != "*" && removable(at, v, declared) && selected(at) {
 			paths = append(paths, at)
 			return
 		}
@@ -64,6 +68,11 @@ func (u *update) rejectedAdditions(live *value.Object, reason string) (paths [][
 	}
 	visit(nil, nil, live, []any{u.want})
 	return paths
+}
+
+// patches reports whether the patch has an operation on exactly this path.
+func (u *update) patches(path []string) bool {
+	return slices.ContainsFunc(slices.Concat(u.corrections, u.diff.ops), func(op any) bool { return op.(*value.Object).String("path") == pointer(path) })
 }
 
 func removable(path []string, v any, declared []any) bool {

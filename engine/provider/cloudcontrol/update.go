@@ -22,11 +22,12 @@ type update struct {
 
 	previous, want *value.Object // properties, converted to the schema's types
 	diff           *difference
-	// removals holds patch operations that remove values which AWS added to the resource itself,
-	// but rejects in an update.
-	removals      []any
+	// corrections holds patch operations that undo what AWS added to the resource itself, but rejects
+	// in an update.
+	corrections   []any
 	done          *types.ProgressEvent // nil until AWS has accepted a change
 	triedDirectly bool
+	unresolved    bool // want comes from state, so it may hold masks and references and must not be sent
 }
 
 // Update patches the resource from its recorded properties to the desired ones.
@@ -91,6 +92,12 @@ func (u *update) apply(ctx context.Context) error {
 		}
 		err = u.send(ctx)
 	}
+	return u.correct(ctx, err)
+}
+
+// correct resends a patch that failed with err, if the live model may be the cause. It first removes
+// the values that the error names. Failing that, it tries once with the declared values.
+func (u *update) correct(ctx context.Context, err error) error {
 	for reason := invalidReason(err); reason != ""; reason = invalidReason(err) {
 		// Ignore a failed read. It only means that no live values are found to remove.
 		live, _ := read(ctx, u.r, Identifier(u.r))
@@ -101,11 +108,11 @@ func (u *update) apply(ctx context.Context) error {
 			}
 		}
 		if !u.diff.omitEmptied(reason) && added == nil {
-			break
+			return u.retryAsDeclared(ctx, live, err)
 		}
 		for _, path := range added {
 			notice(u.r, fmt.Sprintf("%s (%s): retrying without %s, which AWS rejects and the template does not declare", u.r.LogicalID, u.r.Type, strings.Join(path, ".")))
-			u.removals = append(u.removals, value.NewObject("op", "remove", "path", pointer(path)))
+			u.corrections = append(u.corrections, value.NewObject("op", "remove", "path", pointer(path)))
 		}
 		err = u.send(ctx)
 	}
@@ -126,13 +133,13 @@ func (u *update) send(ctx context.Context) (err error) {
 	if ops, err = u.keepingOthersEntries(ctx, ops); err != nil {
 		return err
 	}
-	u.done, err = u.p.patch(ctx, u.r, slices.Concat(u.removals, ops))
+	u.done, err = u.p.patch(ctx, u.r, slices.Concat(u.corrections, ops))
 	return err
 }
 
 // sendDirectly makes the update through the service's own API, if that is available.
 func (u *update) sendDirectly(ctx context.Context) (handled bool, _ error) {
-	if u.p.UpdateDirectly == nil || u.triedDirectly {
+	if u.p.UpdateDirectly == nil || u.triedDirectly || u.unresolved {
 		return false, nil
 	}
 	u.triedDirectly = true

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -200,6 +201,11 @@ func putDefinition(ctx context.Context, r *provider.Request) error {
 			// The template omits this property, so keep the value from the OpenAPI definition.
 			wanted.Set(name, v)
 		}
+	}
+	// Without a Mode, CloudFormation merges the definition's media types with the declared ones.
+	if !r.Properties.Has("Mode") {
+		merged := slices.Sorted(slices.Values(slices.Concat(out.BinaryMediaTypes, mediaTypes(r.Properties))))
+		wanted.Set("BinaryMediaTypes", list(slices.Compact(merged)))
 	}
 	return patchRestAPI(ctx, r, restAPIPatch(is, wanted))
 }

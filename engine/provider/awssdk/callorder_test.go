@@ -110,6 +110,17 @@ func TestEscapedBinaryMediaTypesAreNotEscapedTwice(t *testing.T) {
 	})
 }
 
+func TestDeclaredBinaryMediaTypesAreMergedWithThoseOfTheDefinition(t *testing.T) {
+	const api = `{"Body": {"openapi": "3.0.1"}, "BinaryMediaTypes": ["image/png"]`
+	defined := func() responses {
+		return responses{"CreateRestApi": {`{"Id": "a"}`}, "PutRestApi": {`{"BinaryMediaTypes": ["application/pdf"]}`}}
+	}
+	runExchanges(t, map[string]exchange{
+		"no mode":   {typ: "ApiGateway::RestApi", after: api + "}", responses: defined(), has: []string{`"add","path":"/binaryMediaTypes/image~1png"`}, lacks: []string{"remove"}},
+		"overwrite": {typ: "ApiGateway::RestApi", after: api + `, "Mode": "overwrite"}`, responses: defined(), has: []string{`"remove","path":"/binaryMediaTypes/application~1pdf"`}},
+	})
+}
+
 func TestOnlySSMSchemaDocumentsAreDeletedWithForce(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"schema":  {typ: "SSM::Document", before: `{"DocumentType": "ApplicationConfigurationSchema"}`, has: []string{`"Force":true`}},

@@ -55,6 +55,8 @@ jobs:
             echo "::error::v$VERSION is released: building it again would move the tag of its image, and action.yml names the old one"
             exit 1
           fi
+      - name: Refuse outdated resource schemas
+        run: bash .ci/schemas check
       - name: Check the version and the changelog
         id: version
         run: go run ./internal/release check "$VERSION" "$GITHUB_REPOSITORY" >>"$GITHUB_OUTPUT"

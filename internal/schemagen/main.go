@@ -5,12 +5,7 @@
 // CFN_LINT is the data/schemas folder of the Python package cfn-lint (MIT-0), SERVICE_SPEC the
 // db.json.gz of the npm package @aws-cdk/aws-service-spec (Apache-2.0), HANDLERS a directory of
 // schemas that still have their handlers, such as those of an older cfn-lint, and OUT the archive
-// to write:
-//
-//	pip download --no-deps cfn-lint==1.51.0 && unzip -q cfn_lint-*.whl -d lint
-//	pip install --no-deps --target old cfn-lint==1.10.3
-//	npm pack @aws-cdk/aws-service-spec@0.1.239 && tar xzf aws-cdk-aws-service-spec-*.tgz
-//	go run ./internal/schemagen lint/cfnlint/data/schemas package/db.json.gz old/cfnlint/data/schemas/providers/us_east_1 engine/schema/schemas.zip
+// to write. The script .ci/schemas downloads them and runs this command.
 //
 // Both cfn-lint and the service specification derive from the schemas that AWS publishes.
 // cfn-lint's copies lack only descriptions and handlers, so they take precedence for a type that
@@ -19,7 +14,7 @@
 // in a schema, and the value of Ref where that is not the primary identifier.
 //
 // Neither source says which types Cloud Control can manage; see provisionable. The output is
-// reproducible, so an update of the archive can be reviewed through the version numbers above and
+// reproducible, so an update of the archive can be reviewed through the version numbers
 // in NOTICE. The tests of engine/schema report anything that the update breaks.
 package main
 

@@ -50,7 +50,7 @@ func TestEveryPropertyIsSent(t *testing.T) {
 	rec := startRecorder(t)
 	all := Resources()
 	slices.SortFunc(all, func(a, b provider.Resource) int { return strings.Compare(a.Type, b.Type) })
-	var table, left strings.Builder
+	var table, left, newer, sdkOnly, byRegistry strings.Builder
 	var sentOfMostUsed, ofMostUsed int
 	used := map[string]bool{}
 	for _, r := range all {
@@ -77,15 +77,24 @@ func TestEveryPropertyIsSent(t *testing.T) {
 					t.Errorf("%s is silently dropped", path)
 				}
 			}
+			if r.SDKOnly != "" {
+				fmt.Fprintf(&sdkOnly, "- `%s`\n", r.Type)
+			} else if !typ.Provisionable {
+				fmt.Fprintf(&byRegistry, "- `%s`\n", r.Type)
+			}
+			var added []string
 			for _, path := range unhandled {
 				if reason, ok := cloudControlProperties[r.Type+" "+path]; ok {
 					fmt.Fprintf(&left, "- `%s` %s: %s\n", r.Type, path, reason)
 				} else if _, listed := within(path, keysOf(cloudControlProperties, r.Type)); !listed {
-					fmt.Fprintf(&left, "- `%s` %s: newer than the provider\n", r.Type, path)
+					added = append(added, path)
 					if slices.Contains(mostUsed, r.Type) && slices.Contains(typ.Recent, path) {
 						recentlyAdded++
 					}
 				}
+			}
+			if added != nil {
+				fmt.Fprintf(&newer, "- `%s` %s\n", r.Type, strings.Join(added, ", "))
 			}
 			settable, handled := 0, 0
 			for name := range typ.Properties {
@@ -116,7 +125,10 @@ func TestEveryPropertyIsSent(t *testing.T) {
 	}
 	text := resourceTypesHead + fmt.Sprintf("Of the fifty types that CDK apps use most, %d of %d properties are sent. AWS added %d of the others recently.\n\n", sentOfMostUsed, ofMostUsed, recentlyAdded) +
 		"| Type | Sent | Create | Update | Delete | Resent |\n| --- | --- | --- | --- | --- | --- |\n" + table.String() +
-		"\n## Properties that route a resource to Cloud Control\n\nIf Cloud Control does not support the type, they are rejected.\n\n" + left.String()
+		"\n## Properties that route a resource to Cloud Control\n\nIf Cloud Control does not support the type, they are rejected.\n\n" + left.String() +
+		"\nThese are newer than their provider:\n\n" + newer.String() +
+		"\n## Types that cannot use Cloud Control\n\n[`via-cc-api`](cloud-control.md#bypassing-a-provider) rejects these types:\n\n" + sdkOnly.String() +
+		"\nIt accepts these only if the CloudFormation registry reports handlers for them:\n\n" + byRegistry.String()
 	golden(t, "../../../docs/resource-types.md", text)
 }
 

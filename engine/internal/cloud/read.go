@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/provider"
@@ -59,6 +60,9 @@ func (c *Client) Read(ctx context.Context, logicalID string, row *state.Resource
 		return nil, fmt.Errorf("read %s (%s) %s: %w", logicalID, row.ResourceType, row.PhysicalID, err)
 	case found == nil:
 		return nil, fmt.Errorf("read %s (%s) %s: %w", logicalID, row.ResourceType, row.PhysicalID, errors.New("the response is empty"))
+	}
+	for _, name := range catalog.Of(row.ResourceType).SecretAttributes { // Cloud Control's model has them
+		found.Delete(name)
 	}
 	if c.stack.Target.Template == nil && len(row.NoEchoLeaves) > 0 {
 		c.learnMasked(found, row.Properties)

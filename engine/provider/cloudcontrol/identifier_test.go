@@ -15,6 +15,7 @@ func TestPhysicalIDsAreConvertedToPrimaryIdentifiers(t *testing.T) {
 		{"AWS::ApiGateway::Stage", "prod", `{"RestApiId":"api","StageName":"prod"}`, `{}`, "api|prod"},
 		{"AWS::ApiGateway::Deployment", "dep", `{"RestApiId":"api"}`, `{}`, "dep|api"},
 		{"AWS::ECS::Service", "arn:service", `{"Cluster":"c"}`, `{"ServiceArn":"arn:service"}`, "arn:service|c"},
+		{"AWS::ECS::Service", "arn:service/default/s", `{}`, `{"ServiceArn":"arn:service/default/s"}`, "arn:service/default/s|default"},
 		{"AWS::AppSync::DataSource", "api|name", `{}`, `{"DataSourceArn":"arn:source"}`, "arn:source"},
 		{"AWS::AppSync::DataSource", "api|name", `{}`, `{"DataSourceArn":"arn:aws:appsync:*:*:x"}`, "api|name"},
 		{"AWS::WAFv2::WebACL", "arn:aws:wafv2:eu-west-1:1:regional/webacl/n/i", `{}`, `{}`, "n|i|REGIONAL"},

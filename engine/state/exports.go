@@ -31,6 +31,14 @@ type Exports struct {
 	loaded *exportIndex
 	// staleStacks holds the stacks whose Update failed. Their index entries are not trusted.
 	staleStacks map[string]bool
+	updates     int // the number of calls of Update
+}
+
+// An ExportScan lets several lookups in one region share a read of the state files. The files are
+// read again after this run updates any exports. The zero value is ready for use.
+type ExportScan struct {
+	entries *value.Object
+	updates int // Exports.updates at the time of the read
 }
 
 type exportIndex struct {
@@ -58,16 +66,18 @@ func (x *Exports) key() string { return x.store.prefix + "/_index/" + x.region +
 // Lookup finds an export by name, ignoring the importer's own exports. The index is read once per
 // run, and Update keeps that copy current.
 func (x *Exports) Lookup(ctx context.Context, importer, name string) (e Export, found bool, err error) {
-	return x.lookup(ctx, importer, name, true)
+	return x.Find(ctx, importer, name, &ExportScan{}, true)
 }
 
 // Peek is like Lookup, but never writes. If an export is in a state file but missing from the
 // index, only Lookup adds it to the index.
 func (x *Exports) Peek(ctx context.Context, importer, name string) (e Export, found bool, err error) {
-	return x.lookup(ctx, importer, name, false)
+	return x.Find(ctx, importer, name, &ExportScan{}, false)
 }
 
-func (x *Exports) lookup(ctx context.Context, importer, name string, repairIndex bool) (e Export, found bool, err error) {
+// Find is Lookup if repairIndex is set, and Peek otherwise. It looks for names that the index lacks
+// in earlier, which it fills when needed.
+func (x *Exports) Find(ctx context.Context, importer, name string, earlier *ExportScan, repairIndex bool) (e Export, found bool, err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.loaded == nil {
@@ -78,12 +88,19 @@ func (x *Exports) lookup(ctx context.Context, importer, name string, repairIndex
 	if e, found = export(x.loaded.entries, name); found && e.ProducerStack != importer && !x.staleStacks[e.ProducerStack] {
 		return e, true, nil
 	}
+	needsRepair := func() bool { return found && repairIndex && !x.staleStacks[e.ProducerStack] }
+	if earlier.entries != nil && earlier.updates == x.updates {
+		// The index is repaired only from a fresh read.
+		if e, found = export(without(earlier.entries, importer), name); !needsRepair() {
+			return e, found, nil
+		}
+	}
 	all, err := x.scan(ctx)
 	if err != nil {
 		return e, false, x.wrapError("look up export "+name, err)
 	}
-	e, found = export(without(all, importer), name)
-	if found && repairIndex && !x.staleStacks[e.ProducerStack] {
+	*earlier = ExportScan{all, x.updates}
+	if e, found = export(without(all, importer), name); needsRepair() {
 		x.patch(ctx, all, name, e)
 	}
 	return e, found, nil
@@ -149,6 +166,7 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 	earlier := x.reads.Load()
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.updates++
 	var known *exportIndex
 	// Reuse the cached index. A destroyed stack (r is nil) is the exception: all of its exports
 	// must be removed, including any that another run added after the cache was filled. For such a

@@ -106,29 +106,52 @@ func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
 	if s.t.Mappings.Len() > 0 && strings.Contains(value.JSON(v), `"Fn::FindInMap"`) {
 		all["Mappings."] = s.t.Mappings
 	}
-	e.imported(v, all)
+	e.stackReferences(v, true, func(call *value.Object) {
+		if given, err := e.value(call, nil); err == nil {
+			all[value.JSON(call)] = resolve(given).Stored
+		}
+	})
 	return all
 }
 
-// imported evaluates each Fn::ImportValue and Fn::GetStackOutput call in v, and stores the result
-// in the map all, keyed by the call's JSON text. It skips calls that cannot be resolved.
-func (e *evaluation) imported(v any, all map[string]any) {
+// StackReferences returns the distinct Fn::ImportValue and Fn::GetStackOutput calls in the resource
+// properties and outputs that are known to apply.
+func (s *Scope) StackReferences(ctx context.Context) (calls []*value.Object) {
+	e, seen := &evaluation{context: ctx, s: s, preview: true}, map[string]bool{}
+	add := func(call *value.Object) {
+		if text := value.JSON(call); !seen[text] {
+			seen[text], calls = true, append(calls, call)
+		}
+	}
+	for _, r := range s.kept {
+		e.stackReferences(r.properties(), false, add)
+	}
+	for _, o := range s.outputs {
+		e.stackReferences(o.Value, false, add)
+	}
+	return calls
+}
+
+// stackReferences visits each Fn::ImportValue and Fn::GetStackOutput call in v. With undecided, it
+// includes both branches of an Fn::If whose condition is unknown.
+func (e *evaluation) stackReferences(v any, undecided bool, visit func(call *value.Object)) {
 	if name, _, _ := function(v); name == "Fn::If" {
 		v = e.decided(v)
 	}
 	switch v := v.(type) {
 	case []any:
 		for _, member := range v {
-			e.imported(member, all)
+			e.stackReferences(member, undecided, visit)
 		}
 	case *value.Object:
-		if name, _, _ := function(v); name == "Fn::ImportValue" || name == "Fn::GetStackOutput" {
-			if given, err := e.value(v, nil); err == nil {
-				all[value.JSON(v)] = resolve(given).Stored
-			}
+		switch name, _, _ := function(v); {
+		case name == "Fn::If" && !undecided:
+			return
+		case name == "Fn::ImportValue", name == "Fn::GetStackOutput":
+			visit(v)
 		}
 		for _, member := range v.All() {
-			e.imported(member, all)
+			e.stackReferences(member, undecided, visit)
 		}
 	}
 }

@@ -31,6 +31,7 @@ func (d *deployer) fail(ctx context.Context, cause error) error {
 		s.settler.Unconfirmed.ClaimForRollback(ctx)
 	}
 	s.repairer.RecordOverwrites()
+	d.recordValuesRead(false)
 	cp.Commit(addedReferences(d.plan.Evaluator()))
 
 	if errors.Is(cause, run.ErrInterrupted) || s.env.Config.Window.Interrupted() || cp.CheckLock(ctx) != nil {

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,24 +111,46 @@ func (w *importWatch) verify(ctx context.Context) error {
 	if err := cp.State.Wrote(ctx, w.savedIn); err != nil {
 		return err
 	}
+	// The imports are sorted by producer.
+	producers := slices.CompactFunc(slices.Clone(w.imports), sameProducer)
+	errs := make([]error, len(producers))
+	var wg routine.Group
+	for n, first := range producers {
+		wg.Go(func() { errs[n] = w.verifyProducer(ctx, first) })
+	}
+	wg.Wait()
+	return cmp.Or(errs...)
+}
+
+func sameProducer(a, b state.Import) bool {
+	return a.SourceStack == b.SourceStack && a.SourceRegion == b.SourceRegion
+}
+
+// verifyProducer checks all new imports from the producer of first against a fresh read of its state.
+func (w *importWatch) verifyProducer(ctx context.Context, first state.Import) error {
+	cp := w.checkpoint
+	producer := cp.Run.Store.Stack(first.SourceStack, first.SourceRegion)
+	if producer.Top() == cp.Objects.Top() && first.SourceRegion == cp.Target.Region {
+		// No check is needed, because the importing and exporting stacks belong to the same
+		// top-level stack, which this run has locked.
+		return nil
+	}
+	withdrawn := &WithdrawnError{Stack: cp.Target.Name, Region: cp.Target.Region, Producer: first.SourceStack, Export: first.ExportName}
+	if err := w.awaitProducer(ctx, producer); errors.Is(err, errCrossing) {
+		withdrawn.Crossing = true
+		return withdrawn
+	} else if err != nil {
+		return err
+	}
+	record, _, err := producer.Read(ctx)
+	if err != nil {
+		return err
+	}
 	for _, i := range w.imports {
-		producer := cp.Run.Store.Stack(i.SourceStack, i.SourceRegion)
-		if producer.Top() == cp.Objects.Top() && i.SourceRegion == cp.Target.Region {
-			// No check is needed, because the importing and exporting stacks belong to the same
-			// top-level stack, which this run has locked.
+		if !sameProducer(i, first) {
 			continue
 		}
-		withdrawn := &WithdrawnError{Stack: cp.Target.Name, Region: cp.Target.Region, Producer: i.SourceStack, Export: i.ExportName}
-		if err := w.awaitProducer(ctx, producer); errors.Is(err, errCrossing) {
-			withdrawn.Crossing = true
-			return withdrawn
-		} else if err != nil {
-			return err
-		}
-		record, _, err := producer.Read(ctx)
-		if err != nil {
-			return err
-		}
+		withdrawn.Export = i.ExportName
 		if record == nil || !slices.Contains(record.Exports(), i.ExportName) {
 			return withdrawn
 		}

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -133,17 +132,9 @@ func addedReferences(ev *planner.Evaluator) inventory.Transition {
 	return inventory.ReferencesAdded{Imports: ev.Imports(), Reads: ev.OutputReads()}
 }
 
-// FinalReferences replaces the stored references to other stacks with those that ev has
-// read. They are sorted because resources are resolved concurrently.
+// FinalReferences replaces the stored references to other stacks with those that ev has read.
 func FinalReferences(ev *planner.Evaluator) inventory.Transition {
-	return inventory.ReferencesSet{
-		Imports: slices.SortedFunc(slices.Values(ev.Imports()), func(a, b state.Import) int {
-			return cmp.Or(cmp.Compare(a.SourceStack, b.SourceStack), cmp.Compare(a.SourceRegion, b.SourceRegion), cmp.Compare(a.ExportName, b.ExportName))
-		}),
-		Reads: slices.SortedFunc(slices.Values(ev.OutputReads()), func(a, b state.OutputRead) int {
-			return cmp.Or(cmp.Compare(a.SourceAccount, b.SourceAccount), cmp.Compare(a.SourceStack, b.SourceStack), cmp.Compare(a.SourceRegion, b.SourceRegion), cmp.Compare(a.OutputName, b.OutputName))
-		}),
-	}
+	return inventory.ReferencesSet{Imports: ev.Imports(), Reads: ev.OutputReads()}
 }
 
 // outputsDiffer reports whether two versions of a stack's state differ in outputs, exports,

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/reference"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // An ImportError reports that no stack exports an imported name.
@@ -46,12 +48,11 @@ func (ev *Evaluator) Import(ctx context.Context, name string) (any, error) {
 }
 
 func (ev *Evaluator) importInto(ctx context.Context, importer, name string) (any, error) {
-	index := ev.stack.Run.Store.Exports(ev.target.Region)
-	lookup := index.Lookup
-	if ev.stack.Run.Options.DryRun {
-		lookup = index.Peek
+	if o := ev.upstream.newExport(ev.cloud.Account(), ev.target.Region, name); o != nil {
+		return plannedValue(o)
 	}
-	export, found, err := lookup(ctx, importer, name)
+	index := ev.stack.Run.Store.Exports(ev.target.Region)
+	export, found, err := index.Find(ctx, importer, name, &ev.top().sources.scan, !ev.stack.Run.Options.DryRun)
 	switch {
 	case err != nil:
 		return nil, err
@@ -73,17 +74,10 @@ func (ev *Evaluator) importInto(ctx context.Context, importer, name string) (any
 
 // importUnindexed resolves a name that no stack in state exports.
 func (ev *Evaluator) importUnindexed(ctx context.Context, importer, name string) (any, error) {
-	// A stack planned earlier may add this export for a resource that is moved into it. The
-	// resource already exists, so that stack's plan has the value.
-	for _, p := range ev.upstream {
-		if o := ev.UpstreamChange(p.Stack, ev.target.Region, name); o != nil && o.Export && len(p.Moves) > 0 {
-			return plannedValue(o)
-		}
-	}
 	options := ev.stack.Run.Options
 	missing := &ImportError{Name: name, Region: ev.target.Region}
 	if !options.NoCloudFormationExports {
-		text, err := ev.Export(ctx, name)
+		text, err := ev.cloudFormationExport(ctx, name)
 		if err == nil {
 			ev.recordValue(state.StackAddress{}, text)
 			return text, nil
@@ -96,6 +90,17 @@ func (ev *Evaluator) importUnindexed(ctx context.Context, importer, name string)
 		return nil, errors.Join(template.ErrUnknown, missing)
 	}
 	return nil, missing
+}
+
+func (ev *Evaluator) cloudFormationExport(ctx context.Context, name string) (string, error) {
+	from, err := ev.readOnce(ctx, sourceKey{}, func() (source, error) {
+		_, err := ev.Export(ctx, name)
+		return cloudFormationSource(ev.Resolver, err)
+	})
+	if err != nil {
+		return "", err
+	}
+	return from.cloudFormation.Export(ctx, name)
 }
 
 // needsMaskedValue reports whether the deploy needs the real value of v, an output of another
@@ -115,7 +120,7 @@ func (ev *Evaluator) StackOutput(ctx context.Context, ref template.StackOutput) 
 		return plannedValue(o)
 	}
 	if ref.RoleARN != "" {
-		v, err := ev.crossAccountOutput(ctx, ref)
+		v, err := ev.deployedOutput(ctx, account, ref, ev.readForeignStack)
 		if err != nil {
 			return nil, fmt.Errorf("read output %s of stack %s in %s of account %s: %w", ref.OutputName, ref.StackName, ref.Region, account, err)
 		}
@@ -124,18 +129,27 @@ func (ev *Evaluator) StackOutput(ctx context.Context, ref template.StackOutput) 
 	if ref.StackName == ev.target.Name && ref.Region == ev.target.Region {
 		return nil, fmt.Errorf("Fn::GetStackOutput: stack %s refers to its own output %s", ref.StackName, ref.OutputName)
 	}
-	record, _, err := ev.stack.Run.Store.Stack(ref.StackName, ref.Region).Read(ctx)
+	return ev.deployedOutput(ctx, account, ref, ev.readStack)
+}
+
+// deployedOutput returns an output of the stack that read finds, and records that it was used.
+func (ev *Evaluator) deployedOutput(ctx context.Context, account string, ref template.StackOutput, read func(context.Context, template.StackOutput) (source, error)) (any, error) {
+	from, err := ev.readOnce(ctx, sourceKey{ref.StackName, ref.Region, ref.RoleARN}, func() (source, error) { return read(ctx, ref) })
 	if err != nil {
 		return nil, err
 	}
-	if record == nil {
-		return ev.cloudFormationOutput(ctx, ref)
+	if from.record == nil {
+		text, err := from.cloudFormation.StackOutput(ctx, ref.StackName, ref.OutputName, ref.Region)
+		ev.recordValue(state.StackAddress{}, text)
+		return text, err
 	}
-	v, err := run.OutputOf(record, ref.OutputName)
-	if err != nil {
+	v, err := run.OutputOf(from.record, ref.OutputName)
+	switch isSecret := staterow.Masked(v) || strings.Contains(value.JSON(v), "{{resolve:"); {
+	case err != nil:
 		return nil, err
-	}
-	if ev.needsMaskedValue(ctx, v) {
+	case isSecret && ref.RoleARN != "":
+		return nil, &run.MaskedError{What: fmt.Sprintf("its value is a secret in account %s and is not read across accounts", account)}
+	case ev.needsMaskedValue(ctx, v):
 		return nil, &run.MaskedError{What: fmt.Sprintf("output %s of stack %s is secret and masked in state, so it cannot be read", ref.OutputName, ref.StackName)}
 	}
 	ev.recordRead(account, ref, v)
@@ -153,35 +167,43 @@ func (ev *Evaluator) recordRead(account string, ref template.StackOutput, v any)
 	ev.outputReads = run.AppendUnique(ev.outputReads, read)
 }
 
-// cloudFormationOutput reads an output of a stack that has no state, unless this run
-// is about to create that stack.
-func (ev *Evaluator) cloudFormationOutput(ctx context.Context, ref template.StackOutput) (any, error) {
+// readStack reads the outputs of a stack in this account from its state. Without state it asks
+// CloudFormation, unless this run is about to create the stack.
+func (ev *Evaluator) readStack(ctx context.Context, ref template.StackOutput) (source, error) {
+	record, _, err := ev.stack.Run.Store.Stack(ref.StackName, ref.Region).Read(ctx)
+	if err != nil {
+		return source{}, err
+	}
+	if record != nil {
+		return stateSource(record), nil
+	}
 	options := ev.stack.Run.Options
 	if !ev.applying && ev.inRun(func(t *app.Target) bool { return t.Name == ref.StackName && t.Region == ref.Region }) {
-		return nil, template.ErrUnknown
+		return source{}, template.ErrUnknown
 	}
 	if options.NoCloudFormationExports {
-		return nil, fmt.Errorf("the stack has no state in %s", ref.Region)
+		return source{}, fmt.Errorf("the stack has no state in %s", ref.Region)
 	}
-	text, err := ev.Resolver.StackOutput(ctx, ref.StackName, ref.OutputName, ref.Region)
+	_, err = ev.Resolver.StackOutput(ctx, ref.StackName, ref.OutputName, ref.Region)
 	// A dry run may use a read-only role that cannot read CloudFormation stacks, so treat the value
 	// as unknown.
 	if err != nil && options.DryRun && provider.AccessDenied(err) {
 		err = errors.Join(template.ErrUnknown, err)
 	}
-	ev.recordValue(state.StackAddress{}, text)
-	return text, err
+	return cloudFormationSource(ev.Resolver, err)
 }
 
 func (ev *Evaluator) inRun(match func(*app.Target) bool) bool {
 	return ev.stacks != nil && slices.ContainsFunc(ev.stacks.Targets, match)
 }
 
-// Imports returns the exports that were imported so far.
+// Imports returns the exports that were imported so far, sorted.
 func (ev *Evaluator) Imports() []state.Import {
 	ev.mu.Lock()
 	defer ev.mu.Unlock()
-	return slices.Clone(ev.imports)
+	return slices.SortedFunc(slices.Values(ev.imports), func(a, b state.Import) int {
+		return cmp.Or(cmp.Compare(a.SourceStack, b.SourceStack), cmp.Compare(a.SourceRegion, b.SourceRegion), cmp.Compare(a.ExportName, b.ExportName))
+	})
 }
 
 // ImportedValue returns the value to which this evaluator resolved the Fn::ImportValue i.
@@ -191,9 +213,11 @@ func (ev *Evaluator) ImportedValue(i state.Import) any {
 	return ev.imported[i]
 }
 
-// OutputReads returns the outputs of other stacks that were read so far.
+// OutputReads returns the outputs of other stacks that were read so far, sorted.
 func (ev *Evaluator) OutputReads() []state.OutputRead {
 	ev.mu.Lock()
 	defer ev.mu.Unlock()
-	return slices.Clone(ev.outputReads)
+	return slices.SortedFunc(slices.Values(ev.outputReads), func(a, b state.OutputRead) int {
+		return cmp.Or(cmp.Compare(a.SourceAccount, b.SourceAccount), cmp.Compare(a.SourceStack, b.SourceStack), cmp.Compare(a.SourceRegion, b.SourceRegion), cmp.Compare(a.OutputName, b.OutputName))
+	})
 }

@@ -310,6 +310,7 @@ func (pl *Planner) checkNestedImports(ctx context.Context, p *Plan) error {
 	}
 	// Use a separate evaluator, so that these imports are not recorded as the parent's.
 	ev := newEvaluator(pl.cloud, nil, pl.options)
+	ev.sources = p.evaluator.sources
 	var errs []error
 	for _, c := range p.Plan.Changes {
 		if c.Type != restype.NestedStack || c.Action == plan.NoChange || c.Gone() {

@@ -21,6 +21,7 @@ import (
 
 // desiredResources evaluates the template's resources with the values known so far.
 func (pl *Planner) desiredResources(ctx context.Context, p *Plan) ([]plan.Resource, error) {
+	prefetchSources(ctx, p.Scope)
 	recreations, err := pl.recreations(ctx, p.Scope, p.compared)
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -25,6 +26,19 @@ type upstream []*plan.Plan
 func (u upstream) outputChange(account, stack, region, name string) *plan.OutputChange {
 	for _, p := range u {
 		if o := p.Moved(stack, region, name); o != nil && p.Account == account {
+			return o
+		}
+	}
+	return nil
+}
+
+// newExport returns the change that adds an export to any stack of a region, or nil.
+func (u upstream) newExport(account, region, name string) *plan.OutputChange {
+	for _, p := range u {
+		if o := p.Moved(p.Stack, region, name); o != nil && o.Export && o.Action == plan.Create && p.Account == account {
+			return o
+		}
+		if o := upstream(p.Children).newExport(account, region, name); o != nil {
 			return o
 		}
 	}
@@ -92,6 +106,9 @@ func (ev *Evaluator) Foreseen(name string) (text string, written bool, err error
 // SSMParameters implements template.World.
 func (ev *Evaluator) SSMParameters(ctx context.Context, names []string) (map[string]string, error) {
 	values, err := ev.Resolver.SSMParameters(ctx, names)
+	for name := range values {
+		ev.record(state.ValueRead{Parameter: name})
+	}
 	ev.mu.Lock()
 	defer ev.mu.Unlock()
 	maps.Copy(ev.parameters, values)

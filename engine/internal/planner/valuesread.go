@@ -1,7 +1,7 @@
 package planner
 
 import (
-	"regexp"
+	"context"
 	"slices"
 	"strings"
 
@@ -10,20 +10,47 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// recordValue adds the value of another stack's output or export to the top-level stack's list of
-// values read. source is zero if the value came from a CloudFormation stack.
+// record adds v to the top-level stack's list of values read.
+func (ev *Evaluator) record(v state.ValueRead) {
+	top := ev.top()
+	top.mu.Lock()
+	defer top.mu.Unlock()
+	top.values = run.AppendUnique(top.values, v)
+}
+
+// recordValue records the value of another stack's output or export. source is zero if the value
+// came from a CloudFormation stack.
 func (ev *Evaluator) recordValue(source state.StackAddress, v any) {
-	for ev.parent != nil {
-		ev = ev.parent
-	}
-	ev.mu.Lock()
-	defer ev.mu.Unlock()
 	for _, text := range staterow.Strings(v) {
-		ev.values = run.AppendUnique(ev.values, state.ValueRead{Source: source, Value: text})
+		ev.record(state.ValueRead{Source: source, Value: text})
 	}
 }
 
-var parameterReference = regexp.MustCompile(`\{\{resolve:ssm:([\w./-]+)`)
+// recordParameter records the SSM parameter of a dynamic reference, which is a name or an ARN with
+// an optional version.
+func (ev *Evaluator) recordParameter(reference string) {
+	if _, path, isARN := strings.Cut(reference, ":parameter/"); isARN {
+		reference = "/" + path
+	}
+	name, _, _ := strings.Cut(reference, ":")
+	ev.record(state.ValueRead{Parameter: name})
+}
+
+// Plain implements template.PlainWorld.
+func (ev *Evaluator) Plain(ctx context.Context, region, name string) (text string, plain bool, err error) {
+	if region == ev.target.Region {
+		ev.recordParameter(name)
+	}
+	return ev.Resolver.Plain(ctx, region, name)
+}
+
+// Dynamic implements template.World.
+func (ev *Evaluator) Dynamic(ctx context.Context, service, reference string) (text string, secret bool, err error) {
+	if service == "ssm" {
+		ev.recordParameter(reference)
+	}
+	return ev.Resolver.Dynamic(ctx, service, reference)
+}
 
 // ValuesRead returns the values that a top-level stack and its nested stacks have so far read from
 // other stacks and SSM parameters. Secrets, SSM values and values from CloudFormation are masked.
@@ -38,16 +65,5 @@ func (p *Plan) ValuesRead() []state.ValueRead {
 			all[i].Value = state.Masked
 		}
 	}
-	for _, planned := range p.Tree() {
-		names := run.SortedKeys(planned.evaluator.parametersRead())
-		if t := planned.target.Template; t != nil {
-			for _, m := range parameterReference.FindAllStringSubmatch(strings.Join(staterow.Strings(t.Body), "\n"), -1) {
-				names = append(names, m[1])
-			}
-		}
-		for _, name := range slices.DeleteFunc(names, secret) {
-			all = append(all, state.ValueRead{Parameter: name, Value: state.Masked})
-		}
-	}
-	return all
+	return slices.DeleteFunc(all, func(v state.ValueRead) bool { return secret(v.Parameter) })
 }

@@ -60,9 +60,11 @@ func TestReplacedResourceIsKeptWhileAnotherStackUsesItIndirectly(t *testing.T) {
 	t.Parallel()
 	const published = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/url", "Type": "String", "Value": {"Ref": "Q"}}}, `
 	for name, consumers := range map[string]revision{
-		"transformed":           {"Web": enginetest.UserOf(`{"Fn::Join": ["_", {"Fn::Split": ["/", ` + readURL + `]}]}`)},
-		"in a nested stack":     {"Web": enginetest.NestedStack("N", "Web~N.json"), "Web~N": enginetest.UserOf(readURL)},
-		"through another stack": {"Mid": declare("S") + outputOf(readURL), "Web": enginetest.UserOf(readOfMid)},
+		"transformed":                 {"Web": enginetest.UserOf(`{"Fn::Join": ["_", {"Fn::Split": ["/", ` + readURL + `]}]}`)},
+		"in a nested stack":           {"Web": enginetest.NestedStack("N", "Web~N.json"), "Web~N": enginetest.UserOf(readURL)},
+		"through another stack":       {"Mid": declare("S") + outputOf(readURL), "Web": enginetest.UserOf(readOfMid)},
+		"through a dynamic reference": {"Web<Data": enginetest.UserOf(`"{{resolve:ssm:/url}}"`)},
+		"through a computed SSM name": {"Web<Data": enginetest.UserOf(`{"Fn::Sub": ["{{resolve:ssm:/${Name}}}", {"Name": "url"}]}`)},
 		"through SSM": {"Web<Data": enginetest.UserOf(`{"Ref": "Url"}`) +
 			`}, "Parameters": {"Url": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/url"}`},
 	} {

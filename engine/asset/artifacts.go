@@ -13,17 +13,21 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// concurrentArchives is the number of zip assets that Prebuild looks up in S3 or compresses
-// concurrently. It is small because compressing a single archive already uses every core.
-const concurrentArchives = 4
+const (
+	// concurrentLookups is the number of zip assets that Prebuild looks up in S3 concurrently.
+	concurrentLookups = 32
+	// concurrentArchives is the number that it compresses concurrently. It is small because
+	// compressing a single archive already uses every core.
+	concurrentArchives = 4
+)
 
 // Artifacts holds the images and archives that a run builds, so that each is built once
 // for all destinations. The zero value is ready to use, and must be closed.
 type Artifacts struct {
 	tasks tasks
 
-	setup            sync.Once
-	images, archives *semaphore.Weighted
+	setup                     sync.Once
+	images, lookups, archives *semaphore.Weighted
 
 	mu  sync.Mutex
 	dir string // the temporary directory for the archives; created on first use
@@ -49,6 +53,7 @@ func (p *Publisher) artifacts() *Artifacts {
 	a := cmp.Or(p.Artifacts, &p.images)
 	a.setup.Do(func() {
 		a.images = semaphore.NewWeighted(int64(cmp.Or(max(p.Builds, 0), defaultBuilds)))
+		a.lookups = semaphore.NewWeighted(concurrentLookups)
 		a.archives = semaphore.NewWeighted(concurrentArchives)
 	})
 	return a
@@ -99,12 +104,13 @@ func (f *File) prebuild(ctx context.Context, p *Publisher) error {
 	if !f.isArchive() || p.Artifacts == nil {
 		return nil
 	}
-	slots := p.artifacts().archives
-	if slots.Acquire(ctx, 1) != nil {
+	a := p.artifacts()
+	if a.lookups.Acquire(ctx, 1) != nil {
 		return context.Cause(ctx)
 	}
-	defer slots.Release(1)
-	switch published, err := f.inBucket(ctx, p); {
+	published, err := f.inBucket(ctx, p)
+	a.lookups.Release(1)
+	switch {
 	case err != nil:
 		// Ignore the failed lookup, because a stack that deploys earlier may yet grant access to
 		// the bucket. If the error persists, Publish reports it.
@@ -112,7 +118,11 @@ func (f *File) prebuild(ctx context.Context, p *Publisher) error {
 	case published:
 		return p.markPublished(ctx, f)
 	}
-	_, err := p.archive(ctx, f)
+	if a.archives.Acquire(ctx, 1) != nil {
+		return context.Cause(ctx)
+	}
+	defer a.archives.Release(1)
+	_, err = p.archive(ctx, f)
 	return err
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -86,11 +87,13 @@ func (s *step) deploy(ctx context.Context) error {
 	} else {
 		s.check(err)
 	}
-	end := s.finish(run)
+	end := s.reportLocally(run)
+	var capturing routine.Group
+	defer capturing.Wait()
 	if baselines {
-		s.engine.CaptureBaselines(ctx)
+		capturing.Go(func() { s.engine.CaptureBaselines(ctx) })
 	}
-	return end
+	return s.reportToGitHub(run, end)
 }
 
 func (s *step) waitMode() provider.WaitMode {
@@ -208,7 +211,10 @@ func (s *step) rollback(ctx context.Context) error {
 // finish reports a run's result in the step outputs, job summary, pull request comment and log. The
 // stacks' locks are already released, so a cancelled step can safely use its remaining time for
 // GitHub API calls.
-func (s *step) finish(run *result.Run) error {
+func (s *step) finish(run *result.Run) error { return s.reportToGitHub(run, s.reportLocally(run)) }
+
+// reportLocally writes a run's result to the log, the outputs, the summary and the plan file.
+func (s *step) reportLocally(run *result.Run) ci.Ending {
 	end := ci.End(run, s.in)
 	run.ShowValues, run.AppWarnings, run.Synthesis = s.in.ShowValues, s.appWarnings, s.synthesis
 	s.logUnreported(run)
@@ -231,6 +237,11 @@ func (s *step) finish(run *result.Run) error {
 	}
 	s.check(s.planFile(run))
 	s.surface.Annotate(run)
+	return end
+}
+
+// reportToGitHub updates the deployments and the pull request comment, and ends the step.
+func (s *step) reportToGitHub(run *result.Run, end ci.Ending) error {
 	if s.environment != nil {
 		s.environment.end(run, end)
 	}

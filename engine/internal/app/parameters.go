@@ -34,8 +34,7 @@ type Omission struct {
 	Names    []string
 	Previous state.Parameters
 
-	// listing caches which of the stack's objects exist in the state bucket. It is nil unless they
-	// were listed in order to load Previous.
+	// listing caches the result of [Target.UnlockedPresence].
 	listing *state.Presence
 }
 
@@ -60,11 +59,11 @@ func (t *Target) loadPreviousParameters(ctx context.Context, store *state.Store,
 		return nil
 	}
 	objects := store.Stack(t.Name, t.Region)
-	found, err := objects.Presence(ctx)
+	found, err := t.UnlockedPresence(ctx, objects)
 	if err != nil {
 		return err
 	}
-	if o.listing = &found; !found.Parameters || !found.Record {
+	if !found.Parameters || !found.Record {
 		return nil
 	}
 	if o.Previous, err = objects.ReadParameters(ctx); err != nil || mode != UsePreviousValues {
@@ -91,7 +90,11 @@ func (t *Target) UnlockedPresence(ctx context.Context, objects *state.Stack) (st
 	if listing := t.Omitted.listing; listing != nil {
 		return *listing, nil
 	}
-	return objects.Presence(ctx)
+	found, err := objects.Presence(ctx)
+	if err == nil {
+		t.Omitted.listing = &found
+	}
+	return found, err
 }
 
 // StorableParameters returns the parameter values in effect that are not secret.

@@ -20,6 +20,28 @@ func (s *Stacks) RedirectAssets(ctx context.Context, create bool) error {
 	return s.EachAccount(func(a *AccountStacks) error { return a.RedirectAssets(ctx, create) })
 }
 
+// PrefetchStorage looks up the asset storage that RedirectAssets will need. RedirectAssets repeats
+// a failed lookup and reports its error.
+func (s *Stacks) PrefetchStorage(ctx context.Context) {
+	_ = s.EachAccount(func(a *AccountStacks) error {
+		ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
+		defer cancel()
+		var regions []string
+		for _, t := range a.Targets {
+			if !a.Env.Config.CDKStorage && asset.Redirect(t.Assets, asset.Environment{Stack: t.Name, AccountID: a.Env.AccountID(), Region: t.Region}) != nil {
+				regions = run.AppendUnique(regions, t.Region)
+			}
+		}
+		return concurrently(regions, func(region string) error {
+			marker, err := a.Store.AssetStorage(ctx, region)
+			if err == nil {
+				a.storages.Store(region, marker)
+			}
+			return err
+		})
+	})
+}
+
 // RedirectAssets is [Stacks.RedirectAssets] for one account.
 func (a *AccountStacks) RedirectAssets(ctx context.Context, create bool) error {
 	env := a.Env
@@ -41,7 +63,7 @@ func (a *AccountStacks) RedirectAssets(ctx context.Context, create bool) error {
 	}
 	regions := run.SortedKeys(storages)
 	err = concurrently(regions, func(region string) (err error) {
-		storages[region].marker, err = findStorage(ctx, env, a.Store, account, region, create)
+		storages[region].marker, err = a.findStorage(ctx, account, region, create)
 		return err
 	})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/graph"
@@ -40,6 +41,7 @@ type AccountStacks struct {
 	prerequisites graph.Edges
 	described     map[string]map[string]provider.Description // results of DescribeType, by region and type
 	moves         map[string]*move.Snapshot                  // set by LoadMoves, by region
+	storages      sync.Map                                   // the *state.AssetStorage of each region that PrefetchStorage read
 }
 
 func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.Edges) *Stacks {

@@ -115,14 +115,18 @@ func HTTPStatus(err error) int {
 }
 
 // findStorage returns a region's asset storage, or nil if it has none.
-func findStorage(ctx context.Context, env *run.Env, store *state.Store, account, region string, create bool) (*state.AssetStorage, error) {
-	a, err := store.AssetStorage(ctx, region)
+func (a *AccountStacks) findStorage(ctx context.Context, account, region string, create bool) (*state.AssetStorage, error) {
+	if prefetched, ok := a.storages.Load(region); ok && !create {
+		return prefetched.(*state.AssetStorage), nil
+	}
+	env, store := a.Env, a.Store
+	marker, err := store.AssetStorage(ctx, region)
 	if denied, ok := errors.AsType[*state.AccessError](err); ok {
 		return nil, &StorageError{region, "could not determine whether it exists",
 			"allow s3:GetObject on cdkd-bootstrap/* of the state bucket, or set use-cdk-bootstrap-assets to true", denied}
 	}
-	if a != nil || err != nil || !create {
-		return a, err
+	if marker != nil || err != nil || !create {
+		return marker, err
 	}
 	created, err := CreateStorage(ctx, env, store, account, region, BootstrapOptions{})
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -32,6 +33,11 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 	if err := s.Lock.Take(ctx, a.Lock); err != nil {
 		return err
 	}
+	var r Reading
+	var readErr error
+	var reading routine.Group
+	defer reading.Wait()
+	reading.Go(func() { r.Record, r.ETag, readErr = s.Objects.Read(ctx) })
 	if err := RefuseHandover(ctx, s.Objects); err != nil {
 		return err
 	}
@@ -40,9 +46,8 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 			return err
 		}
 	}
-	var r Reading
-	if r.Record, r.ETag, err = s.Objects.Read(ctx); err != nil {
-		return err
+	if reading.Wait(); readErr != nil {
+		return readErr
 	}
 	if err := s.Objects.Own(r.Record); err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -160,6 +161,9 @@ func preflight(ctx context.Context, env *run.Env, opt DeployOptions) (*app.Stack
 	if err != nil {
 		return nil, err
 	}
+	var prefetch routine.Group
+	defer prefetch.Wait()
+	prefetch.Go(func() { stacks.PrefetchStorage(ctx) })
 	if err := checkEarly(ctx, env, stacks, opt); err != nil {
 		return nil, err
 	}
@@ -171,6 +175,7 @@ func preflight(ctx context.Context, env *run.Env, opt DeployOptions) (*app.Stack
 			return nil, err
 		}
 	}
+	prefetch.Wait()
 	if err := prepareTemplates(ctx, stacks, opt); err != nil {
 		return nil, err
 	}

@@ -36,9 +36,9 @@ func (q *Backlog) Add(b *Baselines) {
 	q.stacks = append(q.stacks, b)
 }
 
-// Capture reads and saves the missing drift baselines. It runs after the deploy has been reported
-// and has released its locks, and locks a stack again only to write. Baselines that cannot be
-// captured are left to the next deploy.
+// Capture reads and saves the missing drift baselines. It runs after the deploy has released its
+// locks, and locks a stack again only to write. Baselines that cannot be captured
+// are left to the next deploy.
 func (q *Backlog) Capture(ctx context.Context, env *run.Env) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()

@@ -21,10 +21,10 @@ func publish(specs []runSpec, samples map[string][]sample) error {
 // summary renders the results as the Markdown table for docs/performance.md.
 func summary(specs []runSpec, samples map[string][]sample) string {
 	t := table.NewWriter()
-	t.AppendHeader(table.Row{"Scenario", "Time", "Requests", "CPU", "Memory"})
+	t.AppendHeader(table.Row{"Scenario", "Time", "Requests", "Round trips", "CPU", "Memory"})
 	for _, c := range specs {
 		m := median(samples[c.name])
-		t.AppendRow(table.Row{c.name, fmt.Sprintf("%.1f s", m.wall.Seconds()), len(m.log), ms(m.cpu), mb(m.peak)})
+		t.AppendRow(table.Row{c.name, fmt.Sprintf("%.1f s", m.wall.Seconds()), len(m.log), len(chain(m.log)), ms(m.cpu), mb(m.peak)})
 	}
 	runs := samples[specs[0].name]
 	return t.RenderMarkdown() + fmt.Sprintf("\n\nThe first request leaves %s after the process starts. Behavior version: %d. Runs per row: %d.",

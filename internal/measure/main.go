@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -52,6 +53,10 @@ func report(ctx context.Context, out io.Writer, o options) error {
 		if program, err = build(ctx, dir); err != nil {
 			return err
 		}
+	}
+	program, err := filepath.Abs(program) // some runs have a working directory of their own
+	if err != nil {
+		return err
 	}
 	if o.calls {
 		return calls(ctx, out, program)

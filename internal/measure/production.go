@@ -15,7 +15,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/internal/outside"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -70,35 +69,13 @@ func (p preview) specs() []runSpec {
 	pushed := p
 	pushed.revision++
 	return []runSpec{
-		{name: p.name + " preview, first deploy", command: "deploy", app: p},
-		{name: p.name + " preview, code push", command: "deploy", app: pushed},
-		{name: p.name + " preview, sweep", command: "sweep", app: pushed},
+		{name: p.name + " preview, first deploy", command: "deploy", app: p, unlisted: true},
+		{name: p.name + " preview, code push", command: "deploy", app: pushed, unlisted: true},
+		{name: p.name + " preview, sweep", command: "sweep", app: pushed, unlisted: true},
 	}
 }
 
-// previewInputs holds, for each command, the Action inputs that
-// examples/workflows/pull-request-environments.yml sets. The inputs for the role, images, comments
-// and the GitHub environment are left out.
-var previewInputs = map[string][]string{
-	"deploy": {
-		"INPUT_EXCLUSIVELY=true", "INPUT_ALLOWED-STACKS=Preview-1-*", "INPUT_FORCE-STATEFUL-RECREATION=true",
-		"INPUT_SKIP-FINAL-SNAPSHOT=true", "INPUT_EXPORTS-IN-USE=warn", "INPUT_LOCK-WAIT=30m",
-	},
-	"sweep": {"INPUT_APP=", "INPUT_STACKS=Preview-{pr}-*", "INPUT_REMOVE-PROTECTION=true", "INPUT_SKIP-FINAL-SNAPSHOT=true", "INPUT_YES=true"},
-}
-
-func commitOf(revision int) string { return fmt.Sprintf("%040d", revision+1) }
-
-// publishTo adds the preview environment's commits to the fake GitHub server. It also adds a closed
-// pull request whose stack the sweep command will destroy. It returns the environment variables
-// that point a workflow step at that server.
-func (p preview) publishTo(hub *githubtest.Server) []string {
-	hub.Token("ghs_measure", githubtest.Actions, true)
-	hub.Push("feature", commitOf(0), "")
-	hub.Push("feature", commitOf(1), commitOf(0))
-	hub.Pull("acme/wide", 1, "closed")
-	return []string{"GITHUB_API_URL=" + hub.URL, "INPUT_GITHUB-TOKEN=ghs_measure", "GITHUB_REF=refs/heads/feature", "GITHUB_SHA=" + commitOf(p.revision)}
-}
+func (p preview) pushes() int { return p.revision }
 
 func (preview) stack() string { return "Preview-1-App" }
 

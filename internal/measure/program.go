@@ -25,7 +25,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -54,6 +53,7 @@ type testbed struct {
 	program string
 	dir     string
 	aws     *sandbox.Sandbox
+	hub     *hub
 	// models holds the fixed response to a Cloud Control read, by resource type. See
 	// [declaredModels].
 	models atomic.Pointer[map[string]object]
@@ -84,6 +84,7 @@ func prepare(ctx context.Context, program, dir string, latency time.Duration, up
 		g.warm(ctx)
 	}
 	g.aws.SetLatency("", "", latency)
+	g.hub = startHub(latency)
 	return g, nil
 }
 
@@ -103,7 +104,10 @@ func (g *testbed) warm(ctx context.Context) {
 	_, _ = ssm.NewFromConfig(cfg).DescribeParameters(ctx, &ssm.DescribeParametersInput{})
 }
 
-func (g *testbed) close() error { return g.aws.Close() }
+func (g *testbed) close() error {
+	g.hub.close()
+	return g.aws.Close()
+}
 
 // A sample holds the measurements of one run.
 type sample struct {
@@ -134,10 +138,13 @@ func (g *testbed) run(ctx context.Context, c runSpec, app string) (sample, error
 		"INPUT_COMMAND="+c.command, "INPUT_APP="+app, "INPUT_STACKS="+stacks, "INPUT_STATE-BUCKET="+bucket,
 		"INPUT_BEHAVIOR-VERSION="+strconv.Itoa(c.behaviorVersion()), "INPUT_CAPTURE-OBSERVED-STATE="+strconv.FormatBool(!c.noBaseline),
 		"INPUT_YES="+strconv.FormatBool(slices.Contains(needConfirmation, c.command)), "INPUT_ROLLBACK="+strconv.FormatBool(!c.fails))
-	if p, ok := c.app.(preview); ok {
-		hub := githubtest.New()
-		defer hub.Close()
-		cmd.Env = slices.Concat(cmd.Env, p.publishTo(hub), previewInputs[c.command])
+	if p, ok := c.app.(pullRequest); ok {
+		// The job has no checkout. The app's path identifies the comment, so it must not change.
+		cmd.Dir = files
+		cmd.Env, err = g.hub.previewJob(cmd.Env, p, c.command, files)
+		if err := errors.Join(err, os.Rename(app, filepath.Join(files, "cdk.out"))); err != nil {
+			return sample{}, err
+		}
 	}
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
@@ -154,7 +161,7 @@ func (g *testbed) run(ctx context.Context, c runSpec, app string) (sample, error
 		}
 	}
 	err = cmd.Wait()
-	s := sample{wall: time.Since(start), peak: peak(), log: g.aws.Log()}
+	s := sample{wall: time.Since(start), peak: peak(), log: g.hub.mergeLog(g.aws.Log())}
 	if c.interrupt != nil {
 		s.log = slices.DeleteFunc(s.log, func(r sandbox.Request) bool { return r.Start.Before(start) })
 		freed := slices.IndexFunc(s.log, func(r sandbox.Request) bool { return purpose(r) == "DeleteObject lock.json" })

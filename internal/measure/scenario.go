@@ -85,6 +85,9 @@ func scenarios() [][]runSpec {
 		{{name: "5,000 resources, plan", command: "diff", app: mesh{resources: 5000}}},
 		{{name: "5,000 resources, plan of a change of 1,000", command: "diff", app: mesh{resources: 5000, recorded: true}}},
 	}
+	for _, name := range currentApps {
+		all = append(all, current{shape: name}.specs())
+	}
 	for _, shape := range shapes {
 		all = append(all, shape.specs())
 	}
@@ -149,7 +152,7 @@ func (g *testbed) stage(ctx context.Context, c runSpec) (dir string, undo func()
 			return "", nil, err
 		}
 	}
-	if p, ok := c.app.(preview); ok && p.revision == 0 {
+	if p, ok := c.app.(pullRequest); ok && p.pushes() == 0 {
 		if err := p.supply(ctx, g.aws); err != nil {
 			return "", nil, err
 		}

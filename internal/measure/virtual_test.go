@@ -148,8 +148,8 @@ func (g *testbed) playVirtual(t *testing.T, c runSpec, model *awsModel) (s sampl
 		engine.ApplyBehaviorVersion(&opt, c.behaviorVersion())
 		// Set the engine options that correspond to the preview workflow's inputs, in
 		// previewInputs.
-		if p, ok := c.app.(preview); ok {
-			opt.Revision.Commit = commitOf(p.revision)
+		if p, ok := c.app.(pullRequest); ok {
+			opt.Revision.Commit = commitOf(p.pushes())
 			opt.Revision.MayFollow = func(context.Context, string, state.Deployment) error { return nil }
 			opt.Exclusively, opt.LoseData, opt.SkipFinalSnapshot, opt.GiveUpExports, opt.LockWait = true, []string{"true"}, true, true, 30*time.Minute
 		}
@@ -172,7 +172,9 @@ func (g *testbed) playVirtual(t *testing.T, c runSpec, model *awsModel) (s sampl
 				t.Fatal(err)
 			}
 			// The real sweep command makes this call to check which repository deployed the stack.
-			e.Status(t.Context(), refs[0])
+			for _, ref := range refs {
+				e.Status(t.Context(), ref)
+			}
 			check(t)(e.StateDestroy(t.Context(), engine.RecordSelection{Refs: refs},
 				engine.DestroyOptions{RemoveProtection: true, SkipFinalSnapshot: true, ResourceTimeout: 30 * time.Minute, StackConcurrency: 4}))
 		default:

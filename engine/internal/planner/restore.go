@@ -66,6 +66,7 @@ func (p *Plan) RouteRestored(c *plan.Change, row *state.Resource) (provider.Deci
 	}
 	return p.cloud.Router().Route(provider.Want{
 		LogicalID: c.LogicalID, Type: c.Type, Properties: c.Desired, Mutating: true, Exists: true, Recorded: row.ProvisionedBy, Had: row.Properties,
+		ViaCloudControl: p.target.ViaCloudControl(p.stack.Run.Options.Router, c.LogicalID, c.Type),
 	})
 }
 

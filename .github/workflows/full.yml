@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, sweeps, outages, simulation, race, corpus, containers, fuzz, benchmarks]
+        part: [tests, sweeps, outages, overlaps, simulation, race, corpus, containers, fuzz, benchmarks]
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:

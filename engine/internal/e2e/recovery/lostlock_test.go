@@ -103,9 +103,14 @@ func TestRollbackIgnoresJournalOfRunThatHadLostItsLock(t *testing.T) {
 	s := enginetest.StartStack(t, lostLockTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
 	held := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "rollback-journal.json", Hold: true, Count: 1})
+	// The first run also notes in the create-token ledger that it has saved state. Wait for that
+	// background write, which would otherwise conflict with the second run.
+	noted := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "stateRecorded", Count: 1})
 	done := make(chan *result.Stack, 1)
 	go func() { done <- s.Process().Deploy() }()
-	enginetest.Must(s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held }))
+	enginetest.Must(s.Await(t.Context(), 2, func(r sandbox.Request) bool {
+		return r.State == sandbox.Held || r.Fault == noted && r.State == sandbox.Done
+	}))
 	s.DeleteObjects("lock.json")
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Release(held)
@@ -122,4 +127,40 @@ func TestRollbackIgnoresJournalOfRunThatHadLostItsLock(t *testing.T) {
 	if n := s.CountRequests("DeleteTopic"); n != 1 {
 		t.Errorf("deleted %d topics, want only that of the later deploy\n%s", n, &s.Output)
 	}
+}
+
+// A run whose lock was removed may still have a write in flight. The new lock holder cannot tell it
+// from a takeover, so it must stop before it creates anything.
+func TestDeployStopsIfRunThatLostItsLockWritesCreateTokens(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, lostLockTemplate)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
+	hold := func(text string) string {
+		return s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: text, Hold: true, Count: 1})
+	}
+	await := func(fault string, state sandbox.State) {
+		enginetest.Must(s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.Fault == fault && r.State == state }))
+	}
+	late, journal, done := hold("stateRecorded"), hold("rollback-journal.json"), make(chan *result.Stack, 2)
+	go func() { done <- s.Process().Deploy() }()
+	await(late, sandbox.Held)
+	await(journal, sandbox.Held)
+	s.DeleteObjects("lock.json")
+
+	s.Edit(`"Topic": {`, `"Jobs": {"Type": "AWS::SQS::Queue"}, "Topic": {`)
+	second := hold("create-tokens.json")
+	go func() { done <- s.Process().Deploy() }()
+	await(second, sandbox.Held)
+	s.Release(late)
+	await(late, sandbox.Done)
+	s.Release(second)
+	s.Want(<-done, result.Failed)
+	if s.CountRequests("CreateQueue") > 0 {
+		t.Errorf("the queue was created without an entry in the create-token ledger\n%s", &s.Output)
+	}
+	s.Release(journal)
+	<-done
+
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateTopic", "CreateQueue")
 }

@@ -56,6 +56,7 @@ func TestEquivalentPropertyValuesAreEqual(t *testing.T) {
 		{"NoValue in a list", list, `["a",{"Ref":"AWS::NoValue"}]`, `["a"]`, true},
 		{"shapes reach nested values", nested, `{"N":"1","S":["a","b"]}`, `{"N":1,"S":["b","a"]}`, true},
 		{"IPv6 prefixes by value", text, `"2001:db8:0:0:0:0:0:0/32"`, `"2001:db8::/32"`, true},
+		{"IPv6 prefixes with only two colons", text, `"FC00::/7"`, `"fc00::/7"`, true},
 		{"another IPv6 prefix", text, `"2001:db8::/32"`, `"2001:db8::/33"`, false},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
@@ -107,5 +108,14 @@ func TestLifecycleRuleWithoutFilterEqualsMatchAllFilter(t *testing.T) {
 				t.Errorf("got %s", got)
 			}
 		})
+	}
+}
+
+// The CDK writes false for an option such as UseLatestRestorableTime that is turned off.
+func TestFalseAndEmptyValuesCountAsUnset(t *testing.T) {
+	for v, want := range map[any]bool{nil: true, "": true, false: true, "false": true, true: false, "true": false, "snapshot": false} {
+		if got := Unset(v); got != want {
+			t.Errorf("Unset(%#v) = %t", v, got)
+		}
 	}
 }

@@ -123,3 +123,15 @@ func TestUnknownParameterLeavesItsRefUnresolved(t *testing.T) {
 		t.Error("the value is not masked")
 	}
 }
+
+func TestLanguageExtensionsFetchUnusedSSMParametersOnlyIfARefIsComputed(t *testing.T) {
+	for target, want := range map[string][]string{`"AWS::Region"`: nil, `{"Fn::Join": ["", ["Ima", "ge"]]}`: {"ssm /ami"}} {
+		w := &world{parameters: map[string]string{"/ami": "ami-1"}}
+		bind(t, `{"Transform": "AWS::LanguageExtensions",
+			"Parameters": {"Image": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/ami"}},
+			"Resources": {"R": {"Type": "T::T::T", "Properties": {"P": {"Ref": `+target+`}}}}}`, w)
+		if diff := cmp.Diff(want, w.asked); diff != "" {
+			t.Errorf("Ref of %s: %s", target, diff)
+		}
+	}
+}

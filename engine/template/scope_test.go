@@ -307,3 +307,12 @@ func TestScopeIsSafeForConcurrentUse(t *testing.T) {
 		t.Error("the secret was not added to the set of known secrets")
 	}
 }
+
+func TestAllInvalidConditionsAreReportedTogether(t *testing.T) {
+	_, err := parse(t, `{"Conditions": {
+			"First": {"Fn::Equals": [{"Fn::Select": [1, ["a"]]}, "a"]}, "Second": {"Fn::Equals": [{"Fn::Select": [2, ["a"]]}, "a"]}},
+		"Resources": {"R": {"Type": "T::T::T"}}}`).Bind(t.Context(), env, nil, &world{})
+	if err == nil || !strings.Contains(err.Error(), "Conditions.First") || !strings.Contains(err.Error(), "Conditions.Second") {
+		t.Errorf("got %v; want an error for each condition", err)
+	}
+}

@@ -371,8 +371,10 @@ func TestCustomResourceWaitsForItsHandlersVPCRoute(t *testing.T) {
 		{LogicalID: "Route", Type: "AWS::EC2::Route"},
 		{LogicalID: "Handler", Type: "AWS::Lambda::Function", DependsOn: []string{"Route"}},
 		{LogicalID: "Thing", Type: "Custom::Thing", References: []string{"Handler"}},
+		{LogicalID: "Nested", Type: "AWS::CloudFormation::Stack", References: []string{"Handler"}},
+		{LogicalID: "Unrelated", Type: "AWS::CloudFormation::Stack"},
 	}, false)
-	if d := cmp.Diff(Edges{"Thing": {"Handler", "Route"}}, waits); d != "" || err != nil {
+	if d := cmp.Diff(Edges{"Thing": {"Handler", "Route"}, "Nested": {"Handler", "Route"}}, waits); d != "" || err != nil {
 		t.Error(d, err)
 	}
 }

@@ -60,14 +60,15 @@ func (r Resource) custom() bool {
 
 // addHandlerRoutes makes a custom resource wait for the network routes that its Lambda function
 // depends on. The function itself does not wait: it can be created without the routes, but cannot
-// run without them.
+// run without them. A nested stack waits too, because it may contain the custom resource.
 func addHandlerRoutes(resources []Resource, waits, recorded Edges) {
 	for _, route := range resources {
 		if !catalog.Of(route.Type).Routing {
 			continue
 		}
 		for _, r := range resources {
-			if r.custom() && recorded.Reaches(r.LogicalID, route.LogicalID) {
+			mayInvoke := r.custom() || r.Type == "AWS::CloudFormation::Stack"
+			if mayInvoke && recorded.Reaches(r.LogicalID, route.LogicalID) {
 				waits.Add(r.LogicalID, route.LogicalID)
 			}
 		}

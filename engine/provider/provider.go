@@ -87,6 +87,9 @@ type Request struct {
 	// stack or its parent stacks. It includes resources that have been removed from state since the
 	// run began, and those that earlier runs left awaiting deletion.
 	Tracked func(typ string) []*Request
+	// PrerequisiteRoles, if set for a custom resource, returns the names or ARNs of the IAM roles
+	// that its direct and indirect prerequisites declare, use or attach policies to.
+	PrerequisiteRoles func() []string
 	// Foreign, if set, identifies an existing resource that does not belong to the stack. If the
 	// create call returns that resource, Create fails with this error before any further call.
 	Foreign *ForeignError

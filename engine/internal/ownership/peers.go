@@ -78,6 +78,17 @@ func (p *Peers) members() []member {
 	return slices.SortedFunc(maps.Values(p.live), func(a, b member) int { return strings.Compare(a.ref().Stack, b.ref().Stack) })
 }
 
+// RowsWithin returns the resources, at any depth, of a nested stack that this run has worked on.
+func (p *Prover) RowsWithin(logicalID string) (rows []*state.Resource) {
+	own := p.Stack.Ref()
+	for _, m := range p.peers.members() {
+		if ref := m.ref(); ref.Region == own.Region && strings.HasPrefix(ref.Stack+"~", own.Stack+"~"+logicalID+"~") {
+			rows = slices.AppendSeq(rows, maps.Values(m.inventory().Rows()))
+		}
+	}
+	return rows
+}
+
 func byRef(members []member) map[state.Ref]member {
 	index := map[state.Ref]member{}
 	for _, m := range members {

@@ -47,15 +47,15 @@ func (c permit) create(ctx context.Context, p provider.Provider, req *provider.R
 			return ours
 		}
 	}
-	return p.Create(ctx, req)
+	return p.Create(ctx, c.withRoles(req))
 }
 
-func (permit) update(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Updated, error) {
-	return p.Update(ctx, req)
+func (c permit) update(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Updated, error) {
+	return p.Update(ctx, c.withRoles(req))
 }
 
-func (permit) delete(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Deleted, error) {
-	return p.Delete(ctx, req)
+func (c permit) delete(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Deleted, error) {
+	return p.Delete(ctx, c.withRoles(req))
 }
 
 // resume finishes a create whose resource already exists, by sending the API calls that follow the

@@ -29,8 +29,8 @@ func TestCustomResourceCreateSucceedsOrFailsAccordingToItsHandlersResponse(t *te
 	}{
 		{rule: "put before the function returns: no wait", handle: func(w *world, e *value.Object) reply { w.put(e, 0, success); return reply{payload: "null"} },
 			id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, events: 1},
-		{rule: "an asynchronous response is polled with backoff", handle: func(w *world, e *value.Object) reply { w.put(e, 40*time.Minute, success); return reply{payload: "{}"} },
-			id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: 2404340 * time.Millisecond, events: 1},
+		{rule: "an asynchronous response is noticed within two seconds", handle: func(w *world, e *value.Object) reply { w.put(e, 40*time.Minute+time.Second, success); return reply{payload: "{}"} },
+			id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: 40*time.Minute + 2*time.Second, events: 1},
 		{rule: "times out after an hour", handle: func(*world, *value.Object) reply { return reply{payload: "null"} }, fails: "did not respond within 1h0m0s", took: time.Hour, events: 1},
 		{rule: "an unrecognized payload waits 30 seconds", handle: func(*world, *value.Object) reply { return reply{payload: `{"ok":true}`} }, fails: "did not respond within 30s", took: 30 * time.Second, events: 1},
 		{rule: "the payload is the response", handle: func(*world, *value.Object) reply { return reply{payload: success} }, id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, events: 1},
@@ -93,9 +93,9 @@ func TestCustomResourceCreateSucceedsOrFailsAccordingToItsHandlersResponse(t *te
 			return reply{payload: `{"Status":"SUCCESS","LogicalResourceId":"Other"}`}
 		}, fails: "responded to another request: LogicalResourceId", events: 1},
 		{rule: "a lost Invoke response still waits for the upload", handle: func(w *world, e *value.Object) reply {
-			w.put(e, time.Minute, success)
+			w.put(e, 59*time.Second, success)
 			return reply{noAnswer: true}
-		}, id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: 64340 * time.Millisecond, events: 1},
+		}, id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: time.Minute, events: 1},
 		{rule: "waits for the function", states: []string{"Pending/", "Pending/", "Active/InProgress", "Active/InProgress", "Active/Successful"},
 			handle: func(*world, *value.Object) reply { return reply{payload: success} }, id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: 3500 * time.Millisecond, events: 1},
 		{rule: "a failed function reports only its state", states: []string{"Failed/"}, fails: "it became Failed: why"},
@@ -120,7 +120,7 @@ func TestCustomResourceCreateSucceedsOrFailsAccordingToItsHandlersResponse(t *te
 		{rule: "topics: answered through the object within the hour", props: `{"ServiceToken":"` + topic + `"}`, handle: func(w *world, e *value.Object) reply {
 			w.put(e, 45*time.Second, success)
 			return reply{}
-		}, id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: 64340 * time.Millisecond, events: 1},
+		}, id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: 46 * time.Second, events: 1},
 		{rule: "a topic whose subscriber does not answer has an hour", props: `{"ServiceToken":"` + topic + `"}`, handle: func(*world, *value.Object) reply { return reply{} }, fails: "within 1h0m0s", took: time.Hour, events: 1},
 		{rule: "a topic ARN in another partition", props: `{"ServiceToken":"` + strings.Replace(topic, "arn:aws:", "arn:aws-cn:", 1) + `"}`, handle: func(w *world, e *value.Object) reply {
 			w.put(e, 0, success)

@@ -12,11 +12,10 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// A budget says how long and how often to poll for a handler's response.
+// A budget says how long to poll for a handler's response.
 type budget struct {
 	limit    time.Duration
 	declared bool // whether limit comes from the ServiceTimeout property
-	steady   bool // poll every 2 s without backoff
 	// fallback, if set, is what the Lambda function returned or threw. It becomes the result if
 	// the handler uploads no response in time.
 	fallback *outcome
@@ -29,6 +28,12 @@ type outcome struct {
 }
 
 const hour = time.Hour
+
+// pollInterval is the time between two reads of a response. A read is one S3 request, so there is
+// no backoff.
+const pollInterval = 2 * time.Second
+
+const pollsPerNotice = int(2 * time.Minute / pollInterval)
 
 // showLogAfter is how long to wait for a response before showing the user the handler's log.
 const showLogAfter = 30 * time.Second
@@ -55,11 +60,10 @@ func budgetOf(r *provider.Request, e event) (budget, error) {
 func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Sent, invoked *invocation, b budget) (*answer, error) {
 	start := time.Now()
 	end := start.Add(b.limit)
-	delay := 2 * time.Second
 	var failing time.Time // when reads began to fail; zero while they succeed
 	var unusable string   // why the uploaded response is invalid
 	shouldShowLog := invoked.mayExplainSilence()
-	for n := 1; ; n++ {
+	for n := 0; ; n++ {
 		body, err := p.Responses.Read(ctx, s.ResponseKey)
 		switch {
 		case err == nil:
@@ -103,19 +107,16 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 			invoked.showLog(r)
 			shouldShowLog = false
 		}
-		if n%10 == 0 {
+		if n > 0 && n%pollsPerNotice == 0 {
 			notice(r, fmt.Sprintf("%s (%s): waiting for its handler's response for %s", r.LogicalID, r.Type, time.Since(start).Round(time.Second)))
 		}
-		if err := provider.Sleep(ctx, r.Draining, min(delay, left)); err != nil {
+		if err := provider.Sleep(ctx, r.Draining, min(pollInterval, left)); err != nil {
 			if b.fallback == nil {
 				return nil, p.openError(r, e, s, err)
 			}
 			// The run is stopping, but the Lambda function has already returned a result. Check
 			// once more for an uploaded response, and then fall back to that result.
 			end = time.Time{}
-		}
-		if !b.steady {
-			delay = min(delay*3/2, 30*time.Second)
 		}
 	}
 }
@@ -190,7 +191,6 @@ func (p *Provider) openError(r *provider.Request, e event, s Sent, err error) er
 // Settle waits for a custom resource handler's response to a request that an earlier run sent. The
 // caller must delete the response from S3 after it has recorded the outcome.
 func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType string, s Sent) (provider.Created, error) {
-	delay := 2 * time.Second
 	var unusable string
 	for first := true; ; first = false {
 		body, err := p.Responses.Read(ctx, s.ResponseKey)
@@ -218,9 +218,8 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType 
 			notice(r, fmt.Sprintf("%s (%s): an earlier run may have invoked its handler; waiting for the response until %s. If its log shows no invocation, discard the operation with `%s`",
 				r.LogicalID, r.Type, s.AnswerBy.UTC().Format(time.TimeOnly+" UTC"), advice.Command("state orphan", r.Stack.Name, "--stack-region", r.Stack.Region, "--pending", r.LogicalID)))
 		}
-		if err := provider.Sleep(ctx, r.Draining, min(delay, left)); err != nil {
+		if err := provider.Sleep(ctx, r.Draining, min(pollInterval, left)); err != nil {
 			return provider.Created{}, p.openError(r, event{requestType: requestType}, s, err)
 		}
-		delay = min(delay*3/2, 30*time.Second)
 	}
 }

@@ -21,6 +21,7 @@ func TestInvocationWaitsForNewRolePoliciesToPropagate(t *testing.T) {
 	}{
 		{"handler", "AmazonS3ReadOnlyAccess", 12 * time.Second},
 		{"handler", "service-role/AWSLambdaBasicExecutionRole", 0},
+		{"onEvent", "AmazonS3ReadOnlyAccess", 12 * time.Second},
 		{"other", "AmazonS3ReadOnlyAccess", 0},
 	} {
 		bubble(t, func(w *world) {
@@ -29,7 +30,9 @@ func TestInvocationWaitsForNewRolePoliciesToPropagate(t *testing.T) {
 				w.t.Fatal(err)
 			}
 			w.handle = func(*value.Object) reply { return reply{payload: success} }
-			if _, err := w.provider(0).Create(w.t.Context(), w.request(`{"ServiceToken":"`+token+`"}`)); err != nil || w.at[0] != c.want {
+			r := w.request(`{"ServiceToken":"` + token + `"}`)
+			r.PrerequisiteRoles = func() []string { return []string{"arn:aws:iam::123456789012:role/app/onEvent"} }
+			if _, err := w.provider(0).Create(w.t.Context(), r); err != nil || w.at[0] != c.want {
 				w.t.Errorf("%+v: invoked at %v: %v", c, w.at, err)
 			}
 		})

@@ -160,21 +160,36 @@ func ready(ctx context.Context, r *provider.Request, function string) (logGroup 
 	return logGroup, err
 }
 
-// awaitPolicies waits until the IAM policies that this run added to the handler's role have
-// propagated. If the function starts sooner, its Lambda execution environment can keep being denied
-// access even afterwards.
-func awaitPolicies(ctx context.Context, r *provider.Request) error {
+// handlerRoles returns the roles under which a custom resource's code may run. Its ServiceToken
+// often only calls another function, as with the CDK's Provider and triggers.
+func handlerRoles(ctx context.Context, r *provider.Request) (roles []string) {
+	if r.PrerequisiteRoles != nil {
+		roles = r.PrerequisiteRoles()
+	}
 	function := r.Properties.String("ServiceToken")
-	if isTopic(function) || r.Session.PolicyDelay("") == 0 {
-		return nil
+	if isTopic(function) {
+		return roles
 	}
 	out, err := lambdaClient(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 	if err != nil || out.Role == nil {
 		// Ignore the error. [ready] makes the same call before the invocation, and reports a
 		// failure then.
+		return roles
+	}
+	return append(roles, *out.Role)
+}
+
+// awaitPolicies waits until the IAM policies that this run added to the handler's roles have
+// propagated. If a function starts sooner, its Lambda execution environment can keep being denied
+// access even afterwards.
+func awaitPolicies(ctx context.Context, r *provider.Request) error {
+	if r.Session.PolicyDelay("") == 0 {
 		return nil
 	}
-	delay := r.Session.PolicyDelay(*out.Role)
+	var delay time.Duration
+	for _, role := range handlerRoles(ctx, r) {
+		delay = max(delay, r.Session.PolicyDelay(role))
+	}
 	if delay == 0 {
 		return nil
 	}
@@ -223,9 +238,9 @@ func (i *invocation) budget(r *provider.Request, b budget) budget {
 		a, err := read(r, "", o)
 		b.limit, b.fallback = 0, &outcome{a, err}
 	case o.Has("PhysicalResourceId"), o.Has("Data"):
-		b.limit, b.steady, b.fallback = 2*time.Second, true, &outcome{answer: parse(r, o)}
+		b.limit, b.fallback = pollInterval, &outcome{answer: parse(r, o)}
 	case !b.declared:
-		b.limit, b.steady = 30*time.Second, true
+		b.limit = 30 * time.Second
 	}
 	return b
 }

@@ -5,6 +5,9 @@ func init() {
 		"Custom::AWSCDK-EKS-Cluster": {
 			Data: Replaceable,
 		},
+		"Custom::AmplifyDynamoDBTable": {
+			WarnOnDelete: true,
+		},
 		"Custom::DynamoDBReplica": {
 			Data: Replaceable,
 		},

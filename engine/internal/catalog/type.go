@@ -63,6 +63,8 @@ type Type struct {
 
 	// Data is zero unless the type is a data store.
 	Data Data
+	// WarnOnDelete is true if a delete loses data but, unlike that of a data store, needs no consent.
+	WarnOnDelete bool
 	// FinalSnapshot is true if the type supports DeletionPolicy: Snapshot.
 	FinalSnapshot bool
 	// SnapshotByDefault is true if Snapshot is the type's default DeletionPolicy.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -97,9 +98,13 @@ func (p *Plan) addCleanup(in inventory.Instance, v inventory.Verdict, origin str
 }
 
 // checkConsent handles a delete that loses data without the user's confirmation. It refuses the
-// delete, or only warns if the behavior version requires no confirmation.
+// delete, or only warns if the type or behavior version requires no confirmation.
 func (p *Plan) checkConsent(c *plan.Change, in inventory.Instance, v inventory.Verdict) {
 	switch {
+	case v.Deletes() && catalog.Of(in.Row.ResourceType).WarnOnDelete:
+		p.dataLossWarnings = run.AppendUnique(p.dataLossWarnings, fmt.Sprintf(
+			"%s.%s (%s) is no longer in the app, so a deploy deletes it and its data; to keep the data, first deploy it with RemovalPolicy.RETAIN",
+			p.target.Name, c.LogicalID, in.Row.ResourceType))
 	case v.Lacks == "":
 	case v.Action() == inventory.Refuse:
 		p.refuse(c, RefusedDeletion(p.target, in))

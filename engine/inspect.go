@@ -27,6 +27,12 @@ func (e *Engine) StateList(ctx context.Context) ([]state.Ref, error) {
 	return records.List(ctx, e.env)
 }
 
+// StateListDestroyable is like StateList, but adds the stacks whose first deploy has not saved
+// state. They may have resources, which StateDestroy finds.
+func (e *Engine) StateListDestroyable(ctx context.Context) ([]state.Ref, error) {
+	return records.ListDestroyable(ctx, e.env)
+}
+
 // StateSurvey is StateList with each stack's state and lock.
 func (e *Engine) StateSurvey(ctx context.Context) ([]state.Surveyed, error) {
 	return records.Survey(ctx, e.env)

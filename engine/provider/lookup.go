@@ -83,6 +83,11 @@ func (d *Driver) Find(ctx context.Context, r *Request) (string, error) {
 	return d.search(ctx, r, d.res.Find)
 }
 
+// FindTagged is like Find, but uses [Resource.FindTagged].
+func (d *Driver) FindTagged(ctx context.Context, r *Request) (string, error) {
+	return d.search(ctx, r, d.res.FindTagged)
+}
+
 // Duplicate returns the ID of an existing resource that the create call may return instead of
 // creating a new one, or "".
 func (d *Driver) Duplicate(ctx context.Context, r *Request) (string, error) {

@@ -100,6 +100,9 @@ type Resource struct {
 	// idempotency token or ownership tag) and returns "" if there is no match. It returns ErrUntagged if it
 	// needs the tag and the request has none.
 	Find func(ctx context.Context, r *Request) (physicalID string, err error)
+	// FindTagged is like Find, but also requires the request's ownership tag. It is for a type whose
+	// key does not show who created the resource.
+	FindTagged func(ctx context.Context, r *Request) (physicalID string, err error)
 	// Candidates replaces Find for types without an exact key. It lists resources that resemble the request,
 	// and may omit those created before since.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)

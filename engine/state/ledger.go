@@ -189,12 +189,17 @@ func (d *ledgerDoc) enter(i Intent, withoutTag bool) (changed bool) {
 		if old.Parent != i.Parent {
 			kept.Parent = ""
 		}
+		if old.Locator != escapeSpaces(i.Locator) {
+			kept.Locator = ""
+		}
+		kept.prerequisites = union("", slices.DeleteFunc(old.Prerequisites(), func(id string) bool { return !slices.Contains(i.Prerequisites, id) }))
 		d.sent[i.LogicalID] = kept
 		return kept != old
 	}
 	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo, Properties: i.Properties}
 	e.planned, e.settings = strings.Join(propertyHashes(i.Planned), " "), e.withSettings(i.Settings)
 	e.members, e.Parent, e.Repeated, e.OwnStack = union("", i.Members), i.Parent, i.Repeated, i.OwnStack
+	e.prerequisites, e.Locator = union("", i.Prerequisites), escapeSpaces(i.Locator)
 	for _, id := range i.LookAlikes {
 		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // stored as hashes, because some physical IDs are secrets
 	}

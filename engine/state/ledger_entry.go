@@ -55,6 +55,13 @@ type Intent struct {
 	Members []string
 	// Parent is the logical ID of the resource whose delete also deletes this one, or "".
 	Parent string
+	// Prerequisites are the logical IDs of the plan's new resources that must exist before the
+	// create is sent.
+	Prerequisites []string
+	// Locator holds, as compact JSON, the properties with which to look up the resource without the
+	// template. References to other resources are unevaluated. It is "" if they are not needed or
+	// cannot be stored.
+	Locator string
 	// Retain means that the created resource must never be deleted.
 	Retain bool
 	// Undo means that a rollback, not a deploy, is recreating an old resource.
@@ -156,6 +163,9 @@ func (e Entry) withSettings(more *value.Object) string {
 // Members returns the elements of the resource's list properties that any attempt at this create
 // recorded; see [Intent.Members].
 func (e Entry) Members() []string { return strings.Fields(e.members) }
+
+// Prerequisites returns the [Intent.Prerequisites] that all attempts at this create had in common.
+func (e Entry) Prerequisites() []string { return strings.Fields(e.prerequisites) }
 
 // union adds words to a sorted, space-separated set.
 func union(set string, words []string) string {

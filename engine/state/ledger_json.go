@@ -1,9 +1,11 @@
 package state
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/google/uuid"
 
@@ -59,6 +61,9 @@ type Entry struct {
 	// separated by spaces.
 	members string
 	Parent  string // the logical ID of the resource whose delete also deletes this one
+
+	Locator       string // see [Intent.Locator]
+	prerequisites string // [Intent.Prerequisites], separated by spaces
 
 	read *value.Object
 }
@@ -206,14 +211,29 @@ func (e Entry) object() *value.Object {
 	return w.o
 }
 
-// These prefixes store Entry.members and Entry.Parent in the create-token ledger's extra
+// These prefixes store further fields of an Entry in the create-token ledger's extra
 // "@settings" entry, which is otherwise a list of PROPERTY=HASH words. The fields cannot have extra
 // entries of their own, because older releases would read the unknown key as a create. To those
 // releases, the "!" makes each word an immutable property that no resource has.
 const (
-	memberPrefix = "member!="
-	parentPrefix = "parent!="
+	memberPrefix       = "member!="
+	parentPrefix       = "parent!="
+	prerequisitePrefix = "after!="
+	locatorPrefix      = "locator!="
 )
+
+// escapeSpaces turns compact JSON into equivalent JSON that is a single word.
+func escapeSpaces(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if unicode.IsSpace(r) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
 
 func (e Entry) packSettings() string {
 	var words []string
@@ -222,6 +242,12 @@ func (e Entry) packSettings() string {
 	}
 	if e.Parent != "" {
 		words = append(words, parentPrefix+e.Parent)
+	}
+	for _, id := range e.Prerequisites() {
+		words = append(words, prerequisitePrefix+id)
+	}
+	if e.Locator != "" {
+		words = append(words, locatorPrefix+e.Locator)
 	}
 	if e.Repeated {
 		words = append(words, repeatedMark)
@@ -233,12 +259,16 @@ func (e Entry) packSettings() string {
 }
 
 func (e *Entry) unpackSettings(packed string) {
-	var settings, members []string
+	var settings, members, prerequisites []string
 	for word := range strings.FieldsSeq(packed) {
 		if member, ok := strings.CutPrefix(word, memberPrefix); ok {
 			members = append(members, member)
 		} else if parent, ok := strings.CutPrefix(word, parentPrefix); ok {
 			e.Parent = parent
+		} else if id, ok := strings.CutPrefix(word, prerequisitePrefix); ok {
+			prerequisites = append(prerequisites, id)
+		} else if locator, ok := strings.CutPrefix(word, locatorPrefix); ok {
+			e.Locator = locator
 		} else if word == repeatedMark {
 			e.Repeated = true
 		} else if word == ownStackMark {
@@ -248,4 +278,5 @@ func (e *Entry) unpackSettings(packed string) {
 		}
 	}
 	e.settings, e.members = strings.Join(settings, " "), strings.Join(members, " ")
+	e.prerequisites = strings.Join(prerequisites, " ")
 }

@@ -237,6 +237,12 @@ type Trace struct {
 	Handover bool     // the stack is migrating from or to CloudFormation
 }
 
+// Started reports whether a run has locked the stack or planned creates for it, without saving
+// state.
+func (t Trace) Started() bool {
+	return !t.Handover && (slices.Contains(t.Objects, lockName) || slices.Contains(t.Objects, ledgerName))
+}
+
 // ListAll is like List, but also returns a Trace for each stack that has unfinished work but no
 // state file, or that is being migrated.
 func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err error) {

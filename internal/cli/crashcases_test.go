@@ -63,7 +63,7 @@ var crashApps = map[string][][2]string{
 		{`"Size": 3`, `"Size": 4`},
 		{`"Name": "crash"`, `"Name": "broken"`},
 		{`"Role": {`, `"Added": {"Type": "AWS::SNS::Topic", "Properties": {}},
-    "Never": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "never", "Value": ` + rejectedValue + `}, "DependsOn": ["Added", "Queue", "Alarm", "Thing", "Settings"]},
+    "Never": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": ` + conflictingName + `, "Value": "held"}, "DependsOn": ["Added", "Queue", "Alarm", "Thing", "Settings"]},
     "Role": {`},
 	},
 	// This version replaces three resources. The table and role keep their names, so each is
@@ -181,6 +181,7 @@ func (k *kinds) cases(log []sandbox.Request) (cases []crashCase) {
 	return cases
 }
 
-// rejectedValue evaluates to an empty string, which SSM rejects as a parameter's value. It depends
-// on the topic Added, so the create fails instead of the plan.
-const rejectedValue = `{"Fn::Select": [0, {"Fn::Split": [",", {"Fn::Sub": ",${Added}"}]}]}`
+// conflictingName evaluates to a name that the nested stack's SSM parameter already has. It depends
+// on the topic Added, so the name conflict cannot be detected during planning and makes the create
+// fail.
+const conflictingName = `{"Fn::Select": [0, {"Fn::Split": [",", {"Fn::Sub": "Crash-Inner-Name,${Added}"}]}]}`

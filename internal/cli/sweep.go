@@ -24,7 +24,7 @@ import (
 func (s *step) sweep(ctx context.Context) error {
 	reads, cancel := s.window.Interruptible(ctx)
 	defer cancel()
-	refs, err := s.engine.StateList(reads)
+	refs, err := s.engine.StateListDestroyable(reads)
 	if err != nil {
 		return s.refuse(err)
 	}

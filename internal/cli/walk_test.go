@@ -196,7 +196,7 @@ func (k *walk) writeTemplate(path, prefix string, failing bool) {
 		k.log.WriteString("# fails\n")
 		template.Resources["Added"] = &resource{Type: "AWS::SNS::Topic", Properties: map[string]any{}}
 		template.Resources["Never"] = &resource{Type: "AWS::SSM::Parameter", DependsOn: slices.Sorted(maps.Keys(template.Resources)),
-			Properties: map[string]any{"Type": "String", "Name": "never", "Value": json.RawMessage(rejectedValue)}}
+			Properties: map[string]any{"Type": "String", "Name": json.RawMessage(conflictingName), "Value": "held"}}
 	}
 	if nested := template.Resources["Inner"]; nested != nil { // a changed template needs a different URL
 		inner, err := os.ReadFile(filepath.Join(filepath.Dir(path), "inner.template.json"))

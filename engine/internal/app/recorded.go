@@ -15,7 +15,7 @@ import (
 type RecordSelection struct {
 	Stacks []string
 	All    bool        // select every stack under the state prefix
-	Refs   []state.Ref // as returned by StateList
+	Refs   []state.Ref // as returned by StateList or StateListDestroyable
 	Region string      // if empty, each name must have state in exactly one region
 
 	// Agree, if set, is called once with all selected stacks to confirm the command before anything
@@ -39,7 +39,7 @@ func FindDestroyable(ctx context.Context, env *run.Env, store *state.Store, stac
 }
 
 func findRecorded(ctx context.Context, env *run.Env, store *state.Store, stacks RecordSelection, remnants bool) ([]state.Ref, error) {
-	all, err := store.List(ctx)
+	all, traces, err := store.ListAll(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -48,6 +48,11 @@ func findRecorded(ctx context.Context, env *run.Env, store *state.Store, stacks 
 	for _, r := range all {
 		if stacks.All && inRegion(r) || slices.Contains(stacks.Refs, r) {
 			refs = append(refs, r)
+		}
+	}
+	for _, t := range traces {
+		if remnants && t.Started() && slices.Contains(stacks.Refs, t.Ref) {
+			refs = append(refs, t.Ref)
 		}
 	}
 	for _, name := range stacks.Stacks {

@@ -28,11 +28,13 @@ func init() {
 			Replacement: Replacement{Always: []string{"FunctionName", "Qualifier"}},
 		},
 		"AWS::Lambda::EventSourceMapping": {
-			Keys:          []Key{{Property: "EventSourceArn", Scope: []string{"FunctionName", "Topics", "Queues", "AmazonManagedKafkaEventSourceConfig", "DocumentDBEventSourceConfig"}}},
-			AmbiguousKey:  true,
-			NeedsNoRoutes: true,
+			Keys:             []Key{{Property: "EventSourceArn", Scope: []string{"FunctionName", "Topics", "Queues", "AmazonManagedKafkaEventSourceConfig", "DocumentDBEventSourceConfig"}}},
+			AmbiguousKey:     true,
+			SearchProperties: []string{"FunctionName", "EventSourceArn"},
+			NeedsNoRoutes:    true,
 			Permissions: []Permission{
 				{Actions: "lambda:GetFunction"},
+				{OnDelete: true, Actions: "lambda:ListTags"}, // to identify a mapping that a killed run created
 			},
 			Removals: Removals{
 				"AmazonManagedKafkaEventSourceConfig": omitted(Unverified),

@@ -44,6 +44,11 @@ func (r *Registry) ReleaseIfUnused(cause error) {
 	if cause == nil || errors.Is(cause, run.ErrDeferred) || !r.marker.Claimed() {
 		return
 	}
+	r.ReleaseAbandoned()
+}
+
+// ReleaseAbandoned removes the registry entry of a first deploy that recorded no resource.
+func (r *Registry) ReleaseAbandoned() {
 	ctx, cancel := r.cleanup()
 	defer cancel()
 	r.warnIf(r.marker.ReleaseUnused(ctx))

@@ -146,6 +146,9 @@ func (d *destroyer) cleanUpAbsent(ctx context.Context, present state.Presence) e
 	}
 	cp.Report.Notice("no state found for the stack")
 	cp.UpdateExports(ctx, nil)
+	if cp.Lock.TookOver() { // a killed run may have registered the stack
+		cp.Registry.ReleaseAbandoned()
+	}
 	if d.stack.session.purgeHistory && (!present.Listed || len(present.Histories) > 0) {
 		cp.PurgeHistory()
 	}

@@ -114,7 +114,7 @@ func verdictOf(physicalID string, proof Proof, err error) (Verdict, error) {
 func (f *Finder) Find(ctx context.Context, a Attempt) (Verdict, error) {
 	op := a.Operation
 	if op == nil {
-		return f.findFromLedger(ctx, a.Key, a.Entry)
+		return ledgerSearch{f, map[string]Verdict{a.Key: {}}}.findFromLedger(ctx, a.Key, a.Entry)
 	}
 	driver := f.cloud.Router().Driver(op.ResourceType)
 	switch {

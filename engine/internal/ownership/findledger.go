@@ -24,6 +24,7 @@ type rebuiltCreate struct {
 	name  plan.Name
 
 	exact      bool     // the create-token ledger has the properties that were sent
+	located    bool     // the ledger has at least the properties with which to look up the resource
 	declared   bool     // the properties are known from the ledger or the template
 	unresolved []string // properties whose values are unknown
 }
@@ -32,8 +33,9 @@ func (c rebuiltCreate) lacks(property string) bool { return slices.Contains(c.un
 
 // findFromLedger searches for the result of a create that has an entry in the create-token ledger
 // but no pending operation.
-func (f *Finder) findFromLedger(ctx context.Context, key string, entry state.Entry) (v Verdict, err error) {
-	c := f.rebuild(ctx, key, entry)
+func (s ledgerSearch) findFromLedger(ctx context.Context, key string, entry state.Entry) (v Verdict, err error) {
+	f := s.Finder
+	c := f.rebuild(ctx, key, entry, s.locate(ctx, entry))
 	row := &state.Resource{ResourceType: entry.Type(), Properties: c.req.Properties, ProvisionedBy: state.BySDK}
 	router := f.cloud.Router()
 	switch driver := router.Driver(entry.Type()); {
@@ -52,6 +54,10 @@ func (f *Finder) findFromLedger(ctx context.Context, key string, entry state.Ent
 		c.req.Name, c.req.NameProperty, c.req.Token = c.name.Value, c.name.Property, entry.Token
 		v, err = f.findRebuilt(ctx, driver, c)
 	}
+	unsearchable := v.Status == Unknown && (err == nil || provider.AccessDenied(err))
+	if unsearchable && s.neverSent(ctx, entry) {
+		v, err = Verdict{Status: Absent}, nil
+	}
 	row.PhysicalID = cmp.Or(v.PhysicalID, v.Candidate)
 	if r := f.declaration(c.req.LogicalID); entry.Retain || r != nil && r.DeletionPolicy == "Retain" {
 		row.DeletionPolicy = "Retain"
@@ -60,7 +66,7 @@ func (f *Finder) findFromLedger(ctx context.Context, key string, entry state.Ent
 	return v, err
 }
 
-func (f *Finder) rebuild(ctx context.Context, key string, entry state.Entry) rebuiltCreate {
+func (f *Finder) rebuild(ctx context.Context, key string, entry state.Entry, located *value.Object) rebuiltCreate {
 	logicalID, typ := state.Subject(key), entry.Type()
 	c := rebuiltCreate{key: key, entry: entry, req: f.cloud.Request(logicalID, typ)}
 	properties := &value.Object{}
@@ -69,6 +75,15 @@ func (f *Finder) rebuild(ctx context.Context, key string, entry state.Entry) reb
 	} else if r := f.declaration(logicalID); r != nil && r.Type == typ {
 		properties, c.unresolved = f.evaluate(ctx, r)
 		c.declared = true
+	}
+	if located != nil && !c.exact {
+		// Drop the template's values, which may have been added since the create.
+		properties = properties.Clone()
+		for _, name := range restype.SearchProperties(typ) {
+			properties.Delete(name)
+		}
+		properties, c.unresolved = staterow.Merge(properties, located), nil
+		c.located, c.declared = true, true
 	}
 	c.name = plan.PhysicalName(f.stack.Target.Name, logicalID, typ, properties)
 	if entry.Called != "" && c.name.Property != "" {
@@ -151,7 +166,7 @@ func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c reb
 	res, req := driver.Resource(), c.req
 	needed := restype.SearchProperties(req.Type)
 	switch {
-	case restype.HasAmbiguousKey(req.Type):
+	case restype.HasAmbiguousKey(req.Type) && res.FindTagged == nil:
 		return Verdict{}, nil
 	case c.exact && res.Find != nil:
 		return f.findByKey(ctx, driver, c)
@@ -160,6 +175,9 @@ func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c reb
 		res.Name != "" && (c.lacks(res.Name) || req.Name == "" && !req.Properties.Has(res.Name)),
 		len(needed) > 0 && (!c.declared || slices.ContainsFunc(needed, c.lacks)):
 		return Verdict{}, nil
+	case res.FindTagged != nil:
+		id, findErr := driver.FindTagged(ctx, req)
+		v, err = verdictOf(id, ByTag, findErr)
 	case res.Find != nil, res.Candidates != nil:
 		v, err = f.match(ctx, driver, req, f.entryWindow(ctx, c.entry))
 		if v.Status == Ours && f.DeletedSince(ctx, req, v.PhysicalID) {
@@ -171,8 +189,10 @@ func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c reb
 	// Finding nothing is conclusive only if the search used the right name and parent resource. If
 	// these values came from the template, they may be wrong when the logical ID has since been
 	// removed or now describes a different resource.
-	conclusive := c.exact || c.declared && req.LogicalID == c.key || (res.Name == "" || c.entry.Called != "") && len(needed) == 0
-	if v.Status != Ours && !conclusive {
+	nameRecorded := res.Name == "" || c.entry.Called != ""
+	recorded := c.exact || c.located || nameRecorded && len(needed) == 0
+	stillDeclared := c.declared && req.LogicalID == c.key
+	if v.Status != Ours && !recorded && !stillDeclared {
 		v.Status = Unknown
 	}
 	return v, err

@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
@@ -28,19 +29,28 @@ type Intents struct {
 	claims  *Claims
 	finder  *Finder
 
-	groups  map[string]*intentGroup // by resource type; read-only after Start
+	// These maps are read-only after Start.
+	groups map[string]*intentGroup // by resource type
+	writes map[string]*intentWrite // by logical ID
+
 	writers routine.Group
 }
 
-// An intentGroup holds the create-token ledger entries for the planned creates of one resource
-// type.
+// An intentGroup holds the planned creates of one resource type.
 type intentGroup struct {
-	intents []state.Intent
+	changes []*plan.Change
 	// fast is true if checking whether the new resources' names are in use takes at most one round
 	// trip to AWS.
-	fast    bool
-	written chan struct{}
-	err     error
+	fast     bool
+	prepared chan struct{}
+}
+
+// An intentWrite is the write of one planned create to the create-token ledger.
+type intentWrite struct {
+	change *plan.Change
+	intent *state.Intent // nil if the create's name was refused
+	done   chan struct{}
+	err    error
 }
 
 // gatherWindow is how long the first write of the create-token ledger waits for the name lookups of
@@ -54,29 +64,43 @@ func (in *Intents) MayCreate(c *plan.Change) bool { return in.desired.mayCreate(
 // Start begins to write the plan's creates to the create-token ledger in the background.
 func (in *Intents) Start(ctx context.Context) {
 	byType := map[string][]*plan.Change{}
+	in.writes = map[string]*intentWrite{}
 	for _, c := range in.desired.changes() {
 		if in.MayCreate(c) {
+			in.writes[c.LogicalID] = &intentWrite{change: c, done: make(chan struct{})}
 			byType[c.Type] = append(byType[c.Type], c)
 		}
 	}
 	in.groups = map[string]*intentGroup{}
 	ready, fast := make(chan *intentGroup, len(byType)), 0
 	for typ, changes := range byType {
-		g := &intentGroup{fast: !in.names.isSlow(typ), written: make(chan struct{})}
+		g := &intentGroup{changes: changes, fast: !in.names.isSlow(typ), prepared: make(chan struct{})}
 		in.groups[typ] = g
 		if g.fast {
 			fast++
 		}
 		in.writers.Go(func() {
 			defer func() { ready <- g }()
-			g.intents = in.prepare(ctx, in.names.withoutRefused(typ, changes))
+			defer close(g.prepared)
+			for _, intent := range in.prepare(ctx, in.names.withoutRefused(typ, changes)) {
+				in.writes[intent.LogicalID].intent = &intent
+			}
 		})
 	}
 	in.writers.Go(func() {
+		var waiting []*intentWrite
+		written := map[string]bool{}
 		for left := len(byType); left > 0; fast = 0 {
 			batch := gather(ready, fast)
 			left -= len(batch)
-			in.write(ctx, batch)
+			for _, g := range batch {
+				for _, c := range g.changes {
+					waiting = append(waiting, in.writes[c.LogicalID])
+				}
+			}
+			var next []*intentWrite
+			next, waiting = writable(waiting, written)
+			in.write(ctx, next)
 		}
 	})
 }
@@ -108,18 +132,55 @@ func gather(ready <-chan *intentGroup, fast int) (batch []*intentGroup) {
 	return batch
 }
 
-func (in *Intents) write(ctx context.Context, batch []*intentGroup) {
+// writable selects the entries for the next write and adds their logical IDs to written. An entry
+// is never written before those of its prerequisites, which a later run needs in order to look for
+// them. That delays no create, because it waits for the same prerequisites.
+func writable(waiting []*intentWrite, written map[string]bool) (next, rest []*intentWrite) {
+	unwritten := func(id string) bool { return !written[id] }
+	for {
+		rest = nil
+		for _, w := range waiting {
+			if w.intent != nil && slices.ContainsFunc(w.intent.Prerequisites, unwritten) {
+				rest = append(rest, w)
+			} else {
+				next, written[w.change.LogicalID] = append(next, w), true
+			}
+		}
+		if len(rest) == len(waiting) {
+			return next, rest
+		}
+		waiting = rest
+	}
+}
+
+func (in *Intents) write(ctx context.Context, batch []*intentWrite) {
 	var intents []state.Intent
-	for _, g := range batch {
-		intents = append(intents, g.intents...)
+	for _, w := range batch {
+		if w.intent != nil {
+			intents = append(intents, *w.intent)
+		}
 	}
 	err := routine.Try(func() error { return in.stack.Ledger.Intend(ctx, intents...) })
-	for _, g := range batch {
-		if len(g.intents) > 0 {
-			g.err = err
+	for _, w := range batch {
+		if w.intent != nil {
+			w.err = err
 		}
-		close(g.written)
+		close(w.done)
 	}
+}
+
+// awaitPlanned waits until the names of a change's type are checked and its planned create, if it
+// has one, is in the create-token ledger.
+func (in *Intents) awaitPlanned(c *plan.Change) error {
+	if g := in.groups[c.Type]; g != nil {
+		<-g.prepared
+	}
+	w := in.writes[c.LogicalID]
+	if w == nil {
+		return nil
+	}
+	<-w.done
+	return w.err
 }
 
 // prepare returns the create-token ledger entries for the changes' creates. Each new entry lists
@@ -159,9 +220,18 @@ func (in *Intents) Describe(c *plan.Change) state.Intent {
 	return i
 }
 
-func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
+// describeFully is like Describe, but adds what a later run needs to know of the template.
+func (in *Intents) describeFully(ctx context.Context, c *plan.Change) state.Intent {
 	i := in.Describe(c)
 	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
+	if i.Name == "" {
+		i.Prerequisites, i.Locator = in.prerequisites(c), in.locator(ctx, c)
+	}
+	return i
+}
+
+func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
+	i := in.describeFully(ctx, c)
 	i.Repeated = in.finder.repeatsEarlierCreate(ctx, c)
 	if i.Name != "" {
 		// If an earlier run's create has taken the resource's name, or still may, keep that
@@ -220,10 +290,8 @@ func (in *Intents) Admit(ctx context.Context, c *plan.Change, req *provider.Requ
 		req.Token = run.NewToken()
 		return nil
 	}
-	if g := in.groups[c.Type]; g != nil {
-		if <-g.written; g.err != nil {
-			return g.err
-		}
+	if err := in.awaitPlanned(c); err != nil {
+		return err
 	}
 	if err := in.names.admit(ctx, req); err != nil {
 		// A resource that was moved to another stack or logical ID keeps its generated name. If
@@ -260,8 +328,7 @@ func (in *Intents) Restart(ctx context.Context, c *plan.Change, req *provider.Re
 	if err := in.stack.Ledger.SetAside(ctx, c.LogicalID); err != nil {
 		return err
 	}
-	i := in.Describe(c)
-	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
+	i := in.describeFully(ctx, c)
 	i.Planned, i.LookAlikes = in.finder.preexisting(ctx, c)
 	return in.readmit(ctx, c, req, i)
 }
@@ -271,9 +338,7 @@ func (in *Intents) Restart(ctx context.Context, c *plan.Change, req *provider.Re
 // earlier run's entry moves to a separate key instead, because that create may have produced a
 // resource.
 func (in *Intents) Withdraw(ctx context.Context, c *plan.Change) error {
-	if g := in.groups[c.Type]; g != nil {
-		<-g.written
-	}
+	_ = in.awaitPlanned(c) // the next write replaces the entry
 	if in.stack.Inventory.HasEarlierCreate(c.LogicalID) {
 		return in.stack.Ledger.SetAside(ctx, c.LogicalID)
 	}
@@ -299,9 +364,7 @@ func (in *Intents) UseOwnStack(ctx context.Context, c *plan.Change, req *provide
 // Rewrite recomputes and saves a change's entry in the create-token ledger, for use when the entry
 // written with the plan is out of date.
 func (in *Intents) Rewrite(ctx context.Context, c *plan.Change) error {
-	if g := in.groups[c.Type]; g != nil {
-		<-g.written
-	}
+	_ = in.awaitPlanned(c) // the next write replaces the entry
 	return in.stack.Ledger.Intend(ctx, in.prepare(ctx, []*plan.Change{c})...)
 }
 

@@ -3,6 +3,8 @@ package ownership
 import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // parent returns the logical ID of the resource that will contain a change's resource, or "". The
@@ -15,9 +17,39 @@ func (in *Intents) parent(c *plan.Change) string {
 	if r == nil {
 		return ""
 	}
-	parent := desired.Resource(r.Properties.Object(restype.ParentProperty(in.cloud.Router(), c.Type)).String("Ref"))
+	reference := in.parentReference(r)
+	logicalID := reference.String("Ref")
+	if attribute, _ := reference.Value("Fn::GetAtt").([]any); len(attribute) == 2 && attribute[1] == "Arn" {
+		logicalID, _ = attribute[0].(string)
+	}
+	parent := desired.Resource(logicalID)
 	if parent == nil || restype.Service(parent.Type) != restype.Service(c.Type) || plan.Keeps(parent.DeletionPolicy) || plan.Keeps(parent.UpdateReplacePolicy) {
 		return ""
 	}
 	return parent.LogicalID
+}
+
+// parentReference returns the expression that names a resource's parent, or nil. A policy has a
+// parent if it is attached to only one resource.
+func (in *Intents) parentReference(r *template.Resource) *value.Object {
+	if property := restype.ParentProperty(in.cloud.Router(), r.Type); property != "" {
+		return r.Properties.Object(property)
+	}
+	spread, ok := restype.SpreadOf(r.Type)
+	if !ok || !restype.IsPart(r.Type) {
+		return nil
+	}
+	var targets []any
+	for _, property := range spread.Targets {
+		list, isList := r.Properties.Value(property).([]any)
+		if !isList && r.Properties.Has(property) {
+			return nil
+		}
+		targets = append(targets, list...)
+	}
+	if len(targets) != 1 {
+		return nil
+	}
+	reference, _ := targets[0].(*value.Object)
+	return reference
 }

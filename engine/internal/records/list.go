@@ -3,6 +3,7 @@ package records
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
@@ -20,6 +21,22 @@ func List(ctx context.Context, env *run.Env) ([]state.Ref, error) {
 	}
 	refs, traces, err := store.ListAll(ctx)
 	reportIncompleteStacks(ctx, env, store, traces)
+	return refs, err
+}
+
+// ListDestroyable is like [List], but adds the stacks whose first deploy has not saved state.
+func ListDestroyable(ctx context.Context, env *run.Env) ([]state.Ref, error) {
+	store, err := env.Store(ctx)
+	if err != nil {
+		return nil, err
+	}
+	refs, traces, err := store.ListAll(ctx)
+	for _, t := range traces {
+		if t.Started() {
+			refs = append(refs, t.Ref)
+		}
+	}
+	reportIncompleteStacks(ctx, env, store, slices.DeleteFunc(traces, state.Trace.Started))
 	return refs, err
 }
 

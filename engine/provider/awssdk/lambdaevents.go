@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -78,5 +79,34 @@ func eventSourceMapping() provider.Resource {
 			}
 			return aws.ToString(out.EventSourceMappings[0].UUID), nil
 		},
+		FindTagged: findTaggedMapping,
 	}
+}
+
+func findTaggedMapping(ctx context.Context, r *provider.Request) (string, error) {
+	in := &lambda.ListEventSourceMappingsInput{FunctionName: aws.String(text(r.Properties, "FunctionName"))}
+	if source := text(r.Properties, "EventSourceArn"); source != "" {
+		in.EventSourceArn = &source
+	}
+	var unverified error
+	for pages := lambda.NewListEventSourceMappingsPaginator(lambdaClient(r.Session), in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return "", err
+		}
+		for _, mapping := range page.EventSourceMappings {
+			id := aws.ToString(mapping.UUID)
+			out, err := lambdaClient(r.Session).ListTags(ctx, &lambda.ListTagsInput{Resource: aws.String(arn(r, "lambda", "event-source-mapping:"+id))})
+			switch {
+			case provider.HasCode(err, lambdaGone...):
+			case err != nil:
+				return "", err
+			case out.Tags[provider.OwnerTagKey] == "": // the create may have been sent without the tag
+				unverified = fmt.Errorf("mapping %s matches, but has no ownership tag", id)
+			case out.Tags[provider.OwnerTagKey] == r.OwnerTag:
+				return id, nil
+			}
+		}
+	}
+	return "", unverified
 }

@@ -15,7 +15,7 @@ builds:
     gcflags: [all=-dwarf=false, github.com/aws/aws-sdk-go-v2/service/...=-l -dwarf=false]
     ldflags: ["-s -w -buildid= -X main.version={{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
-  # Without the release tag, the binary has the emulator and the demo command.
+  # Without the release tag, the binary has the emulator and the commands demo and smoke-test.
   - <<: *cli
     id: demo
     binary: cdkd-action-demo

@@ -68,7 +68,7 @@ type helpWriter struct {
 // listed under "Other".
 var helpGroups = []helpGroup{
 	{"Deploy", []Name{Deploy, Diff, Check, Synth, List, Publish}},
-	{"Set up", []Name{Init, Bootstrap, Permissions, Doctor, Demo}},
+	{"Set up", []Name{Init, Bootstrap, Permissions, Doctor, Demo, SmokeTest}},
 	{"Inspect", []Name{Drift, Events, StateInfo, StateList, StateShow, StateRows}},
 	{"Repair", []Name{Rollback, ForceUnlock, OrphanPaths, StateOrphan, StateRefresh, Scrub}},
 	{"Move and migrate", []Name{Refactor, Import, Export, StateMigrate}},

@@ -43,6 +43,7 @@ const (
 	Permissions Name = "permissions"
 	Init        Name = "init"
 	Demo        Name = "demo"
+	SmokeTest   Name = "smoke-test"
 )
 
 // A CommentMode selects how the pull request comment is posted.

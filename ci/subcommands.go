@@ -244,6 +244,15 @@ var commands = []Command{
 		examples:    []string{"--region eu-west-1"}},
 	{Name: Demo, MaxStacks: 0, TerminalOnly: true,
 		Description: "Run a demo against a built-in emulator. No AWS account is needed."},
+	{Name: SmokeTest, MaxStacks: 0, TerminalOnly: true, Consent: "creates billable resources",
+		Description: "Test this release in an AWS account. Creates resources, deletes them and prints a report. It is part of the demo archive.",
+		examples:    []string{"--account 123456789012 --region eu-west-1"},
+		validate: func(in *Inputs) (input, want string) {
+			if len(in.Accounts) != 1 {
+				return "account", "expected the ID of the one account to test in"
+			}
+			return "", ""
+		}},
 }
 
 // checkCFNStackNames rejects invalid CloudFormation stack names.

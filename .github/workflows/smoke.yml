@@ -29,11 +29,11 @@ jobs:
       - uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
         with:
           go-version-file: go.mod
-      - run: go build -o smoke ./internal/smoke
+      - run: go build -o cdkd-action-demo ./cmd/cdkd-action
       - uses: aws-actions/configure-aws-credentials@a03048d87541d1d9fcf2ecf528a4a65ba9bd7838 # v5.0.0
         with:
           role-to-assume: ${{ vars.AWS_ROLE_ARN }}
           aws-region: ${{ inputs.region }}
-      - run: ./smoke -account "$ACCOUNT"
+      - run: ./cdkd-action-demo smoke-test --account "$ACCOUNT" --yes
         env:
           ACCOUNT: ${{ vars.AWS_ACCOUNT_ID }}

@@ -34,9 +34,10 @@ func files() map[string]string {
 	}
 }
 
-// actionInputs leaves out the flags of init, which cannot run as a step.
+// actionInputs leaves out the flags of init and smoke-test, which cannot run as a step.
 func actionInputs() []ci.Input {
-	return slices.DeleteFunc(ci.Table(), func(in ci.Input) bool { return slices.Equal(in.Commands, []ci.Name{ci.Init}) })
+	isStep := func(c ci.Name) bool { return c != ci.Init && c != ci.SmokeTest }
+	return slices.DeleteFunc(ci.Table(), func(in ci.Input) bool { return len(in.Commands) > 0 && !slices.ContainsFunc(in.Commands, isStep) })
 }
 
 func actionYAML(name, image string) string {

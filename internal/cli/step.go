@@ -77,6 +77,9 @@ func (s *step) run(ctx context.Context, in *ci.Inputs) error {
 	if in.Command == ci.Init {
 		return s.initRepository(ctx)
 	}
+	if in.Command == ci.SmokeTest {
+		return s.smokeTest(ctx)
+	}
 	s.secrets.AddDerived(in.GitHubToken)
 	if s.showsTable() {
 		s.table = s.surface.Live()

@@ -35,7 +35,7 @@ func TestReleasedActionsDeployTheExampleApp(t *testing.T) {
 
 	t.Run("demo", func(t *testing.T) {
 		archive := filepath.Join(*artifactsDir, "cdkd-action-demo_"+runtime.GOOS+"_"+runtime.GOARCH+".tar.gz")
-		cmd := exec.CommandContext(t.Context(), "sh", "-ec", `tar -xzf "$0"; ./cdkd-action-demo demo`, archive)
+		cmd := exec.CommandContext(t.Context(), "sh", "-ec", `tar -xzf "$0"; ./cdkd-action-demo demo; ./cdkd-action-demo smoke-test --help | grep -e --account`, archive)
 		cmd.Dir = t.TempDir()
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("the demo failed: %v\n%s", err, out)

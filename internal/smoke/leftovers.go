@@ -1,4 +1,4 @@
-package main
+package smoke
 
 import (
 	"context"
@@ -10,17 +10,19 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/apigateway"
 	"github.com/aws/aws-sdk-go-v2/service/appsync"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	logs "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
+	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
@@ -36,14 +38,13 @@ const (
 	listInterval = 30 * time.Second
 )
 
-func (s smokeTest) checkLeftovers(ctx context.Context) error {
-	fmt.Fprintln(s.out, "\nChecking for leftover resources.")
+func (s *run) checkLeftovers(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
 		found, err := s.listResources(ctx)
 		if len(found) == 0 {
 			return err
 		}
-		fmt.Fprintf(s.out, "Still listed: %d (check %d of %d).\n", len(found), attempt, listAttempts)
+		fmt.Fprintf(s.Out, "Still listed: %d (check %d of %d).\n", len(found), attempt, listAttempts)
 		if attempt == listAttempts || provider.Sleep(ctx, nil, listInterval) != nil {
 			return errors.Join(err, fmt.Errorf("resources are left over:\n  %s", strings.Join(found, "\n  ")))
 		}
@@ -53,32 +54,36 @@ func (s smokeTest) checkLeftovers(ctx context.Context) error {
 // listResources returns the resources whose names contain this run's unique name. It lists them
 // with each service's API rather than from state, so it also finds resources that state does not
 // track.
-func (s smokeTest) listResources(ctx context.Context) (found []string, err error) {
-	c := s.aws
+func (s *run) listResources(ctx context.Context) (found []string, err error) {
+	c := s.AWS
 	for kind, list := range map[string]lister{
 		"GraphQL API":             pages("GraphqlApis.*.Name", appsync.NewListGraphqlApisPaginator(appsync.NewFromConfig(c), nil)),
 		"IP set":                  s.listType("AWS::WAFv2::IPSet", new(`{"Scope": "REGIONAL"}`)),
 		"IoT rule":                s.listType("AWS::IoT::TopicRule", nil),
+		"REST API":                pages("Items.*.Name", apigateway.NewGetRestApisPaginator(apigateway.NewFromConfig(c), nil)),
+		"VPC":                     pages("Vpcs.*.Tags.*.Value", ec2.NewDescribeVpcsPaginator(ec2.NewFromConfig(c), nil)),
 		"alarm":                   pages("MetricAlarms.*.AlarmName", cloudwatch.NewDescribeAlarmsPaginator(cloudwatch.NewFromConfig(c), nil)),
 		"bucket":                  pages("Buckets.*.Name", s3.NewListBucketsPaginator(s3.NewFromConfig(c), nil)),
+		"dashboard":               s.findDashboard,
 		"event source mapping of": pages("EventSourceMappings.*.FunctionArn", lambda.NewListEventSourceMappingsPaginator(lambda.NewFromConfig(c), nil)),
 		"function":                pages("Functions.*.FunctionName", lambda.NewListFunctionsPaginator(lambda.NewFromConfig(c), nil)),
 		"log group":               pages("LogGroups.*.LogGroupName", logs.NewDescribeLogGroupsPaginator(logs.NewFromConfig(c), nil)),
+		"managed policy":          pages("Policies.*.PolicyName", iam.NewListPoliciesPaginator(iam.NewFromConfig(c), &iam.ListPoliciesInput{Scope: "Local"})),
 		"parameter":               pages("Parameters.*.Name", ssm.NewDescribeParametersPaginator(ssm.NewFromConfig(c), nil)),
 		"queue":                   pages("QueueUrls.*", sqs.NewListQueuesPaginator(sqs.NewFromConfig(c), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)})),
 		"repository":              pages("Repositories.*.RepositoryName", ecr.NewDescribeRepositoriesPaginator(ecr.NewFromConfig(c), nil)),
 		"role":                    pages("Roles.*.RoleName", iam.NewListRolesPaginator(iam.NewFromConfig(c), nil)),
 		"rule":                    s.listRules,
-		"schedule":                pages("Schedules.*.Name", scheduler.NewListSchedulesPaginator(scheduler.NewFromConfig(c), nil)),
 		"state machine":           pages("StateMachines.*.Name", sfn.NewListStateMachinesPaginator(sfn.NewFromConfig(c), nil)),
 		"subscription":            pages("Subscriptions.*.SubscriptionArn", sns.NewListSubscriptionsPaginator(sns.NewFromConfig(c), nil)),
 		"table":                   pages("TableNames.*", dynamodb.NewListTablesPaginator(dynamodb.NewFromConfig(c), nil)),
+		"target group":            pages("TargetGroups.*.TargetGroupName", elb.NewDescribeTargetGroupsPaginator(elb.NewFromConfig(c), nil)),
 		"topic":                   pages("Topics.*.TopicArn", sns.NewListTopicsPaginator(sns.NewFromConfig(c), nil)),
 	} {
 		names, listErr := list(ctx)
 		err = errors.Join(err, listErr)
 		for _, name := range names {
-			if strings.Contains(name, s.name) && name != s.bucket() {
+			if strings.Contains(name, s.name) && name != s.bucket() && name != s.assets() {
 				found = append(found, kind+" "+name)
 			}
 		}
@@ -111,15 +116,15 @@ func pages[Page, Options any](path string, p interface {
 	}
 }
 
-func (s smokeTest) listType(typ string, filter *string) lister {
+func (s *run) listType(typ string, filter *string) lister {
 	in := &cloudcontrol.ListResourcesInput{TypeName: &typ, ResourceModel: filter}
-	return pages("ResourceDescriptions.*.Identifier", cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(s.aws), in))
+	return pages("ResourceDescriptions.*.Identifier", cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(s.AWS), in))
 }
 
 // listRules lists this run's EventBridge rules. The SDK has no paginator for rules, so it filters
 // by name prefix to fit the result on one page.
-func (s smokeTest) listRules(ctx context.Context) (names []string, err error) {
-	out, err := eventbridge.NewFromConfig(s.aws).ListRules(ctx, &eventbridge.ListRulesInput{NamePrefix: &s.name})
+func (s *run) listRules(ctx context.Context) (names []string, err error) {
+	out, err := eventbridge.NewFromConfig(s.AWS).ListRules(ctx, &eventbridge.ListRulesInput{NamePrefix: &s.name})
 	if err != nil {
 		return nil, err
 	}
@@ -127,4 +132,15 @@ func (s smokeTest) listRules(ctx context.Context) (names []string, err error) {
 		names = append(names, aws.ToString(rule.Name))
 	}
 	return names, nil
+}
+
+func (s *run) findDashboard(ctx context.Context) ([]string, error) {
+	name := s.name + "Services"
+	switch _, err := cloudwatch.NewFromConfig(s.AWS).GetDashboard(ctx, &cloudwatch.GetDashboardInput{DashboardName: &name}); {
+	case provider.HasCode(err, "ResourceNotFound", "DashboardNotFoundError"):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return []string{name}, nil
 }

@@ -1,69 +1,198 @@
-package main
+package smoke_test
 
 import (
+	"context"
+	"io"
 	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/internal/cli"
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/smoke"
 	"github.com/org/cdkd-action/internal/tier"
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
 const account = "123456789012"
 
+// The test binary stands in for cdkd-action.
 func TestMain(m *testing.M) {
-	if os.Getenv(childVariable) != "" {
-		main()
+	if os.Getenv("SMOKE_CHILD") != "" {
+		cli.Main("test")
 	}
 	os.Exit(m.Run())
 }
 
-func start(t *testing.T, upstream sandbox.Upstream) (smokeTest, *sandbox.Sandbox) {
+type rehearsal struct {
+	smoke.Options
+	t     *testing.T
+	cloud *sandbox.Sandbox
+	log   strings.Builder
+}
+
+func start(t *testing.T, upstream sandbox.Upstream) *rehearsal {
 	t.Parallel()
-	cloud, err := sandbox.Start(t.Context(), sandbox.Options{Region: "eu-west-1", Upstream: upstream, Strict: true})
+	cloud, err := sandbox.Start(t.Context(), sandbox.Options{Region: "eu-west-1", Upstream: upstream, Strict: true, RunCode: upstream == sandbox.Moto})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { cloud.Close() })
-	return smokeTest{aws: cloud.Config(), env: append(cloud.Env(), "HOME="+t.TempDir()), out: t.Output(), name: "smokeabcd2345"}, cloud
-}
-
-func TestSmokeTestCreatesNothingIfCredentialsAreForAnotherAccount(t *testing.T) {
-	s, cloud := start(t, sandbox.None)
-	if err := s.run(t.Context(), "111111111111"); err == nil || !strings.Contains(err.Error(), "are for account "+account) {
-		t.Errorf("got %v, want an account mismatch", err)
-	}
-	if log := cloud.Log(); len(log) != 1 || log[0].Action != "GetCallerIdentity" {
-		t.Errorf("got requests %+v, want only GetCallerIdentity", log)
-	}
-}
-
-func TestSuccessfulSmokeTestLeavesNoResourcesBehind(t *testing.T) {
-	tier.Require(t, tier.Full)
-	s, cloud := start(t, sandbox.Moto)
-	if err := s.run(timescale.Faster(t.Context(), 1000), account); err != nil {
+	// Neither the user's settings nor their variables may reach the commands.
+	home := t.TempDir()
+	if err := os.WriteFile(filepath.Join(home, ".cdk.json"), []byte(`{"profile": "production", "rollback": false}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if buckets := cloud.S3.Buckets(); len(buckets) > 0 {
-		t.Errorf("buckets remain: %v", buckets)
+	r := &rehearsal{t: t, cloud: cloud}
+	r.Options = smoke.Options{
+		Account: account, AWS: cloud.Config(), Program: os.Args[0], Version: "test", Out: io.MultiWriter(&r.log, t.Output()),
+		Environ: append(cloud.Env(), "HOME="+home, "SMOKE_CHILD=1", "CDKD_CDK_COMPAT=false"), Confirm: func() bool { return true },
+	}
+	return r
+}
+
+// run checks that exactly the named checks fail, and returns the report.
+func (r *rehearsal) run(ctx context.Context, failures ...string) string {
+	r.t.Helper()
+	err := smoke.Run(timescale.Faster(ctx, 1000), r.Options)
+	_, report, _ := strings.Cut(r.log.String(), "Please paste")
+	var got []string
+	for _, m := range regexp.MustCompile(`\| (.*?) +\| FAILED`).FindAllStringSubmatch(report, -1) {
+		got = append(got, m[1])
+	}
+	if wantError := len(failures) > 0 || ctx.Err() != nil; !slices.Equal(got, failures) || (err != nil) != wantError {
+		r.t.Errorf("got failures %q (%v), want %q", got, err, failures)
+	}
+	if strings.Contains(report, account) {
+		r.t.Error("the report has the account ID")
+	}
+	return report
+}
+
+// confirmAssumptions scripts the responses that are expected from AWS. moto ignores an empty object
+// or list in an update, so it contradicts three assumptions.
+func (r *rehearsal) confirmAssumptions(except ...string) {
+	edits := map[string][2]string{
+		"ecr":     {`"scanOnPush": true`, `"scanOnPush": false`},
+		"states":  {`"enabled": true`, `"enabled": false`},
+		"appsync": {`"additionalAuthenticationProviders"`, `"ignored"`},
+	}
+	for service, edit := range edits {
+		if !slices.Contains(except, service) {
+			r.cloud.AddFault(sandbox.Fault{Service: service, Replace: edit})
+		}
 	}
 }
 
-func TestSmokeTestListsRemainingResourcesIfItsDestroyFails(t *testing.T) {
+func (r *rehearsal) wantBuckets(n int) {
+	r.t.Helper()
+	if buckets := r.cloud.S3.Buckets(); len(buckets) != n {
+		r.t.Errorf("got buckets %v, want %d", buckets, n)
+	}
+}
+
+func (r *rehearsal) cdkd(args ...string) {
+	r.t.Helper()
+	cmd := exec.Command(r.Program, args...)
+	cmd.Env = r.Environ
+	if out, err := cmd.CombinedOutput(); err != nil {
+		r.t.Fatalf("%v: %v\n%s", args, err, out)
+	}
+}
+
+func TestNothingIsCreatedWithoutTheRightAccountAndConsent(t *testing.T) {
+	for want, edit := range map[string]func(*rehearsal){
+		"are for account " + account: func(r *rehearsal) { r.Account = "111111111111" },
+		"declined":                   func(r *rehearsal) { r.Confirm = func() bool { return false } },
+	} {
+		t.Run(want, func(t *testing.T) {
+			r := start(t, sandbox.None)
+			edit(r)
+			if err := smoke.Run(t.Context(), r.Options); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q", err, want)
+			}
+			if log := r.cloud.Log(); len(log) != 1 || log[0].Action != "GetCallerIdentity" {
+				t.Errorf("got requests %+v, want only GetCallerIdentity", log)
+			}
+		})
+	}
+}
+
+func TestFailedBootstrapLeavesNoBucket(t *testing.T) {
+	tier.Require(t, tier.Integration)
+	r := start(t, sandbox.Moto)
+	r.cloud.AddFault(sandbox.Fault{Action: "CreateRepository", Status: 403, Code: "AccessDeniedException", Message: "denied in " + account})
+	if report := r.run(t.Context(), "Bootstrap"); !strings.Contains(report, "denied in ACCOUNT") {
+		t.Error("the report lacks the cause")
+	}
+	r.wantBuckets(0)
+}
+
+func TestInterruptedRunCleansUp(t *testing.T) {
 	tier.Require(t, tier.Full)
-	s, cloud := start(t, sandbox.Moto)
+	r := start(t, sandbox.Moto)
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() {
+		defer cancel()
+		r.cloud.Await(ctx, 1, func(q sandbox.Request) bool { return q.Action == "CreateTable" })
+	}()
+	if report := r.run(ctx); !regexp.MustCompile(`(?s)skipped.*No resources are left +\| passed`).MatchString(report) {
+		t.Error("want skipped checks and a complete cleanup")
+	}
+	r.wantBuckets(0)
+}
+
+func TestSuccessfulRunLeavesTheAccountAsItWas(t *testing.T) {
+	tier.Require(t, tier.Full)
+	r := start(t, sandbox.Moto)
+	r.cdkd("bootstrap")
+	r.cloud.ClearLog()
+	r.confirmAssumptions()
+	r.run(t.Context())
+	r.wantBuckets(2)
+	if !slices.ContainsFunc(r.cloud.Log(), func(q sandbox.Request) bool {
+		return q.Action == "UpdateResource" && strings.Contains(q.Resource, "Topic")
+	}) {
+		t.Error("the topic was not updated through Cloud Control")
+	}
+	for _, q := range r.cloud.Log() {
+		if regexp.MustCompile(`cdkd-(state|assets|container-assets)-`).MatchString(q.Resource) {
+			t.Errorf("%s used the existing %s", q.Action, q.Resource)
+		}
+	}
+}
+
+func TestFalseAssumptionFailsTheRun(t *testing.T) {
+	tier.Require(t, tier.Full)
+	r := start(t, sandbox.Moto)
+	r.confirmAssumptions("ecr")
+	r.run(t.Context(), "ECR scan on push is off")
+	r.wantBuckets(0)
+}
+
+func TestFailedDestroyListsLeftoversAndTheCommandsThatDeleteThem(t *testing.T) {
+	tier.Require(t, tier.Full)
+	r := start(t, sandbox.Moto)
+	r.confirmAssumptions()
 	// Make destroy fail by denying the write of its lock file.
-	cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"destroy"`, Status: 403, Code: "AccessDenied"})
-	err := s.run(timescale.Faster(t.Context(), 1000), account)
-	if err == nil {
-		t.Fatal("the smoke test passed although its destroy was denied")
+	denial := r.cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"destroy"`, Status: 403, Code: "AccessDenied"})
+	report := r.run(t.Context(), "Destroy", "No resources are left")
+	for kind := range strings.SplitSeq("GraphQL API,IP set,IoT rule,REST API,VPC,alarm,bucket,dashboard,event source mapping,function,log group,"+
+		"managed policy,parameter,queue,repository,role,rule,state machine,subscription,table,target group,topic", ",") {
+		if !strings.Contains(report, "\n  "+kind+" ") {
+			t.Errorf("the report lists no %s", kind)
+		}
 	}
-	// Expect 28 leftovers: the example app's 23 resources minus 4 policies that listResources does
-	// not list, plus 3 in the migration stack and 6 in the questions stack.
-	_, listed, _ := strings.Cut(err.Error(), "left over:\n")
-	listed, advice, _ := strings.Cut(listed, "Bucket "+s.bucket()+" was kept")
-	if strings.Count(listed, "\n") != 28 || !strings.Contains(advice, s.cleanupCommand()) {
-		t.Errorf("want 28 resources and the cleanup command, got: %v", err)
+	r.cloud.RemoveFault(denial)
+	_, advice, _ := strings.Cut(r.log.String(), "The cleanup is incomplete")
+	for line := range strings.Lines(advice) {
+		if args, ok := strings.CutPrefix(line, "  "+r.Program); ok {
+			r.cdkd(strings.Fields(args)...)
+		}
 	}
+	r.wantBuckets(0)
 }

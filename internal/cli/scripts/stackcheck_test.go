@@ -38,7 +38,7 @@ var changingArguments = map[ci.Name][]string{
 // separately.
 var changeNoStack = []ci.Name{
 	ci.Synth, ci.List, ci.Publish, ci.Init, ci.Bootstrap, ci.GC, ci.StateInfo, ci.StateList, ci.StateShow, ci.StateRows,
-	ci.StateMigrate, ci.Events, ci.Permissions, ci.Demo, ci.Sweep,
+	ci.StateMigrate, ci.Events, ci.Permissions, ci.Demo, ci.SmokeTest, ci.Sweep,
 }
 
 // every-command TEXT [EXCEPTION…] runs every command that can change a stack, other than the

@@ -1,0 +1,68 @@
+package smoke
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	outputsFile = "outputs.json"
+	deploy      = "deploy --all --yes --outputs-file " + outputsFile
+)
+
+var errorLine = regexp.MustCompile(`(?m)(?:^error:| ERROR) (.+)|^(.+)\n *what to do:`)
+
+// cdkd runs a cdkd-action command and returns its output. Cancelling ctx does not kill a running
+// command, because the command must save its state. The command still gets Ctrl-C directly from the
+// terminal.
+func (s *run) cdkd(ctx context.Context, command string) (string, error) {
+	if ctx.Err() != nil {
+		return "", context.Cause(ctx)
+	}
+	fmt.Fprintf(s.Out, "$ cdkd-action %s\n", command)
+	cmd := exec.Command(s.Program, strings.Fields(command+s.commonFlags())...)
+	if s.Verbose {
+		cmd.Args = append(cmd.Args, "--verbose")
+	}
+	// A variable such as CDKD_ROLE_ARN could send the command to another account, and GitHub's would
+	// make it report as a step.
+	cmd.Env = slices.DeleteFunc(slices.Clone(s.Environ), func(v string) bool {
+		return strings.HasPrefix(v, "CDKD_") || strings.HasPrefix(v, "GITHUB_")
+	})
+	var log strings.Builder
+	out := io.MultiWriter(&log, s.Out)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, out, out
+	err := cmd.Run()
+	if err != nil {
+		name, _, _ := strings.Cut(command, " --")
+		err = fmt.Errorf("%s: %w", name, err)
+		if m := errorLine.FindStringSubmatch(log.String()); m != nil {
+			err = fmt.Errorf("%w: %s", err, m[1]+m[2])
+		}
+	}
+	return log.String(), err
+}
+
+func (s *run) commonFlags() string {
+	return " --behavior-version 4 --state-bucket " + s.bucket() + " --region " + s.AWS.Region
+}
+
+// each runs commands until one fails.
+func (s *run) each(ctx context.Context, commands ...string) error {
+	for _, command := range commands {
+		if _, err := s.cdkd(ctx, command); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// commands returns a check that passes if all of its commands do.
+func (s *run) commands(name string, commands ...string) check {
+	return check{name, func(ctx context.Context) error { return s.each(ctx, commands...) }}
+}

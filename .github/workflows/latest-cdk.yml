@@ -31,3 +31,8 @@ jobs:
         working-directory: internal/acceptance/app
         run: npm install --package-lock-only --save-exact aws-cdk@latest aws-cdk-lib@latest constructs@latest
       - run: go test -tags full -timeout 0 ./internal/acceptance
+      - name: Synthesize the two-stack app again
+        run: |
+          npm ci --prefix internal/acceptance/app
+          NODE_PATH="$PWD/internal/acceptance/app/node_modules" node internal/measure/apps/current.js worker
+      - run: go test -tags full -timeout 0 ./internal/measure ./internal/corpus -run 'WithinBudget/^worker|^TestExampleApps/^worker'

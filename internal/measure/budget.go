@@ -40,6 +40,22 @@ var budgets = map[string]budget{
 	"cloudfront, destroy":      {requests: 35, chain: 19}, // 2 requests check that the lock is still held
 	"nested, no change":        {requests: 62, chain: 6},  // the nested stacks' state files are read concurrently
 
+	// For previews, the requests include those for the role and to GitHub. The round trips do not:
+	// they add 6 to a deploy, and saving a late drift baseline adds 1. Only the smallest app has
+	// request budgets, which are checked in real time.
+	"api, first deploy":     {chain: 96},
+	"api, no change":        {chain: 22},
+	"api, code push":        {chain: 33},
+	"containers, no change": {chain: 17},
+	"containers, code push": {chain: 30},
+	"routes, no change":     {chain: 9},
+	"routes, code push":     {chain: 29},
+	"references, code push": {chain: 21},
+	"worker, first deploy":  {requests: 100, chain: 34},
+	"worker, no change":     {requests: 33, chain: 12},
+	"worker, code push":     {requests: 46, chain: 19},
+	"worker, sweep":         {requests: 96, chain: 42},
+
 	// These runs download the state file of each of the bucket's 300 unrelated stacks once.
 	crowdedBucket[1].name: {requests: 380, chain: 29},
 	crowdedBucket[3].name: {requests: 430, chain: 40},
@@ -52,6 +68,8 @@ var budgets = map[string]budget{
 }
 
 func hasBudget(c runSpec) bool { return budgets[c.name] != budget{} }
+
+func hasRequestBudget(c runSpec) bool { return budgets[c.name].requests > 0 }
 
 // lastLedgerWrite returns log with only the last write of the create-token ledger,
 // create-tokens.json, because the number of those writes depends on the machine's load. The

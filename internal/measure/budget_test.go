@@ -22,7 +22,7 @@ func TestRequestCountsAndBinarySizeStayWithinBudget(t *testing.T) {
 	t.Run("wide", func(t *testing.T) { testWideBudgets(t, program) })
 	t.Run("scale", func(t *testing.T) { testRequestsGrowWithStacks(t, program) })
 	for _, specs := range scenarios() {
-		if specs[0].name == first.name || !slices.ContainsFunc(specs, hasBudget) {
+		if specs[0].name == first.name || !slices.ContainsFunc(specs, hasRequestBudget) {
 			continue
 		}
 		t.Run(specs[0].name, func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestRequestCountsAndBinarySizeStayWithinBudget(t *testing.T) {
 			err := runScenario(t.Context(), program, specs, func(c runSpec, s sample) {
 				counted, limit := lastLedgerWrite(needed(s.log)), budgets[c.name].requests
 				t.Logf("%s: %d requests, %s", c.name, len(counted), mb(s.peak))
-				if hasBudget(c) && len(counted) > limit {
+				if hasRequestBudget(c) && len(counted) > limit {
 					t.Errorf("%s: %d requests, want at most %d: %s", c.name, len(counted), limit, strings.Join(byAction(s.log, counted), ", "))
 				}
 			})

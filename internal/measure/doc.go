@@ -1,6 +1,6 @@
 // Command measure benchmarks the requests, round trips, time and memory of deploys.
 //
-// It uses a stack of 48 independent resources and several typical apps. It runs the release binary
+// It uses several typical apps and a stack of 48 independent resources. It runs the release binary
 // as a workflow step against the sandbox. Every request from the start of the process counts, and
 // each has simulated network latency. Inputs have the defaults of the newest behavior version unless
 // a row says otherwise. With CDKD_PRODUCTION, it also measures previews of three production stacks.

@@ -36,7 +36,7 @@ func TestSequentialRoundTripsStayWithinBudget(t *testing.T) {
 		}
 		t.Run(scenario[0].name, func(t *testing.T) {
 			tier.Require(t, tier.Integration)
-			if scenario[0].name != first.name {
+			if !slices.Contains([]string{first.name, "api, first deploy", "worker, first deploy"}, scenario[0].name) {
 				tier.Require(t, tier.Full)
 			}
 			g := virtualTestbed(t, scenario[0].app)
@@ -146,5 +146,17 @@ func TestAssetBucketIsCheckedConcurrentlyWithStateRead(t *testing.T) {
 	checked, confirmed := starts["HeadBucket "+assetBucket], starts["GetObject "+bucket+"/cdkd/Service9/us-east-1/state.json"]
 	if n := count(push, "HeadBucket"); n != 1 || checked.After(confirmed) {
 		t.Errorf("got %d HeadBucket calls, the last %s after the state read; want one, no later than that read", n, checked.Sub(confirmed))
+	}
+}
+
+func TestCodePushUpdatesOneFunctionAndReadsItsProducerOnce(t *testing.T) {
+	tier.Require(t, tier.Integration)
+	push := playAll(t, current{shape: "worker"}.specs()[:3]...)[2]
+	reads := slices.DeleteFunc(slices.Clone(push.log), func(r sandbox.Request) bool {
+		return r.Resource != bucket+"/cdkd/Preview-1-Data/us-east-1/state.json"
+	})
+	// The producer's own deploy reads its state too.
+	if updates := count(push, "UpdateFunctionCode"); updates != 1 || len(reads) != 2 {
+		t.Errorf("%d code updates and %d reads of the producer's state, want 1 and 2", updates, len(reads))
 	}
 }

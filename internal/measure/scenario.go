@@ -64,18 +64,22 @@ var (
 
 var deniedReads = []runSpec{
 	{name: "first deploy, baseline reads denied", command: "deploy", app: wide, denied: true, unlisted: true},
-	{name: "no change, baseline reads denied", command: "deploy", app: wide, denied: true},
+	{name: "no change, baseline reads denied", command: "deploy", app: wide, denied: true, unlisted: true},
 }
 
 var tenStacks = []runSpec{
 	{name: "ten stacks, first deploy", command: "deploy", app: services{0, "*"}, unlisted: true},
-	{name: "ten stacks, new code in one function", command: "deploy", app: services{1, "*"}},
-	{name: "ten stacks, new code, only its stack selected", command: "deploy", app: services{2, "Service9"}},
+	{name: "ten stacks, new code in one function", command: "deploy", app: services{1, "*"}, unlisted: true},
+	{name: "ten stacks, new code, only its stack selected", command: "deploy", app: services{2, "Service9"}, unlisted: true},
 }
 
 // scenarios returns all scenarios. Each is a sequence of runs.
 func scenarios() [][]runSpec {
-	all := [][]runSpec{
+	var all [][]runSpec
+	for _, name := range currentApps {
+		all = append(all, current{shape: name}.specs())
+	}
+	all = append(all, [][]runSpec{
 		{first, noChange, updateEight, updateOne, destroyAll}, {withoutBaseline}, deniedReads, tenStacks, crowdedBucket, {throttledDeploy}, {cancel},
 		{
 			{name: "150 resources, first deploy", command: "deploy", app: app{each: 25}},
@@ -84,10 +88,7 @@ func scenarios() [][]runSpec {
 		{{name: "1,500 resources, first deploy", command: "deploy", app: app{each: 250}}},
 		{{name: "5,000 resources, plan", command: "diff", app: mesh{resources: 5000}}},
 		{{name: "5,000 resources, plan of a change of 1,000", command: "diff", app: mesh{resources: 5000, recorded: true}}},
-	}
-	for _, name := range currentApps {
-		all = append(all, current{shape: name}.specs())
-	}
+	}...)
 	for _, shape := range shapes {
 		all = append(all, shape.specs())
 	}

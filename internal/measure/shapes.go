@@ -14,7 +14,7 @@ import (
 //go:embed all:apps/cdk.out
 var assemblies embed.FS
 
-// A shape names one of the sample apps in apps/apps.ts, whose synthesized assemblies are embedded.
+// A shape names one of the sample apps in apps, whose synthesized assemblies are embedded.
 type shape string
 
 // shapes lists the typical apps that are measured in addition to [wide], the stack of 48
@@ -43,7 +43,7 @@ func (s shape) upstream() sandbox.Upstream {
 
 func (s shape) specs() []runSpec {
 	return []runSpec{
-		{name: string(s) + ", first deploy", command: "deploy", app: s},
+		{name: string(s) + ", first deploy", command: "deploy", app: s, unlisted: s != "nested"},
 		{name: string(s) + ", no change", command: "deploy", app: s, unlisted: true},
 		{name: string(s) + ", destroy", command: "destroy", app: s, unlisted: s != "nested"},
 	}

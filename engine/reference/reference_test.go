@@ -18,7 +18,7 @@ const hidden = "a-password-of-theirs"
 
 func start(t *testing.T) (*sandbox.Sandbox, *reference.Resolver) {
 	t.Helper()
-	cloud, err := sandbox.Start(t.Context(), sandbox.Options{})
+	cloud, err := sandbox.StartFor(t, sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

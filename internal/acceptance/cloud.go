@@ -69,7 +69,7 @@ func Start(t testing.TB) *Cloud {
 func startAccount(t testing.TB, id string) Account {
 	t.Helper()
 	bucket := "cdkd-state-" + id
-	s, err := sandbox.Start(t.Context(), sandbox.Options{
+	s, err := sandbox.StartFor(t, sandbox.Options{
 		AccountID: id, Region: Region, Upstream: sandbox.Moto, Stock: &stock,
 		RunCode: true, NodeModules: Modules(t), Stored: stateshape.Watch(t, t.Name(), bucket),
 	})

@@ -42,7 +42,7 @@ func TestAppMigratesFromCloudFormationAndBack(t *testing.T) {
 		check(t, err)
 		// This fault has no real effect. It labels Delete requests to custom resource handlers in
 		// the request log, where checkExported looks for them.
-		a.AddFault(sandbox.Fault{ID: "delete", Action: "Invoke", Mentions: `"RequestType":"Delete"`, Delay: time.Nanosecond})
+		a.AddFault(sandbox.Fault{ID: "delete", Action: "Invoke", Mentions: `"RequestType":"Delete"`, Delay: time.Nanosecond, Optional: true})
 	}
 	before := importedIDs(c)
 	if len(before) == 0 {

@@ -282,7 +282,7 @@ func (w *crashWorld) disturb(s crashStory, d disturbance) bool {
 	w.prepare(s.before)
 	w.aws.ClearLog() // drop an earlier test's requests
 	f := d.fault
-	f.ID = "disturbed"
+	f.ID, f.Optional = "disturbed", true
 	if !d.lasts {
 		f.Count = 1
 	}

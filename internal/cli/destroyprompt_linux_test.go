@@ -28,7 +28,7 @@ func TestAccidentalEnterKeyDoesNotConfirmDestroyPrompt(t *testing.T) {
 		}
 	}
 	for _, command := range [][]string{{"destroy", "--app", app}, {"state", "destroy", "S"}} {
-		hold := aws.AddFault(sandbox.Fault{Service: "s3", Hold: true})
+		hold := aws.AddFault(sandbox.Fault{Service: "s3", Hold: true, Optional: true})
 		w := watchOn(t, aws, []string{"CDKD_BEHAVIOR_VERSION=3"}, command...)
 		w.types("\nyes\n")
 		w.sees("yes")

@@ -81,12 +81,8 @@ func TestSecretsNeverReachOutput(t *testing.T) {
 		{name: "import", env: one("import", "INPUT_RESOURCE=Queue=http://localhost:4566/123456789012/planted", "INPUT_RECORD-RESOURCE-MAPPING=mapping.json")},
 		{name: "import as JSON", env: asJSON("import", "INPUT_STACKS=Planted", "INPUT_ALL=", "INPUT_DRY-RUN=true", "INPUT_FORCE=true")},
 		{name: "a deploy of what was imported", env: step("deploy")},
-		{name: "export that fails", env: one("export"), fails: true, first: func() {
-			// Make the read fail, because the sandbox would otherwise report the secret as deleted.
-			w.echo("cloudcontrolapi", "GetResource", "")
-			w.echo("cloudformation", "CreateChangeSet", "")
-		}},
-		{name: "export", env: one("export"), first: func() { clear(); w.echo("cloudcontrolapi", "GetResource", "") }},
+		{name: "export that fails", env: one("export"), fails: true, first: func() { w.echo("cloudformation", "CreateChangeSet", "") }},
+		{name: "export", env: one("export"), first: clear},
 		// The migration fails because the sandbox cannot read some of the resources, so they cannot
 		// be imported.
 		{name: "a rejected migration from CloudFormation", env: one("import", "INPUT_MIGRATE-FROM-CLOUDFORMATION=true"), fails: true, first: clear},

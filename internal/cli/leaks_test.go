@@ -151,7 +151,7 @@ func newLeakWorld(t *testing.T) *leakWorld {
 	w.hub.Token(planted["githubToken"], githubtest.Actions, true)
 	var err error
 	shaped := stateshape.Watch(t, t.Name(), stateBucket)
-	w.aws, err = sandbox.Start(t.Context(), sandbox.Options{Stored: func(p s3.Put) {
+	w.aws, err = sandbox.StartFor(t, sandbox.Options{Stored: func(p s3.Put) {
 		shaped(p)
 		w.mu.Lock()
 		defer w.mu.Unlock()

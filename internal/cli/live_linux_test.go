@@ -49,7 +49,7 @@ func watch(t *testing.T, environ []string, args ...string) *terminal {
 	}
 	t.Cleanup(func() { aws.Close() })
 	aws.S3.AddBucket(stateBucket, "us-east-1", "")
-	aws.AddFault(sandbox.Fault{Service: "dynamodb", Action: "CreateTable", Hold: true})
+	aws.AddFault(sandbox.Fault{Service: "dynamodb", Action: "CreateTable", Hold: true, Optional: true})
 	return watchOn(t, aws, environ, args...)
 }
 

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 func startSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, error) {
 	options.Stored = stateshape.Watch(t, t.Name(), stateBucket)
 	options.Stock = &stock
-	return sandbox.Start(t.Context(), options)
+	return sandbox.StartFor(t, options)
 }
 
 // stock is the idle moto emulator from which moto sandboxes are forked. It is never closed, because

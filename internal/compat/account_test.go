@@ -74,7 +74,7 @@ const cloudFile = "cloud.json"
 
 func newAccount(t *testing.T, b behavior) *account {
 	t.Helper()
-	aws, err := sandbox.Start(t.Context(), sandbox.Options{})
+	aws, err := sandbox.StartFor(t, sandbox.Options{})
 	check(t, err)
 	t.Cleanup(func() { aws.Close() })
 	aws.S3.AddBucket(bucket, region, "")

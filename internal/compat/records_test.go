@@ -87,7 +87,7 @@ func TestUnchangedPasswordIsNotResentAfterUpgrade(t *testing.T) {
 		a.wantExit(0, deploy+"the-first-password")
 	}, func(a *account) {
 		for i, password := range []string{"the-first-password", "the-second-password"} {
-			watch := a.AddFault(sandbox.Fault{Mentions: password, Delay: time.Nanosecond})
+			watch := a.AddFault(sandbox.Fault{Mentions: password, Delay: time.Nanosecond, Optional: true})
 			a.wantExit(0, deploy+password)
 			if sent := slices.ContainsFunc(a.Log(), func(r sandbox.Request) bool { return r.Fault == watch }); sent != (i > 0) {
 				a.t.Errorf("%s: sent = %t", password, sent)

@@ -1,9 +1,13 @@
 package sandbox
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
+	"runtime"
 	"slices"
 	"time"
 
@@ -44,10 +48,15 @@ type Fault struct {
 	Message string
 	// Replace, if set, edits the response body: each occurrence of Replace[0] becomes Replace[1].
 	Replace [2]string
+
+	// Optional means that the test is valid even if the fault never applies to a call; see
+	// [Sandbox.CheckFaults].
+	Optional bool
 }
 
 type fault struct {
 	Fault
+	origin   string // the file and line that added the fault
 	seen     int
 	limiter  *rate.Limiter // enforces Fault.Rate; nil if that is unset
 	released chan struct{}
@@ -77,7 +86,48 @@ func (s *Sandbox) AddFault(f Fault) string {
 		added.limiter = rate.NewLimiter(f.Rate, max(f.Burst, 1))
 	}
 	s.faults = append(s.faults, added)
+	if !f.Optional {
+		_, file, line, _ := runtime.Caller(1)
+		added.origin = fmt.Sprintf("%s:%d", file, line)
+		s.unfired = append(s.unfired, added)
+	}
 	return f.ID
+}
+
+// CheckFaults returns an error for each fault that never applied to a call, unless it is optional.
+// A test with such a fault did not test the failure that it describes. Removed faults count too.
+func (s *Sandbox) CheckFaults() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var errs []error
+	for _, f := range s.unfired {
+		errs = append(errs, fmt.Errorf("%s: the fault for %s:%s never fired; mark it as optional if that is expected",
+			f.origin, cmp.Or(f.Service, "*"), cmp.Or(f.Action, "*")))
+	}
+	return errors.Join(errs...)
+}
+
+// A Test is the part of testing.TB that [StartFor] needs.
+type Test interface {
+	Context() context.Context
+	Cleanup(func())
+	Error(args ...any)
+	Failed() bool
+	Skipped() bool
+}
+
+// StartFor is like [Start], and fails the test at its end if [Sandbox.CheckFaults] does.
+func StartFor(t Test, o Options) (*Sandbox, error) {
+	s, err := Start(t.Context(), o)
+	if err != nil {
+		return nil, err
+	}
+	t.Cleanup(func() {
+		if err := s.CheckFaults(); err != nil && !t.Failed() && !t.Skipped() {
+			t.Error(err)
+		}
+	})
+	return s, nil
 }
 
 // RemoveFault removes a fault, or all faults if id is "", and lets the calls that they block
@@ -131,6 +181,7 @@ func (s *Sandbox) faultFor(c *call) *fault {
 	}
 	if selected != nil {
 		c.Fault = selected.ID
+		s.unfired = slices.DeleteFunc(s.unfired, func(f *fault) bool { return f == selected })
 	}
 	return selected
 }

@@ -121,6 +121,7 @@ type Sandbox struct {
 	accepted   int              // number of client connections so far
 	open       map[net.Conn]int // open connections and their sequence numbers
 	faults     []*fault
+	unfired    []*fault // the required faults that have not applied to any call
 	faultCount int
 	latencies  []latency
 	handlers   []handler

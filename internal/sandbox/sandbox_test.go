@@ -387,3 +387,16 @@ func TestSandboxIsControlledOverHTTP(t *testing.T) {
 		t.Errorf("unknown: %s; want 404", got)
 	}
 }
+
+func TestFaultThatNeverFiredIsReportedUnlessOptional(t *testing.T) {
+	s := start(t, sandbox.Options{})
+	s.AddFault(sandbox.Fault{Action: "GetCallerIdentity"})
+	s.AddFault(sandbox.Fault{Action: "DeleteQueue", Optional: true})
+	if _, err := sts.NewFromConfig(s.Config()).GetCallerIdentity(t.Context(), nil); err != nil || s.CheckFaults() != nil {
+		t.Fatalf("got %v and %v, want no errors", err, s.CheckFaults())
+	}
+	s.RemoveFault(s.AddFault(sandbox.Fault{Action: "CreateQueue"}))
+	if err := s.CheckFaults(); err == nil || !strings.Contains(err.Error(), "CreateQueue") || !strings.Contains(err.Error(), "sandbox_test.go:") {
+		t.Errorf("got %v, want the fault's action and origin", err)
+	}
+}

@@ -91,7 +91,7 @@ func (s *Stack) KillAfter(action string, run func() *result.Stack, written ...st
 			time.Sleep(5 * time.Millisecond)
 		}
 	}
-	dead := s.AddFault(sandbox.Fault{Status: 400, Code: "Gone"})
+	dead := s.AddFault(sandbox.Fault{Status: 400, Code: "Gone", Optional: true})
 	s.Release("")
 	killed.Wait()
 	s.RemoveFault(dead)

@@ -40,7 +40,7 @@ func NewMultiStack(t *testing.T) *MultiStack {
 	t.Cleanup(func() { aws.Close() })
 	aws.S3.AddBucket(Bucket, "us-east-1", "")
 	aws.S3.AddBucket("x", "us-east-1", "")
-	aws.AddFault(sandbox.Fault{ID: "boom", Service: "ssm", Mentions: "BOOM", Status: 400, Code: "ValidationException", Message: "BOOM"})
+	aws.AddFault(sandbox.Fault{ID: "boom", Service: "ssm", Mentions: "BOOM", Status: 400, Code: "ValidationException", Message: "BOOM", Optional: true})
 	return &MultiStack{T: t, AWS: aws}
 }
 

@@ -75,7 +75,7 @@ func exportKilledAtEachWrite(f *enginetest.Migration) {
 	f.Deploy()
 	for n, killed := 1, true; killed; n++ {
 		for _, resume := range []bool{false, true} {
-			dead := f.AWS.AddFault(sandbox.Fault{Changing: true, Nth: n, Status: 400, Code: "Gone", Message: "killed"})
+			dead := f.AWS.AddFault(sandbox.Fault{Changing: true, Nth: n, Status: 400, Code: "Gone", Message: "killed", Optional: true})
 			_, err := f.Export(includeAll)
 			f.AWS.RemoveFault(dead)
 			killed = err != nil

@@ -16,8 +16,8 @@ import (
 func killedAt(f *enginetest.Migration, nth int, after bool, work func()) bool {
 	f.T.Helper()
 	f.AWS.ClearLog()
-	dying := f.AWS.AddFault(sandbox.Fault{Nth: nth, Count: 1, After: after, Status: 400, Code: "Gone", Message: "killed"})
-	dead := f.AWS.AddFault(sandbox.Fault{Nth: nth + 1, Status: 400, Code: "Gone", Message: "killed"})
+	dying := f.AWS.AddFault(sandbox.Fault{Nth: nth, Count: 1, After: after, Status: 400, Code: "Gone", Message: "killed", Optional: true})
+	dead := f.AWS.AddFault(sandbox.Fault{Nth: nth + 1, Status: 400, Code: "Gone", Message: "killed", Optional: true})
 	work()
 	f.AWS.RemoveFault(dying)
 	f.AWS.RemoveFault(dead)

@@ -134,7 +134,7 @@ func TestMigrationOfSeveralStacksResumesAfterKillAtAnyWrite(t *testing.T) {
 	f := deployThree(t)
 	killed := func(nth int, work func() error) bool {
 		f.AWS.ClearLog()
-		dead := f.AWS.AddFault(sandbox.Fault{Changing: true, Nth: nth, Status: 400, Code: "Gone", Message: "killed"})
+		dead := f.AWS.AddFault(sandbox.Fault{Changing: true, Nth: nth, Status: 400, Code: "Gone", Message: "killed", Optional: true})
 		err := work()
 		f.AWS.RemoveFault(dead)
 		must(f.Engine.ForceUnlock(t.Context(), []string{"Formed", "Strong", "Weak"}, "us-east-1"))(t)

@@ -35,7 +35,7 @@ type app struct {
 }
 
 func newApp(t *testing.T) *app {
-	aws, err := sandbox.Start(t.Context(), sandbox.Options{Strict: true})
+	aws, err := sandbox.StartFor(t, sandbox.Options{Strict: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func workGroup(description string) string {
 func newAppWithoutCloudControl(t *testing.T) *app {
 	a := newApp(t)
 	for _, action := range []string{"CreateResource", "GetResource", "ListResources", "UpdateResource", "DeleteResource"} {
-		a.aws.AddFault(sandbox.Fault{Action: action, Status: 400, Code: "UnsupportedActionException"})
+		a.aws.AddFault(sandbox.Fault{Action: action, Status: 400, Code: "UnsupportedActionException", Optional: true})
 	}
 	return a
 }

@@ -76,7 +76,12 @@ func setUpOn(t *testing.T, env *testscript.Env, upstream sandbox.Upstream) error
 	if err != nil {
 		return err
 	}
-	env.Defer(func() { aws.Close() })
+	env.Defer(func() {
+		aws.Close()
+		if err := aws.CheckFaults(); err != nil {
+			t.Errorf("%s: %v", filepath.Base(env.WorkDir), err)
+		}
+	})
 	aws.S3.AddBucket(stateBucket, "us-east-1", "")
 	aws.S3.AddBucket("cdk-hnb659fds-assets-123456789012-us-east-1", "us-east-1", "")
 	env.Values[awsKey{}] = aws
@@ -184,7 +189,8 @@ func interruptTwice(ts *testscript.TestScript, _ bool, _ []string) {
 // makes matching AWS calls block, lose their connection or return an error.
 //
 // The option mentions selects calls with TEXT in their path or body, nth is the first call to
-// affect, and count limits how many are affected. "! fault" is short for count=1.
+// affect, and count limits how many are affected. "! fault" is short for count=1. The script fails
+// if no call is affected, unless the fault has optional=true.
 func fault(ts *testscript.TestScript, neg bool, args []string) {
 	service, action, _ := strings.Cut(args[0], ":")
 	f := sandbox.Fault{ID: args[0], Service: service, Action: action, Message: "as the script wants it"}
@@ -197,6 +203,8 @@ func fault(ts *testscript.TestScript, neg bool, args []string) {
 			f.Mentions = v
 		case "message":
 			f.Message = v
+		case "optional":
+			f.Optional = v == "true"
 		case "nth":
 			n, err := strconv.Atoi(v)
 			ts.Check(err)

@@ -52,7 +52,7 @@ func TestCrossAccountReferenceUsesCredentialsGivenToTheRun(t *testing.T) {
 	for producer, consumer := range map[string]string{ours: theirs, theirs: ours} {
 		e, o := newOrganization(t)
 		for _, cloud := range []*sandbox.Sandbox{o.ours, o.theirs} {
-			cloud.AddFault(sandbox.Fault{Action: "AssumeRole", Status: 403, Code: "AccessDenied"})
+			cloud.AddFault(sandbox.Fault{Action: "AssumeRole", Status: 403, Code: "AccessDenied", Optional: true})
 		}
 		opt := enginetest.DeployAll(t, appOf(t,
 			accountStack{id: "Api", name: "Api", account: consumer, resources: enginetest.UserOf(readURLOf(producer, "Data"))},

@@ -141,7 +141,7 @@ func TestLaterRunCleansUpAfterAPostponedDeletion(t *testing.T) {
 			v.Deploy(appSharingQueue("old"))
 			failConsumerOnce(v.AWS)
 			wantRun(t, v.Deploy(appSharingQueue("new")), result.Failed)
-			v.AWS.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "Unexpected"})
+			v.AWS.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "Unexpected", Optional: true})
 			wantRun(t, tt.do(v), result.Success)
 			wantQueues(t, v.AWS, tt.left)
 		})

@@ -57,7 +57,7 @@ func TestDestroyStartsNextStackBeforePreviousStackFinishesStateCleanup(t *testin
 		t.Fatalf("got %v %+v; want success", err, run.Stacks)
 	}
 	cloud.ClearLog()
-	cloud.AddFault(sandbox.Fault{ID: "name", Service: "s3", Action: "DeleteObject", Mentions: "_cdkd-registry/us-east-1/Used", Hold: true})
+	cloud.AddFault(sandbox.Fault{ID: "name", Service: "s3", Action: "DeleteObject", Mentions: "_cdkd-registry/us-east-1/Used", Hold: true, Optional: true})
 	run, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: opt.Selection, ResourceTimeout: time.Minute, StackConcurrency: 1})
 	if err != nil || run.Outcome != result.Success {
 		t.Fatalf("got %v %+v; want success", err, run.Stacks)

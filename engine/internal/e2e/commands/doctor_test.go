@@ -79,7 +79,7 @@ func TestDoctorChecksCloudFormationAccess(t *testing.T) {
 	const importing = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::ImportValue": "a"}}}}}`
 	denied := func(action string) func(*enginetest.Migration) {
 		return func(f *enginetest.Migration) {
-			f.AWS.AddFault(sandbox.Fault{Service: "cloudformation", Action: action, Status: 403, Code: "AccessDenied", Message: "no"})
+			f.AWS.AddFault(sandbox.Fault{Service: "cloudformation", Action: action, Status: 403, Code: "AccessDenied", Message: "no", Optional: true})
 		}
 	}
 	for name, tt := range map[string]struct {

@@ -65,7 +65,7 @@ func TestSlowReadForDriftDetectionDoesNotBlockDeploy(t *testing.T) {
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 5}}`})
 	opt := enginetest.DeployAll(t, dir)
 	opt.Baselines = true
-	reading := aws.AddFault(sandbox.Fault{Service: "sqs", Action: "GetQueueAttributes", Hold: true})
+	reading := aws.AddFault(sandbox.Fault{Service: "sqs", Action: "GetQueueAttributes", Hold: true, Optional: true})
 	if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome.ExitCode() != 0 {
 		t.Fatalf("%v: %+v; want exit code 0", err, run)
 	}

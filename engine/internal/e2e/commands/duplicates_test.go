@@ -34,12 +34,12 @@ func TestDeployDetectsThatAnIdenticalRouteOrLambdaVersionAlreadyExists(t *testin
 		t.Run(id+"/a denied lookup warns", func(t *testing.T) {
 			s := account.stack(t, "Denied"+id)
 			for _, action := range []string{"DescribeRouteTables", "ListVersionsByFunction"} {
-				defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: action, Status: 403, Code: "AccessDenied"}))
+				defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: action, Status: 403, Code: "AccessDenied", Optional: true}))
 			}
 			// Deny only the first two calls, which check for an existing resource during the plan
 			// and just before the create. Later calls must succeed, because creating the capacity
 			// provider associations also needs DescribeClusters.
-			defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "DescribeClusters", Count: 2, Status: 403, Code: "AccessDenied"}))
+			defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "DescribeClusters", Count: 2, Status: 403, Code: "AccessDenied", Optional: true}))
 			run := s.deploy(resource)
 			if s.want(run, result.Success); !strings.Contains(fmt.Sprint(run.Stacks[0].Warnings), "could not check whether it already exists") {
 				t.Errorf("got %v; want a warning about the failed check", run.Stacks[0].Warnings)

@@ -77,7 +77,7 @@ func TestExportCannotChangeWhileItsFirstConsumerDeploys(t *testing.T) {
 	}
 	t.Run("the ledger write fails before any create", func(t *testing.T) {
 		enginetest.WriteApp(t, one, map[string]string{"Consumer": `"P": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "p", "Tags": [{"Key": "q", "Value": {"Fn::ImportValue": "q"}}]}}`})
-		held := cloud.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "create-tokens.json", Hold: true, Status: 403, Code: "AccessDenied"})
+		held := cloud.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "create-tokens.json", Hold: true, Status: 403, Code: "AccessDenied", Optional: true})
 		// The engine retries a denied write with encryption headers, so deny the retry too.
 		cloud.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "create-tokens.json", Status: 403, Code: "AccessDenied"})
 		cloud.ClearLog()

@@ -188,6 +188,6 @@ func TestFnImportValueGetsNewValueEvenIfExportIndexCannotBeUpdated(t *testing.T)
 		if got := enginetest.RecordOf(t, cloud, enginetest.ShopKey).Row("User").Properties.String("Value"); got != v {
 			t.Errorf("imported %q, want %q\n%+v\n%+v", got, v, run.Stacks[0], run.Stacks[1])
 		}
-		cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "exports.json", Status: 403, Code: "AccessDenied"})
+		cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "exports.json", Status: 403, Code: "AccessDenied", Optional: v == "new"})
 	}
 }

@@ -51,7 +51,7 @@ func TestRecordSetGroupAndDatabaseAreUpdatedWithoutReplacement(t *testing.T) {
 
 	// The edit changes the ListenerCertificate's logical ID. Cleaning up the old logical ID must
 	// not remove the certificate from the listener, so make that call fail.
-	fault := cloud.AddFault(sandbox.Fault{Action: "RemoveListenerCertificates", Status: 400, Code: "OperationNotPermitted"})
+	fault := cloud.AddFault(sandbox.Fault{Action: "RemoveListenerCertificates", Status: 400, Code: "OperationNotPermitted", Optional: true})
 	edited := strings.NewReplacer("old.", "new.", `"Sni"`, `"Renamed"`, `"AvailabilityZone": "us-east-1a"`, `"MultiAZ": true`, "t3.micro", "t3.large").Replace(app)
 	if got := deploy(edited, provider.WaitDefault); got.Updated != 2 || got.Replaced != 0 {
 		t.Errorf("edit: got %+v, want two updates", got)

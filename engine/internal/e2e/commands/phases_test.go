@@ -87,7 +87,7 @@ func TestOperationFailsAtResourceTimeout(t *testing.T) {
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Later": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "later"}}`})
-	held := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
+	held := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true, Optional: true})
 	opt := enginetest.DeployAll(t, dir)
 	// The short timeout applies only to the queue, whose create the sandbox blocks.
 	opt.TypeTimeouts = map[string]time.Duration{"AWS::SQS::Queue": 100 * time.Millisecond}
@@ -357,7 +357,7 @@ func TestDeployNeverDisablesDeletionProtection(t *testing.T) {
 		if tt.want == result.Partial && (len(left) != 1 || !strings.Contains(left[0].Reason, "deletion protection")) {
 			t.Errorf("left: %+v; want one resource with deletion protection as the reason", left)
 		}
-		cloud.AddFault(sandbox.Fault{Service: "dynamodb", Action: "DeleteTable", Status: 400, Code: "ValidationException", Message: "deletion protection is enabled"})
+		cloud.AddFault(sandbox.Fault{Service: "dynamodb", Action: "DeleteTable", Status: 400, Code: "ValidationException", Message: "deletion protection is enabled", Optional: tt.want == result.Partial})
 	}
 	for _, r := range cloud.Log() {
 		if r.Action == "UpdateTable" {

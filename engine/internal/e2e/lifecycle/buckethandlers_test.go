@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 // When the CDK's custom resources S3AutoDeleteObjects and S3BucketNotifications are deleted, their
@@ -41,7 +42,10 @@ func TestBucketCustomResourcesGetNoDeleteEventIfTheBucketIsKept(t *testing.T) {
 		"somebody else's": {nil, enginetest.ThenQueue(app("New")...), func(s *enginetest.Stack) {
 			s.S3.AddBucket("things", "us-east-1", "")
 			s.S3.PutObject("things", "thing", nil)
-			s.FailAndRollBack()
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+			opt := enginetest.DeployAll(s.T, s.Dir)
+			opt.Features.RejectAdoption = false // or the deploy would be refused before any create
+			s.Want(enginetest.Must(s.Process().Engine.Deploy(s.T.Context(), opt)).Stacks[0], result.Failed)
 		}, 0, true},
 		"orphaned by a rollback": {nil, enginetest.ThenQueue(app("New")...), func(s *enginetest.Stack) {
 			s.FailDeploy()

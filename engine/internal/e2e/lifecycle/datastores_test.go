@@ -32,7 +32,7 @@ func startStackRejectingTopics(t *testing.T, options sandbox.Options) *enginetes
 	t.Parallel()
 	s := enginetest.StartStackOn(t, options, "{}")
 	s.Finish()
-	s.AddFault(sandbox.Fault{Action: "CreateTopic", Status: 400, Code: "InvalidParameter"})
+	s.AddFault(sandbox.Fault{Action: "CreateTopic", Status: 400, Code: "InvalidParameter", Optional: true})
 	return s
 }
 

@@ -59,7 +59,6 @@ func TestPoliciesAreRestoredAfterFailedRoleDelete(t *testing.T) {
 			s.Want(s.Process().Deploy(), result.Partial)
 		},
 		"after a kill": func(s *enginetest.Stack) {
-			s.AddFault(denied)
 			s.KillAfter("DeleteRolePolicy", s.Process().ReplaceRole)
 		},
 	} {
@@ -139,7 +138,7 @@ func TestRecreatingAResourcePreservesWhatIsAttachedToIt(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 	c, g := iam.NewFromConfig(s.Config()), new("g")
 	for _, step := range [][2]string{{"M"}, {"G"}, {"V"}, {"M", "DeletePolicy"}, {"G", "DeleteGroup"}, {"V", "DeleteUser"}, {"P", "DeleteUserPolicy"}, {"Rule", "DeleteRule"}} {
-		refusal, outcome := s.AddFault(sandbox.Fault{Action: cmp.Or(step[1], "none"), Delay: 200 * time.Millisecond, Status: 403, Code: "AccessDenied"}), result.Success
+		refusal, outcome := s.AddFault(sandbox.Fault{Action: cmp.Or(step[1], "none"), Delay: 200 * time.Millisecond, Status: 403, Code: "AccessDenied", Optional: step[1] == ""}), result.Success
 		if step[1] != "" {
 			outcome = result.Failed
 		}

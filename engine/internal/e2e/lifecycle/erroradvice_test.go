@@ -133,6 +133,7 @@ func TestFollowingTheAdviceResolvesAnAlreadyExistsError(t *testing.T) {
 			s.Edit(c.old, c.next)
 			s.AddFault(c.conflict)
 			wantAdvice(t, deployEdited(s, result.Failed), c.remedy)
+			c.conflict.Optional = true // the remedy may avoid the call
 			s.AddFault(c.conflict)
 			deployEdited(s, result.Success, c.follow)
 		})

@@ -23,7 +23,7 @@ func certificateOf(domain string) string {
 // issueCertificates makes DescribeCertificate report the status ISSUED at once, where moto would
 // take a minute. If mentions is not empty, only requests that contain it are affected.
 func issueCertificates(s *enginetest.Stack, mentions string) (fault string) {
-	return s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Mentions: mentions, Replace: [2]string{`"Status": "PENDING_VALIDATION"`, `"Status": "ISSUED"`}})
+	return s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Mentions: mentions, Replace: [2]string{`"Status": "PENDING_VALIDATION"`, `"Status": "ISSUED"`}, Optional: true})
 }
 
 // A certificate's create is interrupted at various points. The next run must make the remaining API

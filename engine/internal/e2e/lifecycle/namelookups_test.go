@@ -164,7 +164,7 @@ func TestEventBridgeRuleNameIsLookedUpOnItsOwnBus(t *testing.T) {
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	aws.AddFault(sandbox.Fault{ID: "on its bus", Action: "DescribeRule", Mentions: `"EventBusName":"shop-bus"`, Delay: time.Nanosecond})
-	aws.AddFault(sandbox.Fault{Action: "DescribeRule", Status: 400, Code: "ValidationException", Message: "asked of another bus"})
+	aws.AddFault(sandbox.Fault{Action: "DescribeRule", Status: 400, Code: "ValidationException", Message: "asked of another bus", Optional: true})
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Bus": {"Type": "AWS::Events::EventBus", "Properties": {"Name": "shop-bus"}},
 		"Rule": {"Type": "AWS::Events::Rule", "Properties": {"EventBusName": {"Ref": "Bus"}, "EventPattern": {"source": ["x"]}}}`})
 	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {

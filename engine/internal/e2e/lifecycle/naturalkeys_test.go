@@ -94,7 +94,7 @@ func TestPreexistingIdenticalResourceIsNotAdopted(t *testing.T) {
 			s.Declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
 			s.ClearLog()
 			s.KillAfter("CreateIntegration", s.Process().Deploy, "@properties")
-			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API"})
+			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API", Optional: true})
 			s.Declare(next...)
 			s.Process().Deploy()
 			if got := enginetest.Must(c.GetRoute(t.Context(), &apigatewayv2.GetRouteInput{ApiId: api, RouteId: route.RouteId})); *got.Target != target {
@@ -222,7 +222,7 @@ func TestDeployAdoptsExistingAPIRouteOnlyIfTheKilledRunCreatedIt(t *testing.T) {
 			if tt.createdAfterKill {
 				id = route()
 			}
-			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API"})
+			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API", Optional: tt.createdAfterKill})
 			s.Declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
 			s.Process().Deploy()
 			if taken := strings.Contains(s.Object(enginetest.SlowKey+"state.json"), id); taken != tt.createdAfterKill {

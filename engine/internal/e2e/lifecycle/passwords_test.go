@@ -21,7 +21,7 @@ func TestPasswordIsSentOnlyWhenItChanged(t *testing.T) {
 	deploy := func(when, password string, compare, wantSent bool) {
 		t.Helper()
 		s.ClearLog()
-		watch := s.AddFault(sandbox.Fault{Mentions: password, Delay: time.Nanosecond})
+		watch := s.AddFault(sandbox.Fault{Mentions: password, Delay: time.Nanosecond, Optional: !wantSent})
 		defer s.RemoveFault(watch)
 		options := enginetest.DeployAll(t, s.Dir)
 		options.Parameters, options.Features.ComparePasswords = map[string]string{"Hidden": password}, compare
@@ -78,7 +78,7 @@ func TestCloudControlPasswordIsSentOnlyWhenItChanged(t *testing.T) {
 				sent     bool
 			}{{"first-password", true}, {"first-password", false}, {"second-password", true}} {
 				s.ClearLog()
-				watch := s.AddFault(sandbox.Fault{Mentions: c.password, Delay: time.Nanosecond})
+				watch := s.AddFault(sandbox.Fault{Mentions: c.password, Delay: time.Nanosecond, Optional: !c.sent})
 				options := enginetest.DeployAll(t, s.Dir)
 				options.Parameters, options.Features.ComparePasswords = map[string]string{"Hidden": c.password}, true
 				s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), options)).Stacks[0], result.Success)

@@ -388,8 +388,8 @@ func TestNextDeployFinishesNestedDeletesAfterAKillAtAnyRequest(t *testing.T) {
 			n.writeFirstVersion()
 			n.deploy(result.Success)
 			n.writeSecondVersion()
-			dying := n.aws.AddFault(sandbox.Fault{Nth: nth, Count: 1, After: after, Status: 400, Code: "Gone", Message: "killed"})
-			dead := n.aws.AddFault(sandbox.Fault{Nth: nth + 1, Status: 400, Code: "Gone", Message: "killed"})
+			dying := n.aws.AddFault(sandbox.Fault{Nth: nth, Count: 1, After: after, Status: 400, Code: "Gone", Message: "killed", Optional: true})
+			dead := n.aws.AddFault(sandbox.Fault{Nth: nth + 1, Status: 400, Code: "Gone", Message: "killed", Optional: true})
 			_, _ = n.run() // a killed run's result is irrelevant
 			log := n.aws.Log()
 			n.aws.RemoveFault(dying)

@@ -132,7 +132,7 @@ func TestRollbackRestoresDefaultEgressRuleOfSecurityGroup(t *testing.T) {
 		want("after "+way, "-1")
 	}
 	s.AddFault(sandbox.Fault{Action: "AuthorizeSecurityGroupEgress", Count: 1, Code: "InvalidParameterValue"})
-	s.FailAndRollBack()
+	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
 	want("when the rule is refused", "-1")
 
 	s.Want(s.Process().Deploy(), result.Success)

@@ -24,7 +24,7 @@ func TestRollbackWorksWithoutOwnershipTag(t *testing.T) {
 	config.NoOwnerTag = true
 	e := engine.New(config)
 	for _, spelling := range []string{"cdkd-action:create", "cdkd-action%3Acreate"} {
-		cloud.AddFault(sandbox.Fault{ID: spelling, Mentions: spelling, Status: 400, Code: "ValidationException", Message: "there is the tag"})
+		cloud.AddFault(sandbox.Fault{ID: spelling, Mentions: spelling, Status: 400, Code: "ValidationException", Message: "there is the tag", Optional: true})
 	}
 	cloud.AddFault(sandbox.Fault{Service: "ssm", Mentions: "FAIL", Status: 400, Code: "ValidationException"})
 	dir := t.TempDir()

@@ -84,8 +84,8 @@ func TestIdempotencyTokenCleanupOverlapsTheFinalStateSave(t *testing.T) {
 	}
 	defer cloud.Close()
 	cloud.S3.AddBucket(enginetest.Bucket, "us-east-1", "")
-	cloud.AddFault(sandbox.Fault{ID: "settings", Service: "s3", Action: "PutBucketVersioning", Hold: true})
-	cloud.AddFault(sandbox.Fault{ID: "last save", Service: "s3", Action: "PutObject", Mentions: "the last word", Hold: true})
+	cloud.AddFault(sandbox.Fault{ID: "settings", Service: "s3", Action: "PutBucketVersioning", Hold: true, Optional: true})
+	cloud.AddFault(sandbox.Fault{ID: "last save", Service: "s3", Action: "PutObject", Mentions: "the last word", Hold: true, Optional: true})
 	window := signals.Open(signals.Options{Signals: make(chan os.Signal)})
 	defer window.Close()
 	config := cloud.Config()
@@ -123,8 +123,8 @@ func TestSavingExportsDoesNotWaitForIdempotencyTokenCleanup(t *testing.T) {
 	// Stop waiting before the blocked write of the create-token ledger can time out.
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
 	defer cancel()
-	if _, err := cloud.Await(ctx, 1, func(r sandbox.Request) bool {
-		return r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/exports.json")
+	if _, err := cloud.Await(ctx, 2, func(r sandbox.Request) bool {
+		return r.Fault == held || r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/exports.json")
 	}); err != nil {
 		t.Error(err)
 	}

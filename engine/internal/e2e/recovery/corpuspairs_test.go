@@ -47,7 +47,7 @@ func TestUpdateAndRollbackMatchAFreshDeploy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			typ, s := "AWS::"+name, enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 			s.Finish()
-			s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "BOOM", Status: 400, Code: "ValidationException"})
+			s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "BOOM", Status: 400, Code: "ValidationException", Optional: true})
 			checked := 0
 			for i := 1; i < len(sets[typ]) && checked < pairsPerType; i++ {
 				if a, b := sets[typ][i-1], sets[typ][i]; updatesInPlace(typ, a, b) && checkPair(s, typ, a, b) {

@@ -182,7 +182,7 @@ func TestRollbackKeepsDependenciesOfUnrestoredResource(t *testing.T) {
 	for name, leave := range map[string]func(*enginetest.Stack) *result.Stack{
 		"an update that failed half way": func(s *enginetest.Stack) *result.Stack {
 			s.AddFault(sandbox.Fault{Action: "AddTagsToResource", Code: "ValidationException"})
-			s.FailDeploy()
+			s.Want(s.Process().Deploy(), result.Failed)
 			return s.Rollback()
 		},
 		"an orphaned resource": func(s *enginetest.Stack) *result.Stack {
@@ -220,7 +220,7 @@ func TestRollbackKeepsNewVPCIfItsSubnetCannotBeDeleted(t *testing.T) {
 			s.AddFault(sandbox.Fault{Action: "DeleteSubnet", Status: 403, Code: "UnauthorizedOperation"})
 			// If the rollback wrongly calls DeleteVpc, make it fail at once instead of waiting for
 			// the subnet to go away.
-			s.AddFault(sandbox.Fault{Action: "DeleteVpc", Status: 403, Code: "UnauthorizedOperation"})
+			s.AddFault(sandbox.Fault{Action: "DeleteVpc", Status: 403, Code: "UnauthorizedOperation", Optional: true})
 			s.FailAndRollBack()
 			if s.CountRequests("DeleteVpc") > 0 {
 				t.Fatalf("the rollback tried to delete a VPC that still has a subnet:\n%s", &s.Output)

@@ -232,7 +232,7 @@ func TestLosingAWSAccessDuringAResumedDeployLeaksNoResource(t *testing.T) {
 			s.Respond(enginetest.Succeeded)
 			s.Output.Reset()
 
-			fault := s.AddFault(sandbox.Fault{Nth: n, Status: 403, Code: "AccessDenied"})
+			fault := s.AddFault(sandbox.Fault{Nth: n, Status: 403, Code: "AccessDenied", Optional: true})
 			s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(t, s.Dir))
 			s.RemoveFault(fault)
 			s.DeleteObjects("lock.json")

@@ -66,7 +66,7 @@ func TestRejectedUpdateIsNotReverted(t *testing.T) {
 		t.Run(action, func(t *testing.T) {
 			s, set := enginetest.StartPartialUpdate(t)
 			s.Edit(edit[0], edit[1])
-			s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Status: 403, Code: "AccessDenied"})
+			s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Status: 403, Code: "AccessDenied", Optional: action != "SetQueueAttributes"})
 			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "UPDATE", Code: "AccessDenied", Message: "not allowed"})
 			st := s.Process().DeployWith(engine.DeployOptions{})
 			s.Want(st, result.Failed)
@@ -108,7 +108,7 @@ func TestLaterRunRevertsPartialUpdateThatWasNotRolledBack(t *testing.T) {
 			s, set := enginetest.StartPartialUpdate(t)
 			s.Edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
 			s.AddFault(sandbox.Fault{Action: "TagQueue", Status: 403, Code: "AccessDenied", ID: "tag"})
-			s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Nth: 2, Status: 403, Code: "AccessDenied", ID: "set"})
+			s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Nth: 2, Status: 403, Code: "AccessDenied", ID: "set", Optional: tt.noRollback})
 			st := s.Process().DeployWith(engine.DeployOptions{NoRollback: tt.noRollback})
 			s.Want(st, result.Failed)
 			if !tt.noRollback && (!st.RollbackIncomplete || len(st.Unaddressed) != 1 || !strings.Contains(st.Unaddressed[0].Remedy, "rollback Slow --stack-region us-east-1 --revert-failed")) {

@@ -129,7 +129,7 @@ func TestReplacementReusesNameOfResourceAwaitingDeletion(t *testing.T) {
 			s.Want(s.Process().Deploy(), result.Success)
 			s.Edit(`"old"`, `"new"`)
 			s.Edit(`"User": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}, "User": {`)
-			return s, s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+			return s, s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException", Optional: true})
 		}
 		t.Run(name+", the same again", func(t *testing.T) {
 			s, failing := start(t)

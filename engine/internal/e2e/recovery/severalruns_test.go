@@ -23,7 +23,7 @@ func startNetwork(t *testing.T) *enginetest.Stack {
 		"Subnet": {"Type": "AWS::EC2::Subnet", "Properties": {"VpcId": {"Ref": "Vpc"}, "CidrBlock": "10.7.1.0/24"}},
 		"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}},
 		"Last": {"Type": "AWS::SSM::Parameter", "DependsOn": ["Subnet", "Queue"], "Properties": {"Type": "String", "Value": "fine"}}}}`)
-	s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "FAIL", Code: "ValidationException"})
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "FAIL", Code: "ValidationException", Optional: true})
 	s.Want(s.Process().Deploy(), result.Success)
 	s.ClearLog()
 	return s

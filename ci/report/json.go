@@ -91,6 +91,9 @@ func changeNode(c *plan.Change) *value.Object {
 	setText(o, "exchange", string(c.Exchange))
 	setTrue(o, "deletesFirst", c.DeletesFirst)
 	setText(o, "restores", c.Restores)
+	if c.TakesBack() {
+		o.Set("takesBack", c.PhysicalID)
+	}
 	setText(o, "pending", c.Pending)
 	switch r := c.Route; {
 	case c.Gone():

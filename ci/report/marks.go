@@ -26,6 +26,11 @@ func annotation(c *plan.Change) string {
 		open.Pending = ""
 		return " [pending: " + oneLine(c.Pending) + "]" + annotation(&open)
 	}
+	if c.TakesBack() {
+		rest := *c
+		rest.InsteadOf = nil
+		return " [takes back the existing " + oneLine(c.PhysicalID) + "]" + annotation(&rest)
+	}
 	switch r := c.Route; {
 	case c.Refused != "":
 		return " [refused: " + oneLine(c.Refused) + "]"
@@ -78,7 +83,8 @@ func propertyMarks(p plan.PropertyChange) string {
 		{p.MayReplace, " [may require replacement]"},
 		{p.Propagated, replacementPropagated},
 		{p.Stale, " [a referenced value also changes; its current value is shown]"},
-		{p.Uncertain, " [outcome unknown, applied again]"},
+		{p.Uncertain && !p.Unread, " [outcome unknown, applied again]"},
+		{p.Unread, " [current value unknown]"},
 	} {
 		if m.set {
 			marks += m.text

@@ -29,7 +29,7 @@ func WithFingerprints(plans []Plan, run *result.Run, scope string) []Plan {
 		if i < 0 || s.Deployments.ReviewKey == "" {
 			continue
 		}
-		for _, f := range factsOf(s.Plan) {
+		for _, f := range factsOf(s.Plan.FromState()) {
 			for _, f := range append(f.parts, f) {
 				plans[i].Fingerprints = append(plans[i].Fingerprints, fingerprint(s, scope, f.forms[0])...)
 			}
@@ -85,7 +85,7 @@ func Unreviewed(s *result.Stack, pulls []Shown) ([]string, error) {
 		})
 	}
 	var lines []string
-	for _, f := range factsOf(s.Plan) {
+	for _, f := range factsOf(s.Plan.FromState()) {
 		if missing(f) && (len(f.parts) == 0 || slices.ContainsFunc(f.parts, missing)) {
 			lines = append(lines, "! "+f.label+" was not reviewed")
 		}

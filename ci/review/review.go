@@ -61,7 +61,7 @@ func Of(run *result.Run, scope string) ([]Plan, error) {
 		if err != nil {
 			return nil, fmt.Errorf("compute the digest of the plan of %s: %w", s.Name, err)
 		}
-		out = append(out, Plan{Stack: s.Name, Region: s.Region, Account: s.Account, Digest: hex.EncodeToString(digest), Rows: rows(s.Plan, "")})
+		out = append(out, Plan{Stack: s.Name, Region: s.Region, Account: s.Account, Digest: hex.EncodeToString(digest), Rows: rows(s.Plan.FromState(), "")})
 	}
 	slices.SortFunc(out, func(a, b Plan) int {
 		return cmp.Or(cmp.Compare(a.Stack, b.Stack), cmp.Compare(a.Region, b.Region), cmp.Compare(a.Account, b.Account))

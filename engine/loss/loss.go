@@ -101,7 +101,7 @@ func propertyLossReason(typ string, p plan.PropertyChange) string {
 	entry := catalog.Of(typ)
 	if standard := entry.Retention.Default; p.Path == entry.Retention.Property {
 		old, new := retentionPeriod(p.Old, p.HasOld, standard), retentionPeriod(p.New, p.HasNew, standard)
-		if p.Unresolved || new < old {
+		if p.Unresolved || new < old || p.Unread && new < catalog.Forever {
 			return fmt.Sprintf("%s may shorten data retention", p.Path)
 		}
 	}

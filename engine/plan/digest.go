@@ -22,7 +22,7 @@ import (
 // recovered, but salt the digest before publishing it if they could be guessed.
 func (p *Plan) Digest() string {
 	d := digest{sha256.New()}
-	d.plan(p)
+	d.plan(p.FromState())
 	return hex.EncodeToString(d.Sum(nil))
 }
 

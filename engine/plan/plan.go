@@ -153,6 +153,9 @@ type Change struct {
 	// creating a new one, or "". That happens when the template is reverted while the resource that
 	// an earlier run replaced still awaits deletion.
 	Restores string
+	// InsteadOf is set if the stack takes back an existing resource, such as one that it retained. It
+	// is the create that this change replaces.
+	InsteadOf *Change `json:"-"`
 	// Recreate is the recreation that the user requested, or "".
 	Recreate Recreation
 	// Pending describes an earlier run's unfinished operation on the resource, or is "".
@@ -201,6 +204,9 @@ type PropertyChange struct {
 	// compared. A deploy rejects such a change.
 	Incomparable bool
 	Uncertain    bool // an earlier run sent the change, and its outcome is unknown
+	// Unread is set if the resource is taken back and this property's value in AWS is unknown. Old is
+	// then the value that was last deployed, if any.
+	Unread bool `json:",omitempty"`
 
 	// Partial is a copy of an unresolved New in which the references that are already known are
 	// filled in, or nil. It is only for display.
@@ -250,7 +256,7 @@ func (p *Plan) AllChanges() []*Change { return slices.Concat(p.Changes, p.Cleanu
 // MetadataOnly reports whether only DeletionPolicy or UpdateReplacePolicy changes, which needs an
 // update to state but no call to the resource's API.
 func (c *Change) MetadataOnly() bool {
-	return c.Action == Update && len(c.Properties) == 0 && len(c.Attributes) > 0 && !c.ChildChanged
+	return c.Action == Update && len(c.Properties) == 0 && len(c.Attributes) > 0 && !c.ChildChanged && !c.TakesBack()
 }
 
 // Gone reports whether the change removes the resource from state.

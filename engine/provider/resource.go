@@ -188,6 +188,8 @@ type Holder struct {
 	Created    time.Time         // zero if the service does not report it
 	Tags       map[string]string // nil if the tags are unknown or cannot show ownership
 	Unread     error             // the error from reading the tags, if any
+	// Properties are those that the lookup itself returned. A null value means that one is not set.
+	Properties *value.Object
 }
 
 // A Candidate is a resource that a create with an unknown outcome may have produced.

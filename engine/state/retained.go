@@ -33,6 +33,11 @@ type Kept struct {
 	KeptAt int64
 	// OwnerTag is the value of its ownership tag, or "" if unknown.
 	OwnerTag string
+	// Properties are the properties that were last deployed, or nil if unknown. A value that may be
+	// secret is null or masked.
+	Properties *value.Object
+	// ProvisionedBy is its last provider, or "" if unknown.
+	ProvisionedBy string
 
 	read *value.Object
 }
@@ -77,6 +82,7 @@ func parseRetained(key string, b []byte) (*Retained, error) {
 	for _, v := range l {
 		if e, ok := v.(*value.Object); ok {
 			k := Kept{LogicalID: e.String("logicalId"), ResourceType: e.String("resourceType"), PhysicalID: e.String("physicalId"), OwnerTag: e.String("ownerTag"), read: e}
+			k.Properties, k.ProvisionedBy = e.Object("properties"), e.String("provisionedBy")
 			if n, ok := e.Value("keptAt").(json.Number); ok {
 				k.KeptAt, _ = integer(n)
 			}
@@ -99,6 +105,8 @@ func (r *Retained) marshal() ([]byte, error) {
 		e.o.Set("physicalId", k.PhysicalID)
 		e.put("keptAt", value.Int(k.KeptAt), k.KeptAt > 0)
 		e.put("ownerTag", k.OwnerTag, k.OwnerTag != "")
+		e.put("properties", k.Properties, k.Properties != nil)
+		e.put("provisionedBy", k.ProvisionedBy, k.ProvisionedBy != "")
 		l[i] = e.o
 	}
 	w.o.Set("resources", l)

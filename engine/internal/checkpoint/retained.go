@@ -24,13 +24,15 @@ func (r *Retained) Save(ctx context.Context) {
 	v.Apply(inventory.RetainedListed{})
 }
 
-// Add adds one resource to the list of retained resources.
-func (r *Retained) Add(ctx context.Context, kept state.Kept) {
-	r.write(ctx, true, []state.Kept{kept}, nil)
+// Add adds one resource to the list of retained resources, and reports whether it succeeded.
+func (r *Retained) Add(ctx context.Context, kept state.Kept) bool {
+	return r.write(ctx, true, []state.Kept{kept}, nil)
 }
 
-func (r *Retained) write(ctx context.Context, present bool, added []state.Kept, record *state.Record) {
+func (r *Retained) write(ctx context.Context, present bool, added []state.Kept, record *state.Record) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.warnIf(r.objects.Retain(ctx, present, added, record))
+	err := r.objects.Retain(ctx, present, added, record)
+	r.warnIf(err)
+	return err == nil
 }

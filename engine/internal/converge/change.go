@@ -78,7 +78,7 @@ func (g *Template) conditionOf(c *plan.Change) condition {
 // applyChange makes one resource match the template. Its dependencies have been deployed by now, so
 // its properties are resolved and its change is planned again with their actual values.
 func (g *Template) applyChange(ctx context.Context, c *plan.Change) error {
-	l := g.loop
+	l, c := g.loop, c.FromState()
 	resolved, err := g.plan.Resolve(ctx, c)
 	if run.Is[*run.MaskedError](err) && g.plan.SecretsUnchanged(ctx, c) {
 		g.countUnchanged(1)

@@ -19,6 +19,9 @@ import (
 // createNew creates a resource that is not in state.
 func (g *Template) createNew(ctx context.Context, def step.Definition) error {
 	c, repairer := def.Change, g.loop.repairer
+	if found, err := g.takeBack(ctx, def); found || err != nil {
+		return err
+	}
 	// An earlier run may have deleted this resource in order to replace it. Check whether AWS
 	// deleted any dependents along with it.
 	if err := repairer.Cascade(ctx, c.LogicalID, c.Type); err != nil {

@@ -57,7 +57,7 @@ func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) boo
 			continue
 		}
 		for _, planned := range p.planned.Tree() {
-			stacks = append(stacks, move.Planned{Plan: planned.Plan, Record: planned.Compared(), Template: planned.Stack().Target.Template})
+			stacks = append(stacks, move.Planned{Plan: planned.Plan.FromState(), Record: planned.Compared(), Template: planned.Stack().Target.Template})
 			for _, m := range planned.RequiredMoves() {
 				if !seen[m] {
 					seen[m], known = true, append(known, m)

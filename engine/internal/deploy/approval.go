@@ -116,7 +116,8 @@ func (p *proposal) check(locked *planner.Plan, etag state.ETag) error {
 			Next: "review the new plan and deploy again",
 		}
 	}
-	if extra := append(unapprovedActions(locked.Plan, p.plan), unapprovedRisks(locked.Plan, p.plan)...); len(extra) > 0 {
+	approved := p.plan.FromState()
+	if extra := append(unapprovedActions(locked.Plan, approved), unapprovedRisks(locked.Plan, approved)...); len(extra) > 0 {
 		return &run.PlanChangedError{
 			What: fmt.Sprintf("stack %s in %s was not deployed: other stacks in this run or pending operations would delete, replace or broaden access to resources beyond the approved plan: %s",
 				t.Name, t.Region, strings.Join(extra, ", ")),

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/precheck"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
 )
 
 // planChecks are the checks that can refuse a computed plan. Plan-only runs and deploys share them,
@@ -29,6 +30,10 @@ func (c planChecks) run(ctx context.Context, s *stack, p *planner.Plan) error {
 	err := exportGuard{p, s.session.selected}.checkPlanned(ctx, c.mayDefer)
 	if errors.Is(err, run.ErrDeferred) {
 		return err
+	}
+	defer func() { p.Plan.EmptyStores = p.EmptyStores() }()
+	if s.target.Parent != nil {
+		p.TakeBack(ctx, func(*plan.Change) bool { return true })
 	}
 	if s.warnOfReaders(ctx, p); c.skipResources {
 		return err

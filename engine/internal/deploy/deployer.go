@@ -224,6 +224,7 @@ func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 	wg.Go(func() { retained = prover.Names.ReadRetained(ctx) })
 	wg.Go(func() { cp.Ledger.Load(ctx) })
 	wg.Go(func() { prover.PrefetchNames(ctx) })
+	wg.Go(func() { d.plan.PrefetchExisting(ctx) })
 	d.prefetch(ctx, &wg)
 	if provisional {
 		wg.Go(func() { stateErr = cp.Objects.Confirm(ctx, d.before.ETag) })

@@ -99,7 +99,7 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 		return err
 	}
 	pl.AssumePending(other.pending)
-	pl.AssumeRetained(other.retained)
+	s.prover.Names.AssumeRetained(other.retained)
 	other.warn(s)
 	s.report.Edit(func(res *result.Stack) { res.Deployments = other.status.Deployments })
 
@@ -135,7 +135,7 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 	}
 	p.MarkPending(other.pending)
 	checkErr := planChecks{
-		Options:  precheck.Options{Upstream: v.upstream(s), Predict: v.purpose == forDiff || v.purpose == forDryRun, Await: v.awaitNames || v.purpose == forApproval},
+		Options:  precheck.Options{Upstream: v.upstream(s), Predict: v.purpose == forDiff || v.purpose == forDryRun, Shown: v.purpose != forRefusals, Await: v.awaitNames || v.purpose == forApproval},
 		mayDefer: true, skipResources: cloudFormationErr != nil || other.handover != nil,
 	}.run(ctx, s, p)
 	p.WarnOfRefusals()

@@ -118,3 +118,8 @@ func (v *Inventory) WasCreated(logicalID string) bool {
 	defer v.mu.RUnlock()
 	return v.log.created[logicalID]
 }
+
+// WasTakenBack reports whether this run took back the resource of a logical ID and updated it.
+func (v *Inventory) WasTakenBack(logicalID string) bool {
+	return slices.ContainsFunc(v.Completed(), func(op *state.Operation) bool { return op.LogicalID == logicalID && staterow.TakenBack(op) != nil })
+}

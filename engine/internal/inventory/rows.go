@@ -151,3 +151,10 @@ func (v *Inventory) Header() *state.Record {
 	header.Resources = nil
 	return header.Clone()
 }
+
+// Orphans returns the resources that rollbacks left in AWS.
+func (v *Inventory) Orphans() []state.Orphan {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return slices.Clone(v.current.record.Orphans)
+}

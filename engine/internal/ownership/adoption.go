@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -43,13 +41,15 @@ func nameKey(req *provider.Request) resourceKey {
 	return resourceKey{req.Stack.Region, req.Type, req.Properties.String("EventBusName") + "|" + req.Name}
 }
 
-// lookUpDeclared returns the existing resource that has each request's name, or nil, and caches the
-// names that are free. All requests must have the same type.
+// lookUpDeclared returns the existing resource that has each request's name, or nil, and caches
+// which names are free. All requests must have the same type.
 func (p *Prover) lookUpDeclared(ctx context.Context, batch ...*provider.Request) ([]*provider.Holder, error) {
 	holders, err := p.Cloud.Router().Driver(batch[0].Type).Lookups(ctx, batch)
 	for i, held := range holders {
 		if held == nil && err == nil {
 			p.peers.freeNames.Add(nameKey(batch[i]))
+		} else if held != nil {
+			p.peers.usedNames.Add(nameKey(batch[i]))
 		}
 	}
 	return holders, err
@@ -82,7 +82,18 @@ func (p *Prover) PrefetchNames(ctx context.Context) {
 	if len(byType) > 0 {
 		wg.Go(func() { _, _, _ = p.peers.records.survey(ctx, p.Stack) })
 	}
+	p.prefetch(ctx, byType)
+	wg.Wait()
+}
+
+// prefetch looks up the names that no other call has prefetched, in batches.
+func (p *Prover) prefetch(ctx context.Context, byType map[string][]*provider.Request) {
+	var wg routine.Group
 	for typ, requests := range byType {
+		requests = slices.DeleteFunc(requests, func(req *provider.Request) bool { return !p.prefetched.Add(nameKey(req)) })
+		if len(requests) == 0 {
+			continue
+		}
 		for batch := range slices.Chunk(requests, max(p.Cloud.Router().Driver(typ).Resource().Batch, 1)) {
 			wg.Go(func() {
 				if slots := p.Stack.Run.Env.LookupSlots(typ); slots.Acquire(ctx, 1) == nil {
@@ -99,6 +110,23 @@ func (p *Prover) PrefetchNames(ctx context.Context) {
 // declares, because the name is known to be free or the create cannot adopt an existing resource.
 func (p *Prover) KnownFree(c *plan.Change, properties *value.Object) bool {
 	return p.declaredName(c, properties) == nil
+}
+
+// MayAdoptForeign reports whether a create could return someone else's resource, because no lookup
+// has shown that its declared name is free.
+func (p *Prover) MayAdoptForeign(c *plan.Change) bool {
+	name := p.Names.New(c.LogicalID, c.Type, c.Desired)
+	if name.Value == "" {
+		return p.Adopts(c) && !p.RejectsAdoption() // the name is checked at the create
+	}
+	return !p.KnownFree(c, c.Desired)
+}
+
+// NoteFree records that no resource has the declared name of a create.
+func (p *Prover) NoteFree(c *plan.Change, properties *value.Object) {
+	if req := p.declaredName(c, properties); req != nil {
+		p.peers.freeNames.Add(nameKey(req))
+	}
 }
 
 // CheckAdoption returns an *ExistsError if a resource with the declared name exists and does not
@@ -179,13 +207,13 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 		return row.ResourceType == req.Type && state.SameResource(req.Type, row.PhysicalID, held.PhysicalID)
 	}
 	v := p.Stack.Inventory
-	if v.Names(req.Type, held.PhysicalID) || p.deposedInRun(req.Type, isHolder) ||
-		slices.ContainsFunc(v.Header().Orphans, func(o state.Orphan) bool { return isHolder(o.State) }) {
+	if v.Names(req.Type, held.PhysicalID) || p.deposedInRun(req.Type, isHolder) {
 		return true, nil
 	}
 	verdict := p.Stack.Ledger.Evidence(ctx).License(ctx, p.Names.holderFor(req, held))
-	retained := verdict.Proof == state.ProvedByRetained || verdict.Proof == state.ProvedByHistory
-	if verdict.Proof != "" && !retained {
+	retained := verdict.Proof == state.ProvedByRetained || verdict.Proof == state.ProvedByHistory || p.isOrphan(staterow.New(req.Type, held.PhysicalID, nil))
+	// The journal can name a resource that a rollback released, which another stack may have taken since.
+	if retained = retained || verdict.Proof == state.ProvedByJournal; verdict.Proof != "" && !retained {
 		return true, nil
 	}
 	manager, _, err := p.Claims.Manager(ctx, req.Type, isHolder)
@@ -194,21 +222,25 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 		return false, err
 	case manager != plan.Location{}:
 		return p.Claims.checkWanted(ctx, wanted) == nil, nil
-	case retained || p.ownsFunction(ctx, functionOfLogGroup(req)):
-		// A CloudFormation stack may have imported or created the resource in the meantime. The
-		// permission for this lookup is optional, so a denial does not prevent the adoption.
-		owner, err := retry.Read(ctx, retry.Task{}, func(ctx context.Context) (*cloudformation.Owner, error) {
-			return p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
-		})
-		if err != nil && p.RejectsAdoption() {
-			if !provider.AccessDenied(err) {
-				return false, fmt.Errorf("%w: %w", errOwnerUnknown, err)
-			}
-			p.Stack.Report.WarnOnce("CloudFormation owner", "could not check whether a CloudFormation stack manages %s before reusing it; allow cloudformation:DescribeStackResources", req.Name)
-		}
-		return owner == nil, nil
+	case retained || p.isLambdaLogGroup(ctx, req, held):
+		return p.freeOfCloudFormation(ctx, req, held.PhysicalID)
 	}
 	return false, errors.Join(verdict.Unread...)
+}
+
+// freeOfCloudFormation reports whether no CloudFormation stack has imported or created a resource
+// that this stack is about to take. The permission for this lookup is optional.
+func (p *Prover) freeOfCloudFormation(ctx context.Context, req *provider.Request, physicalID string) (bool, error) {
+	owner, err := retry.Read(ctx, retry.Task{}, func(ctx context.Context) (*cloudformation.Owner, error) {
+		return p.cloudFormationOwner(ctx, req.LogicalID, req.Type, physicalID)
+	})
+	if err != nil && p.RejectsAdoption() {
+		if !provider.AccessDenied(err) {
+			return false, fmt.Errorf("%w: %w", errOwnerUnknown, err)
+		}
+		p.Stack.Report.WarnOnce("CloudFormation owner", "could not check whether a CloudFormation stack manages %s before reusing it; allow cloudformation:DescribeStackResources", req.Name)
+	}
+	return owner == nil, nil
 }
 
 // deposedInRun reports whether this or another stack of the run has a matching resource that is
@@ -226,40 +258,4 @@ func (p *Prover) deposedInRun(typ string, matches func(*state.Resource) bool) bo
 		}
 	}
 	return slices.ContainsFunc(deposed, func(in inventory.Instance) bool { return matches(in.Row) })
-}
-
-// functionOfLogGroup returns NAME if req is for the log group /aws/lambda/NAME, which Lambda creates
-// by default for the function NAME. For any other request it returns "".
-func functionOfLogGroup(req *provider.Request) string {
-	if function, ok := strings.CutPrefix(req.Name, "/aws/lambda/"); ok && req.Type == "AWS::Logs::LogGroup" {
-		return function
-	}
-	return ""
-}
-
-// hasFunction reports whether a Lambda function is in the state of the stack or one of its parents.
-func (p *Prover) hasFunction(name string) bool {
-	return p != nil && name != "" && (p.Stack.Inventory.Names(restype.FunctionHandler, name) || p.Parent.hasFunction(name))
-}
-
-// ownsFunction reports whether a Lambda function is in the state of the stack or its parents, or is
-// about to be created by the stack under a name that is still free.
-func (p *Prover) ownsFunction(ctx context.Context, name string) bool {
-	if name == "" || p.hasFunction(name) {
-		return name != ""
-	}
-	for _, c := range p.desired.changes() {
-		if c.Type == restype.FunctionHandler && p.desired.mayCreate(c) && p.Names.Planned(c) == name {
-			req := p.Cloud.Request(c.LogicalID, c.Type)
-			req.Properties = c.Desired
-			p.Names.Set(req)
-			if held, err := p.Cloud.Router().Driver(c.Type).Holder(ctx, req); held == nil && (err == nil || provider.HasCode(err, "ResourceNotFoundException")) {
-				// Remember that the name was free, because a later lookup may find the function
-				// that this run is creating and mistake it for someone else's.
-				p.peers.freeNames.Add(nameKey(req))
-			}
-			return p.peers.freeNames.Has(nameKey(req))
-		}
-	}
-	return false
 }

@@ -34,6 +34,7 @@ type Claim struct {
 	Stack, Region, LogicalID string
 	Row                      *state.Resource
 	Created                  bool // this run created the resource
+	TakenBack                bool // this run took the resource and updated it
 }
 
 // An ElsewhereError reports that a resource was not deleted because another stack now
@@ -163,7 +164,7 @@ func (m member) claimsOn(row *state.Resource) (found []Claim) {
 	ref, v := m.ref(), m.inventory()
 	for id, other := range v.All() {
 		if overlaps(row, other) && !v.Relinquished(id) {
-			found = append(found, Claim{Stack: ref.Stack, Region: ref.Region, LogicalID: id, Row: other, Created: v.WasCreated(id)})
+			found = append(found, Claim{Stack: ref.Stack, Region: ref.Region, LogicalID: id, Row: other, Created: v.WasCreated(id), TakenBack: v.WasTakenBack(id)})
 		}
 	}
 	return found

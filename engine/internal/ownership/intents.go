@@ -59,7 +59,7 @@ type intentWrite struct {
 const gatherWindow = 25 * time.Millisecond
 
 // MayCreate reports whether a change may send a create that needs a create-token ledger entry.
-func (in *Intents) MayCreate(c *plan.Change) bool { return in.desired.mayCreate(c) }
+func (in *Intents) MayCreate(c *plan.Change) bool { return in.desired.mayCreate(c) && !c.TakesBack() }
 
 // Start begins to write the plan's creates to the create-token ledger in the background.
 func (in *Intents) Start(ctx context.Context) {

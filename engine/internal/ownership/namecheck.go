@@ -74,6 +74,13 @@ func (n *Names) Reclaims(logicalID string) bool {
 	return check != nil && check.ours
 }
 
+// AwaitCheck waits for the lookup of a create's generated name, if there is one.
+func (n *Names) AwaitCheck(c *plan.Change) {
+	if lookups := n.checks.running[c.Type]; lookups != nil && n.Checked(c.LogicalID) {
+		lookups.Wait()
+	}
+}
+
 // isFree reports whether a finished lookup found no resource with the name that was generated for
 // logicalID.
 func (n *Names) isFree(logicalID string) bool {
@@ -180,6 +187,7 @@ func (n *Names) lookUp(ctx context.Context, batch ...*nameCheck) {
 		case holders[i] == nil:
 			check.free = true
 		default:
+			n.peers.usedNames.Add(nameKey(check.request))
 			check.refusal = n.verifyHolder(ctx, check.request, holders[i])
 			check.ours = check.refusal == nil
 		}

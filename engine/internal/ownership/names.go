@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/cloud"
+	"github.com/org/cdkd-action/engine/internal/iosync"
 	"github.com/org/cdkd-action/engine/internal/naming"
 	"github.com/org/cdkd-action/engine/internal/probe"
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -24,6 +25,13 @@ type Names struct {
 	stack   *checkpoint.Stack
 	cloud   *cloud.Client
 	desired *currentPlan
+	peers   *Peers
+
+	retained struct {
+		iosync.Mutex
+		assumed, read bool
+		list          []state.Kept
+	}
 
 	// The checks field needs no lock, because it is assigned only while no name lookup or resource
 	// operation is running.
@@ -196,13 +204,15 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 	return r.FirstFree(start, taken)
 }
 
-// TakesBack reports whether a planned create will adopt a resource that the stack retained earlier.
-func (n *Names) TakesBack(c *plan.Change, retained []state.Kept) bool {
+// Expected returns the generated name that a deploy chooses for c. Unlike New, it also works before
+// the choice is made, and in a dry run.
+func (n *Names) Expected(ctx context.Context, c *plan.Change) string {
+	if n.stack.Ledger.Tracking() {
+		return n.New(c.LogicalID, c.Type, c.Desired).Value
+	}
+	retained, _ := n.Retained(ctx)
 	r := n.Namer(c.LogicalID, c.Type, c.Desired)
-	name := r.Name(n.chooseSuffix(c, r, state.Entry{}, retained)).Value
-	return n.checkable(c) && slices.ContainsFunc(retained, func(kept state.Kept) bool {
-		return kept.ResourceType == c.Type && state.NameIn(c.Type, kept.PhysicalID) == name
-	})
+	return r.Name(n.chooseSuffix(c, r, state.Entry{}, retained)).Value
 }
 
 // ChooseAgain chooses the generated physical name for c again. Call it if the resource that c
@@ -226,12 +236,36 @@ func (n *Names) ChooseAgain(ctx context.Context, c *plan.Change) {
 // resource. A read error is only logged; a create that collides with a retained resource then
 // fails.
 func (n *Names) ReadRetained(ctx context.Context) []state.Kept {
-	if !n.stack.Presence().Retained || !slices.ContainsFunc(n.desired.changes(), n.desired.mayCreate) {
+	if !slices.ContainsFunc(n.desired.changes(), n.desired.mayCreate) {
 		return nil
 	}
-	retained, err := n.stack.Objects.RetainedResources(ctx)
+	retained, err := n.Retained(ctx)
 	if err != nil {
 		n.stack.Report.Detail("%v", err)
 	}
 	return retained
+}
+
+// AssumeRetained says whether the stack may have a list of retained resources. Only an unlocked stack
+// needs this, because locking a stack also lists its objects in the state bucket.
+func (n *Names) AssumeRetained(present bool) { n.retained.assumed = present }
+
+// MayHaveRetained reports whether the stack may have a list of retained resources.
+func (n *Names) MayHaveRetained() bool {
+	if n.stack.Lock.Taken() {
+		return n.stack.Presence().Retained
+	}
+	return n.retained.assumed
+}
+
+// Retained returns the resources that earlier runs retained. It reads the list once.
+func (n *Names) Retained(ctx context.Context) (_ []state.Kept, err error) {
+	cache := &n.retained
+	cache.Lock()
+	defer cache.Unlock()
+	if !cache.read && n.MayHaveRetained() {
+		cache.list, err = n.stack.Objects.RetainedResources(ctx)
+		cache.read = err == nil
+	}
+	return cache.list, err
 }

@@ -24,6 +24,7 @@ type Peers struct {
 	selected, unselected []*app.Target
 	records              recordCache
 	freeNames            run.Set[resourceKey] // declared names that a lookup found unused
+	usedNames            run.Set[resourceKey] // names that a lookup found in use
 
 	mu       sync.Mutex
 	live     map[state.Ref]member

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/cloud"
+	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -29,6 +30,8 @@ type Prover struct {
 	peers   *Peers
 	desired *currentPlan
 	holders *holderCache
+
+	prefetched run.Set[resourceKey]
 }
 
 // New returns the Prover of a client's stack. peers may be nil: a nested stack then shares its
@@ -42,7 +45,7 @@ func New(client *cloud.Client, peers *Peers, parent *Prover) *Prover {
 		peers = NewPeers(nil, nil)
 	}
 	stack, desired := client.Stack(), &currentPlan{}
-	names := &Names{stack: stack, cloud: client, desired: desired}
+	names := &Names{stack: stack, cloud: client, desired: desired, peers: peers}
 	claims := &Claims{stack: stack, cloud: client, desired: desired, names: names, peers: peers}
 	finder := &Finder{stack: stack, cloud: client, desired: desired, names: names, peers: peers, unmatched: map[resourceKey]string{}}
 	intents := &Intents{stack: stack, cloud: client, desired: desired, names: names, claims: claims, finder: finder}

@@ -2,9 +2,11 @@ package ownership
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -39,4 +41,15 @@ func (p *Prover) ExplainTaken(ctx context.Context, logicalID, typ, physicalID st
 	}
 	e.Owner, e.NotAsked = p.cloudFormationOwner(ctx, logicalID, typ, physicalID)
 	return e
+}
+
+// ExplainManaged returns the *ExistsError for a create whose name belongs to a resource of another
+// stack, in this state bucket or in CloudFormation.
+func (p *Prover) ExplainManaged(ctx context.Context, req *provider.Request, physicalID string) error {
+	cause := fmt.Errorf("a resource with %s %s already exists", req.NameProperty, req.Name)
+	wanted := wantedName{logicalID: req.LogicalID, typ: req.Type, name: plan.Name{Value: state.NameIn(req.Type, physicalID)}, properties: req.Properties}
+	if taken := p.Claims.managerOf(ctx, wanted); taken != nil {
+		return &ExistsError{Stack: p.Stack.Target.Name, LogicalID: req.LogicalID, PhysicalID: physicalID, Err: cause, taken: taken}
+	}
+	return p.ExplainTaken(ctx, req.LogicalID, req.Type, physicalID, cause)
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// emptyStores returns the data stores that a new top-level stack creates without data. A stack
+// EmptyStores returns the data stores that a new top-level stack is known to create empty. A stack
 // counts as new if it has no existing resources other than those that this run moves into it from
 // other stacks.
-func (p *Plan) emptyStores() (stores []plan.Location) {
+func (p *Plan) EmptyStores() (stores []plan.Location) {
 	if p.parent != nil {
 		return nil
 	}
@@ -20,13 +20,19 @@ func (p *Plan) emptyStores() (stores []plan.Location) {
 			at := plan.Location{Stack: planned.Plan.Stack, LogicalID: c.LogicalID}
 			arrives := slices.ContainsFunc(moves, func(m plan.Move) bool { return m.To == at && m.From.TopStack() != p.target.Name })
 			switch {
-			case c.Type == restype.NestedStack, arrives:
+			case c.Type == restype.NestedStack, arrives, c.TakesBack():
 			case c.Action != plan.Create:
 				return nil
-			case planned.startsEmpty(c):
+			case planned.startsEmpty(c) && !planned.mayExist(c):
 				stores = append(stores, at)
 			}
 		}
 	}
 	return stores
+}
+
+// mayExist reports whether the resource of a create may already exist.
+func (p *Plan) mayExist(c *plan.Change) bool {
+	resumed := c.Pending != "" || p.stack.Inventory.HasEarlierCreate(c.LogicalID)
+	return resumed || p.refusals[c.LogicalID] != nil || p.prover.MayAdoptForeign(c)
 }

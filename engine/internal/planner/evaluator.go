@@ -145,7 +145,7 @@ func (ev *Evaluator) row(logicalID string) *state.Resource {
 func (ev *Evaluator) Ref(ctx context.Context, logicalID string) (any, error) {
 	row := ev.row(logicalID)
 	if row == nil {
-		return nil, template.ErrUnknown
+		return ev.foreseen(ctx, logicalID, "")
 	}
 	if name := ev.UnreadRef(row); name != "" {
 		if v, found, err := ev.liveAttribute(ctx, logicalID, row, name); found && v != nil && v != "" || err != nil {
@@ -169,7 +169,7 @@ func (ev *Evaluator) UnreadRef(row *state.Resource) string {
 func (ev *Evaluator) Attribute(ctx context.Context, logicalID, name string) (any, error) {
 	row := ev.row(logicalID)
 	if row == nil {
-		return nil, template.ErrUnknown
+		return ev.foreseen(ctx, logicalID, name)
 	}
 	v, err := ev.storedValue(ctx, logicalID, row, "attribute "+name, func(r attribute.Row) (any, bool) { return r.Get(name) })
 	if v != nil || err != nil {

@@ -287,7 +287,7 @@ func (pl *Planner) previewDeploy(ctx context.Context, p *Plan, c *plan.Change, r
 		return nil, false, err
 	}
 	child := pl.child(p, pl.stack.Run.With(func(o *run.Options) { o.DryRun = true }), t)
-	child.AssumeRetained(p.compared != nil || pl.mayHaveRetained())
+	child.prover.Names.AssumeRetained(p.compared != nil || pl.prover.Names.MayHaveRetained())
 	nested, err := child.withUnfinished(ctx, func() (*Plan, error) { return child.Plan(ctx, record) })
 	switch {
 	case err == nil, errors.Is(err, template.ErrUnknown):

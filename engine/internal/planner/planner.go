@@ -37,8 +37,7 @@ type Planner struct {
 	parent   *Plan          // nil for a top-level stack
 	options  Options
 
-	evaluator   *Evaluator // the evaluator of the latest plan
-	hasRetained bool       // the stack has a list of retained resources
+	evaluator *Evaluator // the evaluator of the latest plan
 }
 
 // New returns the planner of a stack. A nested stack takes its options from parent.
@@ -114,7 +113,6 @@ func (pl *Planner) Plan(ctx context.Context, record *state.Record) (*Plan, error
 		return nil, err
 	}
 	p.refuseUnmappedMoves()
-	p.Plan.EmptyStores = p.emptyStores()
 	if pl.stack.Target.Features.RejectHelperScripts {
 		if err := checkHelperScripts(ctx, p.Desired); err != nil {
 			return nil, err

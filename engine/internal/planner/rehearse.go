@@ -45,18 +45,21 @@ func rejected(c *plan.Change, err error) rejection {
 func (p *Plan) rehearse() {
 	h := provider.NewRehearsal(p.target.Region)
 	for _, c := range p.Plan.Changes {
-		if c.Action == plan.NoChange || c.Gone() || c.MetadataOnly() || c.Refused != "" || c.Restores != "" || plan.Intrinsic(c.Desired) {
-			continue
-		}
-		row := p.compared.Row(c.LogicalID)
-		switch err := p.rehearseChange(h, c, row); {
-		case err == nil:
-		// The provider cannot make this update, so the deploy will replace the resource.
-		case c.Action == plan.MayReplace && run.Is[*provider.UnsupportedUpdateError](err):
-			p.checkPlannedReplacement(c, row)
-		default:
-			p.refuse(c, rejected(c, err))
-		}
+		p.rehearseOne(h, c, p.compared.Row(c.LogicalID))
+	}
+}
+
+func (p *Plan) rehearseOne(h *provider.Rehearsal, c *plan.Change, row *state.Resource) {
+	if c.Action == plan.NoChange || c.Gone() || c.MetadataOnly() || c.Refused != "" || c.Restores != "" || plan.Intrinsic(c.Desired) {
+		return
+	}
+	switch err := p.rehearseChange(h, c, row); {
+	case err == nil:
+	// The provider cannot make this update, so the deploy will replace the resource.
+	case c.Action == plan.MayReplace && run.Is[*provider.UnsupportedUpdateError](err):
+		p.checkPlannedReplacement(c, row)
+	default:
+		p.refuse(c, rejected(c, err))
 	}
 }
 

@@ -12,21 +12,6 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// AssumeRetained tells the planner whether the stack has a list of retained resources
-// (retained.json). Only an unlocked stack needs this, because locking a stack also lists its
-// objects in the state bucket.
-func (pl *Planner) AssumeRetained(present bool) { pl.hasRetained = present }
-
-// mayHaveRetained reports whether the stack may have a list of retained resources (retained.json).
-// It avoids an S3 request for a list that does not exist. A nested stack that is planned along with
-// its parent is assumed to have such a list if the parent was ever deployed.
-func (pl *Planner) mayHaveRetained() bool {
-	if pl.stack.Lock.Taken() {
-		return pl.stack.Presence().Retained
-	}
-	return pl.hasRetained
-}
-
 // findRetained checks, for each empty data store that the plan creates, whether the stack earlier
 // retained a store under the same logical ID. If so, and the create does not reuse that store, it
 // warns and explains how to import it.
@@ -34,17 +19,18 @@ func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
 	creates := slices.DeleteFunc(slices.Clone(p.Plan.Changes), func(c *plan.Change) bool {
 		return c.Action != plan.Create && c.Action != plan.Replace || !p.startsEmpty(c)
 	})
-	if len(creates) == 0 || !pl.mayHaveRetained() {
+	if len(creates) == 0 || !pl.prover.Names.MayHaveRetained() {
 		return nil
 	}
-	retained, err := pl.stack.Objects.RetainedResources(ctx)
+	retained, err := pl.prover.Names.Retained(ctx)
 	if err != nil {
 		p.warnings = append(p.warnings, fmt.Sprintf("could not check whether new data stores have retained originals: %v", err))
 		return nil
 	}
 	p.reclaimed, p.lastRetained = map[string]bool{}, map[string]string{}
+	functions := p.newFunctions()
 	for _, c := range creates {
-		if pl.prover.Names.TakesBack(c, retained) {
+		if pl.prover.ExpectsOwn(ctx, c, p.foresee(ctx, c, functions)) {
 			p.reclaimed[c.LogicalID] = true
 		} else {
 			p.warnOfRetainedStores(c, retained)

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/probe"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/internal/advice"
@@ -64,7 +65,7 @@ func (s *pass) handlerMayFree(r *resource) bool {
 // known to manage. certain is false if some stack's state could not be read. That stack might free
 // the name during the run, so the create is then not refused.
 func (s *pass) reportTaken(r *resource, err error, certain bool) {
-	f := finding{of: r, kind: result.LikelyToFail, message: err.Error(), remedy: run.Remedy(err)}
+	f := finding{of: r, kind: result.LikelyToFail, message: err.Error(), remedy: run.Remedy(err), nameTaken: true}
 	if s.handlerMayFree(r) {
 		f.message += unlessFreed
 	} else if certain {
@@ -92,4 +93,19 @@ func (s *pass) awaitDeletions(ctx context.Context) {
 		})
 	}
 	wg.Wait()
+}
+
+// takeBack plans the resources that the stack takes back, and drops the conflicts with their names.
+// A plan that a deploy computes again under the lock covers only the names that were found in use,
+// so that it needs no further round trip otherwise.
+func (s *pass) takeBack(ctx context.Context) {
+	inUse := map[*plan.Change]bool{}
+	for _, r := range s.resources {
+		inUse[r.Change] = r.nameInUse
+	}
+	for _, p := range s.top.Tree() {
+		complete := s.Shown || p.Stack().Lock.Taken()
+		p.TakeBack(ctx, func(c *plan.Change) bool { return complete || inUse[c] })
+	}
+	s.findings = slices.DeleteFunc(s.findings, func(f finding) bool { return f.of.TakesBack() && (f.nameTaken || f.kind == result.Adopts) })
 }

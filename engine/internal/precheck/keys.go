@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/probe"
@@ -104,8 +105,12 @@ func (s *pass) lookUp(ctx context.Context, r *resource, key probe.Key) {
 		req := r.cloud.Request(r.LogicalID, r.Type)
 		req.Properties, req.PhysicalID = r.new, r.PhysicalID
 		holder, err := key.Holder(ctx, r.cloud.Router().Driver(r.Type), *req)
-		if err != nil || holder.PhysicalID == "" {
+		if err != nil {
 			return err
+		}
+		if holder.PhysicalID == "" {
+			r.plan.Prover().NoteFree(r.Change, r.new)
+			return nil
 		}
 		return s.checkExistingConflict(ctx, r, key, holder)
 	})
@@ -114,6 +119,7 @@ func (s *pass) lookUp(ctx context.Context, r *resource, key probe.Key) {
 // checkExistingConflict decides whether to report a conflict between r, which needs a unique value
 // such as a name, and holder, the existing resource in AWS that has that value.
 func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe.Key, holder probe.Holder) error {
+	r.nameInUse = true
 	hasID := func(typ, id string) bool {
 		return restype.SharesNames(typ, r.Type) && (strings.EqualFold(id, holder.PhysicalID) || state.SameResource(typ, id, holder.PhysicalID))
 	}
@@ -142,6 +148,11 @@ func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe
 	// There is nothing to report: either the resource is moving from another stack to this one, or
 	// the planner has already refused the change.
 	case managed && key.Adopts:
+	// A stack of this run may still free the name.
+	case managed && key.IsName && r.created() && s.features.RejectAdoption && !s.deploys(manager.TopStack()):
+		req := r.cloud.Request(r.LogicalID, r.Type)
+		req.Properties, req.NameProperty, req.Name = r.new, key.Property, key.Text(r.new)
+		s.reportTaken(r, r.plan.Prover().ExplainManaged(ctx, req, holder.PhysicalID), true)
 	case managed:
 		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s", subject, manager),
 			fmt.Sprintf("choose another %s; or, only if the resource has moved here and no other environment uses it, add %q: %q to the mapping file", key.Property, manager, r.location())+
@@ -158,4 +169,9 @@ func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe
 		s.likelyToFail(r, fmt.Sprintf("%s conflicts with the existing %s", subject, holder.PhysicalID), "choose another "+key.Property+", or free it before the deploy"+ifName(r, key, advice.RenameInCopy))
 	}
 	return nil
+}
+
+// deploys reports whether the run includes the named top-level stack.
+func (s *pass) deploys(stack string) bool {
+	return s.Stacks != nil && slices.ContainsFunc(s.Stacks.Targets, func(t *app.Target) bool { return t.Name == stack })
 }

@@ -52,6 +52,7 @@ type finding struct {
 	of              *resource
 	kind            result.RiskKind
 	message, remedy string
+	nameTaken       bool
 	taken           *ownership.ExistsError // set if the create is certain to fail because its name is taken
 	occupied        error                  // set if the change is refused because it would overwrite a resource
 }
@@ -63,6 +64,8 @@ type Options struct {
 	// Predict enables the checks that only warn, and lists all findings in the stack's result. A
 	// diff or dry run sets it.
 	Predict bool
+	// Shown means that the user sees the plan, although the stack is not locked.
+	Shown bool
 	// Await waits for a taken name to become free before refusing the create, if the resource that
 	// has the name may have just been deleted.
 	Await bool
@@ -79,6 +82,11 @@ func Run(ctx context.Context, p *planner.Plan, opt Options) error {
 	opt.Upstream = withNested(opt.Upstream)
 	s := &pass{Options: opt, env: p.Stack().Run.Env, top: p, features: p.Stack().Target.Features, byType: map[string][]*resource{}, unchecked: map[string]string{}}
 	s.addResources(p, nil)
+	if s.Shown {
+		for _, planned := range p.Tree() {
+			s.reads.Go(func() { planned.PrefetchExisting(ctx) })
+		}
+	}
 	for _, r := range s.resources {
 		if key, ok := r.newKey(); ok && (s.Predict || s.mayRefuse(r, key)) && !s.collides(r, key) {
 			s.lookUp(ctx, r, key)
@@ -190,7 +198,8 @@ func (s *pass) likelyToFail(r *resource, message, remedy string) {
 // finish waits for the reads, sorts the findings and applies the refusals. It returns the checks
 // that could not be made.
 func (s *pass) finish(ctx context.Context) (unchecked []string) {
-	if s.reads.Wait(); s.Await {
+	s.reads.Wait()
+	if s.takeBack(ctx); s.Await {
 		s.awaitDeletions(ctx)
 	}
 	slices.SortFunc(s.findings, func(a, b finding) int { return cmp.Or(a.of.order-b.of.order, cmp.Compare(a.message, b.message)) })

@@ -21,6 +21,8 @@ type resource struct {
 	row      *state.Resource // the state entry; nil for a new resource
 	old, new *value.Object   // old is nil for a create; new is nil for a removal
 
+	nameInUse bool // a lookup found a resource with the name that the change needs
+
 	dependencies []*resource
 	parent       *resource // the nested stack that it is in
 	children     []*resource

@@ -29,7 +29,7 @@ import (
 func (r *Repairer) RecordOverwrites() {
 	for _, op := range r.inventory.Completed() {
 		row := r.inventory.Row(op.LogicalID)
-		if op.ChangeType != state.OpCreate || row == nil {
+		if row == nil || op.ChangeType != state.OpCreate && staterow.TakenBack(op) == nil {
 			continue
 		}
 		for _, id := range r.Sharers(op.LogicalID, row, nil) {
@@ -71,7 +71,8 @@ func (r *Repairer) Sharers(logicalID string, row *state.Resource, leaving map[st
 func (r *Repairer) RestoreSharers(ctx context.Context, logicalID string, leaving map[string]*state.Resource) error {
 	row := staterow.WithSentTargets(r.router, r.inventory.Row(logicalID))
 	for _, id := range r.Sharers(logicalID, row, leaving) {
-		if r.inventory.WasCreated(id) && !upsertMerges(r.router, row) || !r.mayHaveOverwritten(ctx, logicalID, row) {
+		upToDate := r.inventory.WasTakenBack(id) || r.inventory.WasCreated(id) && !upsertMerges(r.router, row)
+		if upToDate || !r.mayHaveOverwritten(ctx, logicalID, row) {
 			continue
 		}
 		if err := r.restoreSharedResource(ctx, logicalID, row, claimOf(r.stack, id)); err != nil {
@@ -103,6 +104,7 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 	}
 	for _, c := range claims {
 		switch {
+		case c.TakenBack && !r.rollingBack():
 		case inFamily(r.stack, c.Stack):
 			err = r.restoreSharedResource(ctx, logicalID, row, c)
 		case r.rollingBack():

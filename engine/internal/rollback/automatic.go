@@ -23,7 +23,7 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 		in.deleteErr = s.stack.Registry.Check(ctx)
 	}
 	g := s.newGoal(in, nil)
-	g.progress.stuck = s.stuckNested
+	g.progress.stuck, g.failed = s.stuckNested, failed
 
 	deleted := s.report.Snapshot().Counts.Deleted
 	g.deleteRemnants(ctx)

@@ -159,6 +159,8 @@ func (g *goal) undoChange(ctx context.Context, op *state.Operation) error {
 		return nil
 	case row == nil && g.owner.restorableWithoutRow(op):
 		return g.undoReplacement(ctx, op, nil)
+	case row == nil && staterow.TakenBack(op) != nil: // an earlier rollback released it
+		return nil
 	case row == nil:
 		return errNotInState
 	case op.Previous == nil:

@@ -141,7 +141,7 @@ func (g *goal) undoFailure(ctx context.Context, op *state.Operation) error {
 		return skip("its create failed without returning an ID; any resource it created is not in state")
 	case staterow.IsPartialCreate(op) && recorded != nil && remnants.LeftBy(op): // state still has the resource that the failed create was to replace
 		return remnants.RollBack(ctx, op)
-	case create && row == nil:
+	case row == nil && (create || staterow.TakenBack(op) != nil):
 		return nil
 	case create:
 		return (&unwanted{created, op, row}).remove(ctx, g)

@@ -60,6 +60,7 @@ type goal struct {
 
 	scope      scope
 	operations []*state.Operation // the completed operations of the run
+	failed     []*state.Operation // its failed operations
 	older      []*state.Operation // earlier runs' operations, which the rollback command undoes next
 
 	progress *progress
@@ -142,6 +143,7 @@ func (g *goal) Finish(ctx context.Context) error {
 	g.repairer.Repair(ctx, damaged, onFailure)
 	g.repairer.RepairFamily(ctx, onFailure)
 	g.repairer.ClearFamilyMarks(ctx)
+	g.releaseTakenBack(ctx)
 	return nil
 }
 

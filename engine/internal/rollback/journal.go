@@ -68,6 +68,7 @@ func (s *Stack) undoSegment(ctx context.Context, g *goal, journal *state.Journal
 	}
 	g.progress.inherit(journal, segment)
 
+	g.failed = segment.Failed
 	segment.Failed = g.undoFailures(ctx, segment)
 	remaining := g.undo(ctx, segment.Operations)
 

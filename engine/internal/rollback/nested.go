@@ -101,7 +101,7 @@ func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bo
 	if err != nil {
 		return false, err
 	}
-	mayHaveAdopted := func(op *state.Operation) bool { return hasExisting(op) || op.ResourceType == restype.NestedStack }
+	mayHaveAdopted := func(op *state.Operation) bool { return op.Existing != nil || op.ResourceType == restype.NestedStack }
 	if segment := journal.Segment(g.scope.runID); segment != nil && segment.InitialDeploy && !retains && !g.stack.Journal.Live() &&
 		g.scope.within(id).orphan == nil && !slices.ContainsFunc(segment.Operations, mayHaveAdopted) {
 		return true, nil

@@ -9,7 +9,7 @@ import (
 // Existing returns the resources that an operation found already in place and adopted or overwrote,
 // such as a bucket's previous policy.
 func Existing(op *state.Operation) []*state.Resource {
-	if op.Existing == nil {
+	if op.Existing == nil || TakenBack(op) != nil {
 		return nil
 	}
 	_, spreads := restype.SpreadOf(op.ResourceType)
@@ -17,4 +17,14 @@ func Existing(op *state.Operation) []*state.Resource {
 		return nil // the create made a new resource instead of adopting the existing one
 	}
 	return op.Existing.Rows
+}
+
+// TakenBack returns the last state entry of the resource that the stack took back for an update or
+// replacement, or nil. Its DeletionPolicy is Retain if the stack's records named the resource.
+func TakenBack(op *state.Operation) *state.Resource {
+	_, spreads := restype.SpreadOf(op.ResourceType)
+	if op.Existing == nil || spreads || catalog.Of(op.ResourceType).Slot.Defined() || !op.Existing.Rows[0].Is(op.Previous) {
+		return nil
+	}
+	return op.Existing.Rows[0]
 }

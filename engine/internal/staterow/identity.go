@@ -21,11 +21,6 @@ func New(typ, physicalID string, properties *value.Object) *state.Resource {
 	return &state.Resource{ResourceType: typ, PhysicalID: physicalID, Properties: properties}
 }
 
-// Retained returns a resource's entry for the stack's list of retained resources.
-func Retained(logicalID string, row *state.Resource) state.Kept {
-	return state.Kept{LogicalID: logicalID, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, OwnerTag: row.OwnerTag}
-}
-
 // SameInstance reports whether the old and new state entries of a replacement describe the same
 // physical resource, even if their resource types differ. a may be nil.
 func SameInstance(a, b *state.Resource) bool {

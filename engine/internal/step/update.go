@@ -33,6 +33,11 @@ type Update struct {
 func (x *Executor) PrepareUpdate(ctx context.Context, d Definition, row *state.Resource) (Update, error) {
 	desired := x.prover.Desired()
 	s := Update{Definition: d, Row: row, Uncertain: desired.Uncertain[d.Change.LogicalID]}
+	for _, p := range d.Change.Properties {
+		if d.Change.TakesBack() && (p.Unread || p.Uncertain) {
+			s.Uncertain = append(s.Uncertain, p.Path)
+		}
+	}
 	strategy, ok := rollout.For(d.Change.Type)
 	if !ok {
 		return s, nil

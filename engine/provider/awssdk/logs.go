@@ -257,6 +257,10 @@ func lookupLogGroups(ctx context.Context, rs []*provider.Request) ([]*provider.H
 
 func logGroupHolder(ctx context.Context, r *provider.Request, g types.LogGroup) (*provider.Holder, error) {
 	h := &provider.Holder{PhysicalID: r.Name, Created: time.UnixMilli(aws.ToInt64(g.CreationTime))}
+	h.Properties = value.NewObject("RetentionInDays", nil)
+	if g.RetentionInDays != nil {
+		h.Properties.Set("RetentionInDays", value.Int(int64(*g.RetentionInDays)))
+	}
 	group := strings.TrimSuffix(aws.ToString(g.Arn), ":*")
 	out, err := logsClient(r.Session).ListTagsForResource(ctx, &logs.ListTagsForResourceInput{ResourceArn: &group})
 	if err != nil {

@@ -1,0 +1,220 @@
+package ownership
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// An Own is an existing resource that the stack may take in place of a create.
+type Own struct {
+	// Last is the resource's last state entry. Its Properties are nil if they are unknown.
+	Last *state.Resource
+	Held *provider.Holder
+	// Recorded is false for a log group that Lambda created, which no stack has ever managed.
+	Recorded bool
+	// Managed means that Last is the entry of another logical ID or stack, which is giving it up.
+	Managed bool
+
+	lastSeen time.Time // when it left the stack; zero if unknown
+}
+
+// FindOwn returns the existing resource that the stack takes in place of the create c, or nil. It
+// asks AWS only if the records name a resource, or an earlier lookup found the name in use.
+func (p *Prover) FindOwn(ctx context.Context, c *plan.Change, properties *value.Object) (*Own, error) {
+	req := p.wanted(ctx, c, properties)
+	if req == nil || p.peers.freeNames.Has(nameKey(req)) {
+		return nil, nil
+	}
+	own := p.leftBehind(ctx, req)
+	if p.Adopts(c) {
+		return p.proveAdoptable(ctx, req, cmp.Or(p.givenUp(ctx, req), own))
+	}
+	if own == nil {
+		return nil, nil
+	}
+	return p.proveNamed(ctx, req, own)
+}
+
+// ExpectsOwn reports whether the stack's records name a resource that c would take. It does not
+// check that the resource exists.
+func (p *Prover) ExpectsOwn(ctx context.Context, c *plan.Change, properties *value.Object) bool {
+	req := p.wanted(ctx, c, properties)
+	return req != nil && p.leftBehind(ctx, req) != nil
+}
+
+// Adopts reports whether the create call of c can return an existing resource that has its name.
+func (p *Prover) Adopts(c *plan.Change) bool {
+	driver := p.Cloud.Router().Driver(c.Type)
+	return driver != nil && driver.Resource().Lookup != nil && c.Route.ProvisionedBy == state.BySDK
+}
+
+// wanted returns a request with the name that c asks for, or nil if c cannot take a resource by its
+// name.
+func (p *Prover) wanted(ctx context.Context, c *plan.Change, properties *value.Object) *provider.Request {
+	name := plan.PhysicalName(p.Stack.Target.Name, c.LogicalID, c.Type, properties)
+	key := []any{name.Value, properties.Value("EventBusName")}
+	if name.Value == "" || plan.Unresolved(key) || staterow.HasSecret(key) {
+		return nil
+	}
+	if named := p.RejectsAdoption() && c.Action == plan.Create && p.hasExclusiveName(name, c.Type, c.Route.ProvisionedBy); !named && !p.Adopts(c) {
+		return nil
+	}
+	req := p.Cloud.Request(c.LogicalID, c.Type)
+	req.Properties, req.Name, req.NameProperty, req.Declared = properties, name.Value, name.Property, !name.Generated
+	if name.Generated {
+		req.Name = p.Names.Expected(ctx, c)
+	}
+	return req
+}
+
+// hasExclusiveName reports whether a resource has a declared name on which a second create fails.
+func (p *Prover) hasExclusiveName(name plan.Name, typ, provisionedBy string) bool {
+	overwrites := staterow.IsUpsert(p.Cloud.Router(), &state.Resource{ResourceType: typ, ProvisionedBy: provisionedBy}) || catalog.Of(typ).Slot.Defined()
+	return name.Value != "" && !name.Generated && !name.Shared && !overwrites && provisionedBy != state.ByCloudFormation
+}
+
+// isNamed reports whether row's resource has the name that req asks for.
+func isNamed(req *provider.Request, row *state.Resource) bool {
+	if row.ResourceType != req.Type || state.NameIn(req.Type, row.PhysicalID) != req.Name && row.Sent().String(req.NameProperty) != req.Name {
+		return false
+	}
+	if row.Properties == nil {
+		return true
+	}
+	return state.Apart(req.Type, req.Properties, row.Sent()) == "" && staterow.SameScope(req.Type, req.Properties, row.Sent()) &&
+		value.Equal(req.Properties.Value("EventBusName"), row.Properties.Value("EventBusName"))
+}
+
+// leftBehind returns the resource with req's name that a rollback left or the stack retained, or nil.
+func (p *Prover) leftBehind(ctx context.Context, req *provider.Request) *Own {
+	for _, o := range p.Stack.Inventory.Orphans() {
+		if isNamed(req, o.State) {
+			return &Own{Last: o.State, Recorded: true, lastSeen: time.UnixMilli(o.OrphanedAt)}
+		}
+	}
+	retained, _ := p.Names.Retained(ctx) // without the list, the create's own checks decide
+	for _, kept := range slices.Backward(retained) {
+		if row := staterow.OfRetained(kept); isNamed(req, row) {
+			return &Own{Last: row, Recorded: true, lastSeen: time.UnixMilli(kept.KeptAt)}
+		}
+	}
+	return nil
+}
+
+// givenUp returns the resource with req's declared name that another logical ID or stack manages, or
+// nil. [Prover.MayAdopt] decides whether this stack may have it.
+func (p *Prover) givenUp(ctx context.Context, req *provider.Request) (own *Own) {
+	if !req.Declared {
+		return nil
+	}
+	matches := func(row *state.Resource) bool {
+		if isNamed(req, row) {
+			own = &Own{Last: row, Recorded: true, Managed: true}
+		}
+		return own != nil
+	}
+	for id, row := range p.Stack.Inventory.All() {
+		if id != req.LogicalID && matches(row) {
+			return own
+		}
+	}
+	_, _, _ = p.Claims.Manager(ctx, req.Type, matches) // Claims.TakeName reports a failed read
+	return own
+}
+
+// proveAdoptable checks in AWS that the stack may take the resource with req's name, for a type whose
+// create adopts. own is what the records say about that resource, or nil.
+func (p *Prover) proveAdoptable(ctx context.Context, req *provider.Request, own *Own) (*Own, error) {
+	if own == nil && !p.peers.usedNames.Has(nameKey(req)) {
+		return nil, nil
+	}
+	held, err := p.Cloud.Router().Driver(req.Type).Lookup(ctx, req)
+	switch {
+	case err != nil && own != nil && p.Stack.Run.Options.DryRun:
+		// A role that only plans may lack the permission, so the plan follows the records.
+		own.Held = &provider.Holder{PhysicalID: own.Last.PhysicalID}
+		return own, nil
+	case provider.AccessDenied(err): // the create's own check warns
+		return nil, nil
+	case held == nil:
+		return nil, err
+	}
+	found := &state.Resource{ResourceType: req.Type, PhysicalID: held.PhysicalID}
+	if p.deposedInRun(req.Type, found.Is) {
+		return nil, nil // the create restores a resource that awaits deletion
+	}
+	proof := p.Stack.Ledger.Evidence(ctx).License(ctx, p.Names.holderFor(req, held)).Proof
+	if own == nil || !found.Is(own.Last) || !own.Managed && proof == "" && !p.isOrphan(found) {
+		if byLambda := proof == "" || proof == state.ProvedByJournal; proof != state.ProvedByHistory && !(byLambda && p.RejectsAdoption() && p.isLambdaLogGroup(ctx, req, held)) {
+			return nil, nil // it is someone else's, or the result of a create that is resumed
+		}
+		own = &Own{Last: found, Recorded: proof == state.ProvedByHistory}
+	}
+	own.Held = held
+	switch ours, err := p.MayAdopt(ctx, req, held); {
+	case ours:
+		return own, nil
+	case req.Declared: // the create's own check refuses it
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return nil, p.ExplainManaged(ctx, req, held.PhysicalID)
+}
+
+func (p *Prover) isOrphan(row *state.Resource) bool {
+	return slices.ContainsFunc(p.Stack.Inventory.Orphans(), func(o state.Orphan) bool { return row.Is(o.State) })
+}
+
+// proveNamed checks in AWS that the resource with req's name is still the one that the stack left,
+// and that nobody else manages it. Without that proof, the create fails because its name is taken.
+func (p *Prover) proveNamed(ctx context.Context, req *provider.Request, own *Own) (*Own, error) {
+	row := own.Last.Clone()
+	row.Properties = req.Properties
+	held, _, err := p.Successor(ctx, p.Cloud.Request(req.LogicalID, req.Type), row, own.lastSeen)
+	proven := false
+	switch {
+	case err != nil:
+	case hasUniqueID(req, row):
+		proven, err = p.Exists(ctx, req.LogicalID, row)
+	case held == nil:
+	case row.OwnerTag != "":
+		proven, err = held.Tags[provider.OwnerTagKey] == row.OwnerTag, held.Unread
+	default:
+		proven = !held.Created.IsZero() && !held.Created.After(own.lastSeen)
+	}
+	if provider.AccessDenied(err) {
+		p.Stack.Report.WarnOnce("take back "+req.LogicalID, "%s (%s): could not check whether %s is the resource that this stack retained: %v", req.LogicalID, req.Type, req.Name, err)
+		return nil, nil
+	}
+	if !proven || p.Stack.Inventory.Names(req.Type, row.PhysicalID) {
+		return nil, err
+	}
+	if manager, complete, err := p.Claims.Manager(ctx, req.Type, row.Is); manager != (plan.Location{}) || !complete {
+		return nil, err
+	}
+	if free, err := p.freeOfCloudFormation(ctx, req, row.PhysicalID); !free {
+		return nil, err
+	}
+	own.Held = cmp.Or(held, &provider.Holder{PhysicalID: row.PhysicalID})
+	return own, nil
+}
+
+// hasUniqueID reports whether AWS generated a resource's physical ID, so that a later resource with
+// the same name has another.
+func hasUniqueID(req *provider.Request, row *state.Resource) bool {
+	if req.Type == "AWS::SecretsManager::Secret" {
+		return strings.HasPrefix(row.PhysicalID, "arn:") // the ARN has a random suffix
+	}
+	return !strings.Contains(strings.ToLower(row.PhysicalID), strings.ToLower(req.Name)) && !strings.Contains(value.JSON(req.Properties), row.PhysicalID)
+}

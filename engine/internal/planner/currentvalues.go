@@ -1,0 +1,129 @@
+package planner
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/drift"
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// currentValues are the old side of the change to a resource that is taken back. They cover the
+// properties that its last state entry or the template declares, so other settings stay as they are.
+type currentValues struct {
+	properties *value.Object
+	unread     []string // declared properties that must be sent, because their values in AWS are unknown
+	err        error    // why the resource could not be read, or nil
+}
+
+// readCurrent reads the resource that row identifies. If that fails, its last state entry serves.
+func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Resource, own *ownership.Own, desired *value.Object) (currentValues, error) {
+	router, typ := p.cloud.Router(), row.ResourceType
+	last := staterow.Merge(staterow.Sent(router, own.Last).Properties, own.Last.Begun)
+	declared := staterow.Merge(desired, last)
+	subject := row.Clone()
+	subject.Properties = declared
+	live, err := p.cloud.Read(ctx, logicalID, subject)
+	if run.Cancelled(err) {
+		return currentValues{}, err
+	}
+	live = p.cloud.Redact(staterow.Merge(own.Held.Properties, live))
+	driver := router.Driver(typ)
+	r := reading{typ: typ, live: live, complete: driver == nil || row.ProvisionedBy == state.ByCloudControl || awssdk.ReadsAll(driver.Resource())}
+
+	current := currentValues{properties: &value.Object{}}
+	fixed := restype.FixedProperties(router, typ, declared)
+	rule, _ := plan.NameRuleOf(typ)
+	for name := range declared.All() {
+		old, wanted := last.Value(name), desired.Value(name)
+		withheld := own.Last.Properties == nil || last.Has(name) && (old == nil || old == state.Masked)
+		unreadable := err != nil && !own.Held.Properties.Has(name)
+		// A secret in AWS must reach neither the plan nor state. Nor must text that a rollback would
+		// resolve as a dynamic reference.
+		hasSecret := staterow.HasSecret([]any{old, wanted, live.Value(name)})
+		switch credential := catalog.Of(typ).IsCredential(name); {
+		case name == rule.Property:
+			old = wanted
+		case credential && withheld && wanted != nil:
+			// Sending it again would undo a rotation or generate another password.
+			old = wanted
+			p.reporter().WarnOnce(logicalID+name, "%s (%s) keeps its current %s, which cannot be compared with the declared one", logicalID, typ, name)
+		case credential, isSharedList(typ, name):
+		case fixed.Has(name) && !withheld && old != nil:
+		case fixed.Has(name) && (withheld || live.Has(name)):
+			if old = wanted; !unreadable && !hasSecret {
+				old = r.inFormOf(name, wanted)
+			}
+		case fixed.Has(name):
+		case unreadable, hasSecret:
+			current.unread = append(current.unread, name)
+			if unreadable {
+				current.err = err
+			}
+		case old != nil:
+			old = r.inFormOf(name, old)
+		default:
+			old = withDeclaredKeys(live.Value(name), wanted)
+		}
+		staterow.SetOrDelete(current.properties, name, old)
+	}
+	return current, nil
+}
+
+// A reading holds a resource's properties in AWS.
+type reading struct {
+	typ      string
+	live     *value.Object
+	complete bool // a property that live lacks is not set
+}
+
+// inFormOf returns a property's value in AWS in the form of a declared value, without the defaults
+// and other spellings that AWS returns.
+func (r reading) inFormOf(name string, declared any) any {
+	row := staterow.New(r.typ, "", value.NewObject(name, declared))
+	compare := drift.Compare
+	if r.complete {
+		compare = drift.CompareModel
+	}
+	v := drift.Apply(row.Properties, r.live, compare(row, r.live), nil).Value(name)
+	return withKeys(v, func(key string) bool { return !strings.HasPrefix(key, "aws:") })
+}
+
+// withDeclaredKeys limits a list of tags or attributes to the keys that declared has.
+func withDeclaredKeys(live, declared any) any {
+	keys := provider.TagMap(declared)
+	return withKeys(live, func(key string) bool {
+		_, ok := keys[key]
+		return ok
+	})
+}
+
+// withKeys filters a list of tags or attributes by key. It returns other values unchanged.
+func withKeys(v any, keep func(key string) bool) any {
+	list, _ := v.([]any)
+	if len(list) == 0 {
+		return v
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(element any) bool {
+		pair, _ := element.(*value.Object)
+		return pair.Has("Key") && !keep(pair.String("Key"))
+	})
+}
+
+// isSharedList reports whether AWS lists other resources' entries in a property, as it does with a
+// topic's subscriptions. Updating from that list would remove them.
+func isSharedList(typ, name string) bool {
+	attached := restype.Service(typ) == restype.Service("AWS::IAM::Role") && slices.Contains([]string{"ManagedPolicyArns", "Groups", "Roles", "Users"}, name)
+	registered := typ == "AWS::ElasticLoadBalancingV2::TargetGroup" && name == "Targets"
+	return attached || registered || slices.ContainsFunc(restype.InlineForms, func(form restype.InlineForm) bool { return form.Host == typ && form.List == name })
+}

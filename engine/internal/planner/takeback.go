@@ -1,0 +1,210 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/loss"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// A resource that the stack takes back, such as a bucket that it retained, is updated instead of
+// created. The plan is first computed from the template and state alone. Each create that has such a
+// resource then becomes the change from the resource's current properties.
+
+// An Existing is a resource that the stack takes back.
+type Existing struct {
+	*ownership.Own
+	Row      *state.Resource // its state entry before the change
+	Change   *plan.Change
+	Decision provider.Decision
+
+	readErr error
+}
+
+// foreseenKey is the context key for the state entries, by logical ID, that references to new
+// resources are expected to resolve to.
+type foreseenKey struct{}
+
+// foresee returns the properties of a create, with its references to the given resources resolved.
+func (p *Plan) foresee(ctx context.Context, c *plan.Change, rows map[string]*state.Resource) *value.Object {
+	if !slices.ContainsFunc(p.Dependencies[c.LogicalID], func(id string) bool { return rows[id] != nil }) {
+		return c.Desired
+	}
+	properties, _, err := p.Scope.Preview(context.WithValue(ctx, foreseenKey{}, rows), c.LogicalID)
+	if err != nil {
+		return c.Desired
+	}
+	return provider.Without(properties, p.Decisions[c.LogicalID].Dropped)
+}
+
+// foreseen resolves a reference to a resource that is not in state; see [Plan.foresee]. An empty
+// attribute selects the value of Ref.
+func (ev *Evaluator) foreseen(ctx context.Context, logicalID, attribute string) (any, error) {
+	rows, _ := ctx.Value(foreseenKey{}).(map[string]*state.Resource)
+	if row := rows[logicalID]; row != nil && attribute == "" {
+		return ev.AttributeRow(row).Ref(), nil
+	} else if row != nil {
+		if v, ok := ev.AttributeRow(row).Get(attribute); ok {
+			return v, nil
+		}
+	}
+	return nil, template.ErrUnknown
+}
+
+// newFunctions returns the expected state entries of the functions that the plan creates. The CDK
+// derives the name of a function's log group from the function's name.
+func (p *Plan) newFunctions() map[string]*state.Resource {
+	rows := map[string]*state.Resource{}
+	for _, c := range p.Plan.Changes {
+		if c.Action != plan.Create || c.Type != restype.FunctionHandler {
+			continue
+		}
+		if name := p.prover.Names.Planned(c); name != "" {
+			rows[c.LogicalID] = staterow.New(c.Type, name, nil)
+		}
+	}
+	return rows
+}
+
+// PrefetchExisting makes the reads that [Plan.TakeBack] needs even if there is nothing to take back.
+// Call it concurrently with other reads.
+func (p *Plan) PrefetchExisting(ctx context.Context) {
+	var wg routine.Group
+	defer wg.Wait()
+	if slices.ContainsFunc(p.Plan.Changes, func(c *plan.Change) bool { return c.Action == plan.Create }) {
+		wg.Go(func() { _, _ = p.prover.Names.Retained(ctx) })
+		functions := p.newFunctions()
+		p.prover.PrefetchLogGroups(ctx, func(c *plan.Change) *value.Object { return p.foresee(ctx, c, functions) })
+	}
+}
+
+// TakeBack replaces each selected create for which the stack already has a resource with the change
+// to that resource. It does not cover nested stacks.
+func (p *Plan) TakeBack(ctx context.Context, selected func(*plan.Change) bool) {
+	creates := slices.DeleteFunc(slices.Clone(p.Plan.Changes), func(c *plan.Change) bool {
+		return c.Action != plan.Create || c.Refused != "" || !selected(c)
+	})
+	rows, found, errs := p.newFunctions(), make([]*Existing, len(creates)), make([]error, len(creates))
+	// A resource's name and properties can refer to another resource that is taken back, so it is
+	// examined again whenever more of them are known.
+	examined := make([]*value.Object, len(creates))
+	for more := true; more; {
+		more = false
+		var wg routine.Group
+		for i, c := range creates {
+			if properties := p.foresee(ctx, c, rows); examined[i] == nil || !value.Equal(properties, examined[i]) {
+				examined[i] = properties
+				wg.Go(func() { found[i], errs[i] = p.FindExisting(ctx, c, properties) })
+			}
+		}
+		wg.Wait()
+		for i, c := range creates {
+			if found[i] != nil && !mayReplace(found[i].Change) && rows[c.LogicalID] == nil {
+				rows[c.LogicalID], more = found[i].Row, true
+			}
+		}
+	}
+	for i, c := range creates {
+		switch err := errs[i]; {
+		case found[i] != nil:
+			p.planExisting(c, found[i])
+		case run.Is[*ownership.ExistsError](err):
+			p.Refuse(c, err.Error(), err)
+		case err != nil && ctx.Err() == nil:
+			p.reporter().Warn("%s (%s): could not check whether the stack takes back an existing resource: %v", c.LogicalID, c.Type, err)
+		}
+	}
+}
+
+func (p *Plan) planExisting(c *plan.Change, e *Existing) {
+	c.TakeBack(e.Change)
+	p.Decisions[c.LogicalID] = e.Decision
+	delete(p.reclaimed, c.LogicalID) // a replacement starts empty
+	warned, warnedOfLoss := len(p.warnings), len(p.dataLossWarnings)
+	if c.Action == plan.Update {
+		p.checkUpdate(c, e.Row)
+	} else if staterow.CertainReplacement(c) {
+		p.checkPlannedReplacement(c, e.Row)
+	}
+	if p.rehearseOne(provider.NewRehearsal(p.target.Region), c, e.Row); p.stack.Run.Options.DryRun && !p.stack.Top().Run.Options.DryRun {
+		return // the nested stack warns when the deploy plans it again
+	}
+	for _, text := range slices.Concat(p.warnings[warned:], p.dataLossWarnings[warnedOfLoss:]) {
+		p.reporter().Warn("%s", text)
+	}
+	p.WarnOfRisks(e)
+}
+
+// reporter returns the reporter whose warnings reach the result. A nested stack that is planned along
+// with its parent has no result of its own.
+func (p *Plan) reporter() *run.Reporter { return p.stack.LockHolder().Report }
+
+// WarnOfRisks warns, once per run, if taking a resource back puts its data at risk.
+func (p *Plan) WarnOfRisks(e *Existing) {
+	c := e.Change
+	subject := fmt.Sprintf("%s.%s (%s) takes back the existing %s", p.target.Name, c.LogicalID, c.Type, c.PhysicalID)
+	if e.readErr != nil {
+		p.reporter().WarnOnce(subject, "%s, whose settings could not be read; all declared values are applied: %v", subject, e.readErr)
+	}
+	for _, l := range loss.Of(&plan.Plan{Changes: []*plan.Change{c}}) {
+		p.reporter().WarnOnce(subject+l.Why, "%s: %s", subject, l.Why)
+	}
+}
+
+// FindExisting returns the resource that the stack takes back in place of a create, or nil.
+// properties are the desired ones, without secrets.
+func (p *Plan) FindExisting(ctx context.Context, create *plan.Change, properties *value.Object) (*Existing, error) {
+	own, err := p.prover.FindOwn(ctx, create, properties)
+	if own == nil {
+		return nil, err
+	}
+	id, last := create.LogicalID, own.Last
+	row := &state.Resource{
+		ResourceType: create.Type, PhysicalID: own.Held.PhysicalID, OwnerTag: cmp.Or(own.Held.Tags[provider.OwnerTagKey], last.OwnerTag),
+		ProvisionedBy: cmp.Or(last.ProvisionedBy, create.Route.ProvisionedBy), Attributes: last.Attributes,
+		DeletionPolicy: create.DeletionPolicy, UpdateReplacePolicy: create.UpdateReplacePolicy,
+	}
+	if own.Managed {
+		row.DeletionPolicy, row.UpdateReplacePolicy = last.DeletionPolicy, last.UpdateReplacePolicy
+	} else if own.Recorded && !plan.Keeps(row.DeletionPolicy) {
+		row.DeletionPolicy = "Retain"
+	}
+	current, err := p.readCurrent(ctx, id, row, own, properties)
+	if err != nil {
+		return nil, err
+	}
+	row.Properties = current.properties
+	e := &Existing{Own: own, Row: row, readErr: current.err, Change: new(*create)}
+	if e.Decision, err = p.RouteRestored(create, row); err != nil {
+		return nil, err
+	}
+	update, err := p.compareRow(row, plan.Resource{
+		LogicalID: id, Type: create.Type, Properties: properties, DeletionPolicy: create.DeletionPolicy, UpdateReplacePolicy: create.UpdateReplacePolicy,
+		Unresolved: slices.DeleteFunc(properties.Keys(), func(name string) bool { return !plan.Unresolved(properties.Value(name)) }),
+		Uncertain:  slices.Concat(current.unread, principalPolicies(row)),
+	}, e.Decision.Route)
+	if err != nil {
+		return nil, err
+	}
+	for i, property := range update.Properties {
+		update.Properties[i].Unread = slices.Contains(current.unread, property.Path)
+	}
+	if update.Action == plan.NoChange {
+		update.Action = plan.Update // the resource still has to enter state
+	}
+	e.Change.TakeBack(update)
+	e.Change.Desired = update.Desired
+	return e, nil
+}

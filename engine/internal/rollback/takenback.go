@@ -1,0 +1,55 @@
+package rollback
+
+import (
+	"context"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// releaseTakenBack removes the resources that the run took back from state, once their changes are
+// undone. They stay in AWS, and belong to the stack as much as they did before the run.
+func (g *goal) releaseTakenBack(ctx context.Context) {
+	for _, op := range slices.Concat(g.operations, g.failed) {
+		id, last, row := op.LogicalID, staterow.TakenBack(op), g.inv.Row(op.LogicalID)
+		if last == nil || !g.mayRelease(op, row) {
+			continue
+		}
+		heir := g.inv.Heir(g.router, id, row, nil)
+		if heir != "" {
+			g.inv.Apply(inventory.PartialResolved{LogicalID: heir}, inventory.Finished{LogicalID: heir, ChangeType: state.OpUpdate})
+		} else if plan.Keeps(last.DeletionPolicy) && !g.prover.Claims.ManagedElsewhere(ctx, id, row) {
+			kept := staterow.Retained(id, last)
+			if kept.OwnerTag = row.OwnerTag; last.Properties.Len() == 0 {
+				kept.Properties = nil
+			}
+			if !g.stack.Retained.Add(ctx, kept) {
+				continue // state is the only record of the resource
+			}
+		}
+		g.stack.Commit(inventory.Removed{LogicalID: id, PhysicalID: row.PhysicalID})
+		g.report.Observe(run.Event{Kind: run.Notice, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID,
+			Text: "not deleted: it existed before the deploy"})
+	}
+}
+
+// mayRelease reports whether a resource is as it was before op, and nothing in state depends on it.
+// After a failure it stays, so that the next rollback can continue.
+func (g *goal) mayRelease(op *state.Operation, row *state.Resource) bool {
+	id := op.LogicalID
+	restored := row.Is(op.Previous) && value.Equal(row.Properties, op.Previous.Properties)
+	if !restored || g.progress.failed > 0 || g.scope.excludes(id) || g.inv.IsPartlyApplied(id) || g.inv.InDoubt(id) != nil {
+		return false
+	}
+	for _, other := range g.inv.All() {
+		if slices.Contains(other.Dependencies, id) {
+			return false
+		}
+	}
+	return true
+}

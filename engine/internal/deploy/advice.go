@@ -43,10 +43,10 @@ func advisers(stacks *app.Stacks, proposals map[string]*proposal, pending bool) 
 	return all
 }
 
-// possibleMoves suggests entries for the mapping file. Each suggestion pairs a resource that a plan
+// possibleMoves returns the moves that the plans may contain, and those worth suggesting. Each pairs a resource that a plan
 // creates with a resource that a plan removes, or that belongs to a stack outside the assembly.
 // include selects the plans to consider.
-func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) bool) []plan.PossibleMove {
+func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) bool) (all, useful []plan.PossibleMove) {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
 	var stacks []move.Planned
@@ -68,7 +68,11 @@ func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) boo
 	for _, name := range run.SortedKeys(a.outside) {
 		stacks = append(stacks, a.outside[name].removals(a.region)...)
 	}
-	return move.Detect(ctx, a.proposals[0].plan.Account, a.region, stacks, known)
+	if all = move.Detect(ctx, a.proposals[0].plan.Account, a.region, stacks, known); all == nil {
+		return nil, nil
+	}
+	// The known moves come first. The plan requires them, whatever their result.
+	return all, slices.Concat(all[:len(known)], move.Useful(slices.Clone(all[len(known):]), stacks))
 }
 
 // warnOfUnselected warns if p's stack is related to an unselected stack whose state has data stores
@@ -144,6 +148,7 @@ func advise(ctx context.Context, stacks *app.Stacks, proposals map[string]*propo
 		for _, name := range run.SortedKeys(a.outside) {
 			a.outside[name].warn(name)
 		}
-		res.PossibleMoves = append(res.PossibleMoves, a.possibleMoves(ctx, func(p *proposal) bool { return !p.started })...)
+		_, useful := a.possibleMoves(ctx, func(p *proposal) bool { return !p.started })
+		res.PossibleMoves = append(res.PossibleMoves, useful...)
 	}
 }

@@ -77,7 +77,7 @@ func (a *adviser) pair(ctx context.Context) *planner.Pairing {
 			pairing.Plans[planned.Plan.Stack] = planned
 		}
 	}
-	pairing.Moves = a.possibleMoves(ctx, everyProposal)
+	pairing.Moves, _ = a.possibleMoves(ctx, everyProposal)
 	return pairing
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
@@ -96,6 +97,8 @@ type ExchangeError struct {
 	// user is the app's stack that uses the data store. It is set only if the store belongs to a
 	// stack outside the cloud assembly.
 	user string
+	// movable lists those of to where a mapping entry would keep the data store.
+	movable []plan.Location
 }
 
 func (e *ExchangeError) Error() string {
@@ -116,8 +119,11 @@ func (e *ExchangeError) successors() string {
 }
 
 func (e *ExchangeError) mapping() string {
+	if e.movable == nil {
+		return "restore the properties that cannot be updated, such as its name, and add the mapping entry that diff then suggests"
+	}
 	var entries []string
-	for _, l := range e.to {
+	for _, l := range e.movable {
 		entries = append(entries, fmt.Sprintf("%q: %q", e.from, l))
 	}
 	return "add " + strings.Join(entries, " or ") + " to the mapping file"
@@ -144,7 +150,7 @@ func (e *ExchangeError) warning(physicalID string, guess bool) string {
 		return text
 	}
 	text += ". To keep using its data, " + e.mapping() + " before the deploy"
-	if len(e.to) == 1 && plan.Keeps(e.verdict.Policy) {
+	if len(e.to) == 1 && e.movable != nil && plan.Keeps(e.verdict.Policy) {
 		text += "; after the deploy, " + reimportAdvice(e.to[0], physicalID)
 	}
 	return text
@@ -203,6 +209,11 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 				err := &ExchangeError{from: from, to: r.emptySuccessors(m, row), typ: m.Type, verdict: v, user: r.Outside[from].User}
 				if err.to == nil {
 					continue
+				}
+				for _, l := range err.to {
+					if !move.ForcesReplacement(row, r.Plans[l.Stack].Plan.Change(l.LogicalID)) {
+						err.movable = append(err.movable, l)
+					}
 				}
 				if c.Exchange = plan.Exchanged; m.Guess && !m.Ambiguous() && !p.target.Replacements.RefuseExchanges {
 					c.Exchange = plan.MayBeExchanged

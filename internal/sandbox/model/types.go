@@ -185,6 +185,10 @@ var steps = map[string][]step{
 		inEach("BucketEncryption", "ServerSideEncryptionConfiguration=Rules"),
 		optional(ask(s3.NewFromConfig, (*s3.Client).GetBucketCors, "Bucket=BucketName", "CorsConfiguration=.")),
 		inEach("CorsConfiguration.CORSRules", "ExposedHeaders=ExposeHeaders MaxAge=MaxAgeSeconds"),
+		optional(ask(s3.NewFromConfig, (*s3.Client).GetBucketLifecycleConfiguration, "Bucket=BucketName", "LifecycleConfiguration=.")),
+		inEach("LifecycleConfiguration.Rules", "ExpirationInDays=Expiration.Days ExpirationDate=Expiration.Date ExpiredObjectDeleteMarker=Expiration.ExpiredObjectDeleteMarker"),
+		inEach("LifecycleConfiguration.Rules", "Prefix=Filter.Prefix ObjectSizeGreaterThan=Filter.ObjectSizeGreaterThan ObjectSizeLessThan=Filter.ObjectSizeLessThan"),
+		edit(lifecycleRules),
 		optional(ask(s3.NewFromConfig, (*s3.Client).GetBucketLogging, "Bucket=BucketName", "LoggingConfiguration=LoggingEnabled")),
 		inEach("LoggingConfiguration", "DestinationBucketName=TargetBucket LogFilePrefix=TargetPrefix"),
 		optional(ask(s3.NewFromConfig, (*s3.Client).GetBucketAccelerateConfiguration, "Bucket=BucketName", "AccelerateConfiguration=.")),
@@ -221,6 +225,27 @@ var (
 		"Table Arn=Table.TableArn StreamArn=Table.LatestStreamArn BillingMode=Table.BillingModeSummary.BillingMode")
 	timeToLive = ask(dynamodb.NewFromConfig, (*dynamodb.Client).DescribeTimeToLive, "TableName", "Expiry=TimeToLiveDescription")
 )
+
+// lifecycleRules flattens the filters of a bucket's lifecycle rules and renames their transitions' members.
+func lifecycleRules(m object) {
+	rules, _ := at(m, "LifecycleConfiguration.Rules").([]any)
+	for _, r := range rules {
+		rule := r.(object)
+		if all, ok := at(rule, "Filter.And").(object); ok {
+			maps.Copy(rule, all)
+			rule["TagFilters"] = all["Tags"]
+		} else if tag := at(rule, "Filter.Tag"); tag != nil {
+			rule["TagFilters"] = []any{tag}
+		}
+		for list, days := range map[string]string{"Transitions": "Days", "NoncurrentVersionTransitions": "NoncurrentDays"} {
+			transitions, _ := rule[list].([]any)
+			for _, transition := range transitions {
+				o := transition.(object)
+				o["TransitionDate"], o["TransitionInDays"] = o["Date"], o[days]
+			}
+		}
+	}
+}
 
 func tableSwitches(m object) {
 	if m["BillingMode"] == "PAY_PER_REQUEST" {

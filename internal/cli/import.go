@@ -214,6 +214,12 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, planned
 				b.WriteString("    drift --revert applies any declared TTL, retention period or expiration rule to the existing data\n")
 			}
 		}
+		if r.Immutable != nil {
+			fmt.Fprintf(b, "    can never be applied to this resource: %s. Declare the values that it has, and import it again with --force\n", report.Line(strings.Join(r.Immutable, ", ")))
+		}
+		if r.Undeclared != nil {
+			fmt.Fprintf(b, "    not declared, and still in effect: %s\n", report.Line(strings.Join(r.Undeclared, ", ")))
+		}
 		if r.Untold != nil {
 			fmt.Fprintf(b, "    declared, but not set in or not returned by AWS: %s\n", report.Line(strings.Join(r.Untold, ", ")))
 		}
@@ -242,6 +248,12 @@ func importedJSON(i *engine.Imported) *value.Object {
 		}
 		for _, name := range r.Differs {
 			o.Set("differs", append(o.List("differs"), name))
+		}
+		if r.Immutable != nil {
+			o.Set("immutable", texts(r.Immutable))
+		}
+		if r.Undeclared != nil {
+			o.Set("undeclared", texts(r.Undeclared))
 		}
 		for _, name := range r.Untold {
 			o.Set("untold", append(o.List("untold"), name))

@@ -49,6 +49,9 @@ type ImportedResource struct {
 	// Differs lists the template's properties that have another value in AWS. Untold lists those
 	// that could not be compared because AWS does not return them.
 	Differs, Untold []string
+	// Immutable lists those of Differs that no update can change. Undeclared lists the settings that
+	// expire or expose the resource's data, and that the template does not declare.
+	Immutable, Undeclared []string
 }
 
 // Mapping returns the imported physical IDs by logical ID, excluding nested stacks.

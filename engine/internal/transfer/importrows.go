@@ -75,7 +75,7 @@ func (i *importer) findAll(ctx context.Context) error {
 	for _, r := range i.scope.Resources() {
 		if f, ok := i.found[r.LogicalID]; ok {
 			if f.Outcome == ImportDone {
-				f.Differs, f.Untold = i.trimBaseline(i.next.Row(r.LogicalID))
+				i.describe(ctx, &f)
 			}
 			i.out.Resources = append(i.out.Resources, f)
 		}
@@ -91,9 +91,6 @@ func (i *importer) findAll(ctx context.Context) error {
 // compares them with the template. A plan would never show these differences, because it compares
 // the template with state and not with AWS.
 func (i *importer) trimBaseline(row *state.Resource) (differs, untold []string) {
-	if row == nil || row.Observed == nil {
-		return nil, nil
-	}
 	declared := staterow.New(row.ResourceType, row.PhysicalID, row.Properties)
 	row.Observed = drifts.WithoutAttachedByAny(i.otherStacks, declared, drifts.WithoutAttached(i.next.Resources, declared, row.Observed))
 	c := drifts.AgainstTemplate(i.next.Resources, row, row.Observed)

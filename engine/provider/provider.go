@@ -109,6 +109,9 @@ type Request struct {
 	RejectAdoption bool
 	// Owns, if set, reports whether an existing resource that a create finds belongs to the stack.
 	Owns func(context.Context, *Holder) bool
+	// Adopted, if set, is called when a create's response shows that it takes an existing resource
+	// merely because the template declares its name.
+	Adopted func()
 	// Token is the idempotency token for create calls that accept one.
 	Token string
 	// Resent means that an earlier run already sent a create with the same idempotency Token, so

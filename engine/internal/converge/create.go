@@ -59,6 +59,12 @@ func (g *Template) create(ctx context.Context, def step.Definition, old *state.R
 	// resource is in state.
 	defer release()
 
+	if e, err := g.plan.FindRetainedReplacement(ctx, c, def.Resolved.Stored.(*value.Object), old); err != nil {
+		l.stack.Ledger.End(c.LogicalID, c.Type, "", run.ErrNotStarted)
+		return g.report.Fail(c, "", err)
+	} else if e != nil {
+		return g.adopt(ctx, l.executor.PrepareReuse(s, e.Row))
+	}
 	if id, err := g.findEarlier(ctx, s); err != nil {
 		return g.report.Fail(c, "", fmt.Errorf("look up resources from an earlier run: %w", err))
 	} else if s.IsNew(id) {

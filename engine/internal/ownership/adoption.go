@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // If a type's provider defines Lookup, its create adopts any existing resource that has the same
@@ -49,7 +50,7 @@ func (p *Prover) lookUpDeclared(ctx context.Context, batch ...*provider.Request)
 		if held == nil && err == nil {
 			p.peers.freeNames.Add(nameKey(batch[i]))
 		} else if held != nil {
-			p.peers.usedNames.Add(nameKey(batch[i]))
+			p.peers.noteHolder(batch[i], held)
 		}
 	}
 	return holders, err
@@ -176,6 +177,11 @@ func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provide
 	// own, the log group's name is not looked up in advance, because the create itself reports an
 	// existing group.
 	if !p.checksAdoption() || p.hasFunction(functionOfLogGroup(req)) {
+		if c.Action == plan.Create && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID) {
+			req.Adopted = func() {
+				p.Stack.Report.WarnOnce("adopt "+c.LogicalID, "%s (%s): %s already exists. This stack adopts it, applies the declared settings to it and may later delete it; %s checks this in the plan", c.LogicalID, c.Type, req.Name, advice.NewestVersion)
+			}
+		}
 		return nil
 	}
 	err := p.CheckAdoption(ctx, c, req.Properties)

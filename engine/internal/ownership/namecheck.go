@@ -187,7 +187,7 @@ func (n *Names) lookUp(ctx context.Context, batch ...*nameCheck) {
 		case holders[i] == nil:
 			check.free = true
 		default:
-			n.peers.usedNames.Add(nameKey(check.request))
+			n.peers.noteHolder(check.request, holders[i])
 			check.refusal = n.verifyHolder(ctx, check.request, holders[i])
 			check.ours = check.refusal == nil
 		}

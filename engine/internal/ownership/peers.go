@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -24,10 +25,10 @@ type Peers struct {
 	selected, unselected []*app.Target
 	records              recordCache
 	freeNames            run.Set[resourceKey] // declared names that a lookup found unused
-	usedNames            run.Set[resourceKey] // names that a lookup found in use
 
 	mu       sync.Mutex
 	live     map[state.Ref]member
+	holders  map[resourceKey]*provider.Holder // the resources that lookups of names have found
 	leases   map[resourceKey]*lease
 	turns    map[string]*iosync.Mutex // locks by resource type or security group ID; see Claims.Serialize
 	listings map[string]*listing      // by resource type
@@ -43,12 +44,26 @@ func NewPeers(selected, unselected []*app.Target) *Peers {
 		unselected: unselected,
 		records:    recordCache{byStack: map[state.Ref]*state.Record{}},
 		live:       map[state.Ref]member{},
+		holders:    map[resourceKey]*provider.Holder{},
 		leases:     map[resourceKey]*lease{},
 		turns:      map[string]*iosync.Mutex{},
 		listings:   map[string]*listing{},
 
 		deletableAt: map[resourceKey]time.Time{},
 	}
+}
+
+func (p *Peers) noteHolder(req *provider.Request, held *provider.Holder) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.holders[nameKey(req)] = held
+}
+
+// lastHolder returns the resource that the latest lookup of req's name found, or nil.
+func (p *Peers) lastHolder(req *provider.Request) *provider.Holder {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.holders[nameKey(req)]
 }
 
 // A resourceKey identifies a resource by name or ID.

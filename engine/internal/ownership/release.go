@@ -41,7 +41,7 @@ func (p *Prover) NoteRetained(logicalID string, row *state.Resource) {
 	// If no later create can adopt a data store, it still goes on the stack's list of retained
 	// resources, so that a later plan can tell the user about it.
 	store := byToken && plan.RemovalNeedsConsent(row.ResourceType)
-	named := p.hasExclusiveName(p.Names.Current(logicalID, row), row.ResourceType, row.ProvisionedBy)
+	named := p.hasExclusiveName(p.nameOrIdentifier(logicalID, row.ResourceType, row.Properties), row.ResourceType, row.ProvisionedBy)
 	_, onForeignHost := p.foreignHost(row.ResourceType, row.Properties)
 	p.Stack.Inventory.Apply(inventory.Released{
 		LogicalID: logicalID,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -61,7 +62,7 @@ func (p *Prover) Adopts(c *plan.Change) bool {
 // wanted returns a request with the name that c asks for, or nil if c cannot take a resource by its
 // name.
 func (p *Prover) wanted(ctx context.Context, c *plan.Change, properties *value.Object) *provider.Request {
-	name := plan.PhysicalName(p.Stack.Target.Name, c.LogicalID, c.Type, properties)
+	name := p.nameOrIdentifier(c.LogicalID, c.Type, properties)
 	key := []any{name.Value, properties.Value("EventBusName")}
 	if name.Value == "" || plan.Unresolved(key) || staterow.HasSecret(key) {
 		return nil
@@ -75,6 +76,12 @@ func (p *Prover) wanted(ctx context.Context, c *plan.Change, properties *value.O
 		req.Name = p.Names.Expected(ctx, c)
 	}
 	return req
+}
+
+// nameOrIdentifier returns a resource's name or, for a type without one, its declared identifier.
+func (p *Prover) nameOrIdentifier(logicalID, typ string, properties *value.Object) plan.Name {
+	identifier := plan.Name{Property: restype.NameProperty(typ), Value: properties.String(restype.NameProperty(typ))}
+	return cmp.Or(plan.PhysicalName(p.Stack.Target.Name, logicalID, typ, properties), identifier)
 }
 
 // hasExclusiveName reports whether a resource has a declared name on which a second create fails.
@@ -135,7 +142,7 @@ func (p *Prover) givenUp(ctx context.Context, req *provider.Request) (own *Own) 
 // proveAdoptable checks in AWS that the stack may take the resource with req's name, for a type whose
 // create adopts. own is what the records say about that resource, or nil.
 func (p *Prover) proveAdoptable(ctx context.Context, req *provider.Request, own *Own) (*Own, error) {
-	if own == nil && !p.peers.usedNames.Has(nameKey(req)) {
+	if own == nil && p.unlisted(ctx, req, p.peers.lastHolder(req)) == nil {
 		return nil, nil
 	}
 	held, err := p.Cloud.Router().Driver(req.Type).Lookup(ctx, req)
@@ -153,12 +160,10 @@ func (p *Prover) proveAdoptable(ctx context.Context, req *provider.Request, own 
 	if p.deposedInRun(req.Type, found.Is) {
 		return nil, nil // the create restores a resource that awaits deletion
 	}
-	proof := p.Stack.Ledger.Evidence(ctx).License(ctx, p.Names.holderFor(req, held)).Proof
-	if own == nil || !found.Is(own.Last) || !own.Managed && proof == "" && !p.isOrphan(found) {
-		if byLambda := proof == "" || proof == state.ProvedByJournal; proof != state.ProvedByHistory && !(byLambda && p.RejectsAdoption() && p.isLambdaLogGroup(ctx, req, held)) {
-			return nil, nil // it is someone else's, or the result of a create that is resumed
+	if same := own != nil && found.Is(own.Last) && (own.Managed || p.isOrphan(found) || p.proofOf(ctx, req, held) != ""); !same {
+		if own = p.unlisted(ctx, req, held); own == nil {
+			return nil, nil
 		}
-		own = &Own{Last: found, Recorded: proof == state.ProvedByHistory}
 	}
 	own.Held = held
 	switch ours, err := p.MayAdopt(ctx, req, held); {
@@ -170,6 +175,26 @@ func (p *Prover) proveAdoptable(ctx context.Context, req *provider.Request, own 
 		return nil, err
 	}
 	return nil, p.ExplainManaged(ctx, req, held.PhysicalID)
+}
+
+// unlisted returns held if the stack may take it although neither state nor the list of retained
+// resources names it: an older release retained it, or Lambda created it. It returns nil for the
+// result of an unfinished create, which is resumed instead.
+func (p *Prover) unlisted(ctx context.Context, req *provider.Request, held *provider.Holder) *Own {
+	if held == nil {
+		return nil
+	}
+	own := &Own{Last: &state.Resource{ResourceType: req.Type, PhysicalID: held.PhysicalID}}
+	own.Recorded = p.proofOf(ctx, req, held) == state.ProvedByHistory
+	resumed := p.Stack.Inventory.HasEarlierCreate(req.LogicalID) && held.Tags[provider.OwnerTagKey] != ""
+	if byLambda := !resumed && p.RejectsAdoption() && p.isLambdaLogGroup(ctx, req, held); !own.Recorded && !byLambda {
+		return nil
+	}
+	return own
+}
+
+func (p *Prover) proofOf(ctx context.Context, req *provider.Request, held *provider.Holder) state.Proof {
+	return p.Stack.Ledger.Evidence(ctx).License(ctx, p.Names.holderFor(req, held)).Proof
 }
 
 func (p *Prover) isOrphan(row *state.Resource) bool {
@@ -195,7 +220,8 @@ func (p *Prover) proveNamed(ctx context.Context, req *provider.Request, own *Own
 	}
 	if provider.AccessDenied(err) {
 		p.Stack.Report.WarnOnce("take back "+req.LogicalID, "%s (%s): could not check whether %s is the resource that this stack retained: %v", req.LogicalID, req.Type, req.Name, err)
-		return nil, nil
+		// A role that only plans may lack the permission, so the plan follows the records.
+		proven, err = p.Stack.Top().Run.Options.DryRun, nil
 	}
 	if !proven || p.Stack.Inventory.Names(req.Type, row.PhysicalID) {
 		return nil, err

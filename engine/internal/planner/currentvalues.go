@@ -43,7 +43,6 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 
 	current := currentValues{properties: &value.Object{}}
 	fixed := restype.FixedProperties(router, typ, declared)
-	rule, _ := plan.NameRuleOf(typ)
 	for name := range declared.All() {
 		old, wanted := last.Value(name), desired.Value(name)
 		withheld := own.Last.Properties == nil || last.Has(name) && (old == nil || old == state.Masked)
@@ -52,13 +51,15 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 		// resolve as a dynamic reference.
 		hasSecret := staterow.HasSecret([]any{old, wanted, live.Value(name)})
 		switch credential := catalog.Of(typ).IsCredential(name); {
-		case name == rule.Property:
+		case name == restype.NameProperty(typ):
 			old = wanted
 		case credential && withheld && wanted != nil:
 			// Sending it again would undo a rotation or generate another password.
 			old = wanted
 			p.reporter().WarnOnce(logicalID+name, "%s (%s) keeps its current %s, which cannot be compared with the declared one", logicalID, typ, name)
-		case credential, isSharedList(typ, name):
+		case credential:
+		case isSharedList(typ, name):
+			old = p.withoutStandalone(logicalID, typ, name, old)
 		case fixed.Has(name) && !withheld && old != nil:
 		case fixed.Has(name) && (withheld || live.Has(name)):
 			if old = wanted; !unreadable && !hasSecret {
@@ -126,4 +127,22 @@ func isSharedList(typ, name string) bool {
 	attached := restype.Service(typ) == restype.Service("AWS::IAM::Role") && slices.Contains([]string{"ManagedPolicyArns", "Groups", "Roles", "Users"}, name)
 	registered := typ == "AWS::ElasticLoadBalancingV2::TargetGroup" && name == "Targets"
 	return attached || registered || slices.ContainsFunc(restype.InlineForms, func(form restype.InlineForm) bool { return form.Host == typ && form.List == name })
+}
+
+// withoutStandalone omits the entries of a list that the template now declares as resources of their
+// own, so that the update does not remove them in between.
+func (p *Plan) withoutStandalone(logicalID, typ, name string, list any) any {
+	entries, _ := list.([]any)
+	i := slices.IndexFunc(restype.InlineForms, func(form restype.InlineForm) bool { return form.Host == typ && form.List == name })
+	if i < 0 || entries == nil {
+		return list
+	}
+	form := restype.InlineForms[i]
+	return slices.DeleteFunc(slices.Clone(entries), func(v any) bool {
+		entry, _ := v.(*value.Object)
+		return slices.ContainsFunc(p.Plan.Changes, func(c *plan.Change) bool {
+			differs := func(key string) bool { return !value.Equal(entry.Value(key), c.Desired.Value(key)) }
+			return c.Type == form.Type && slices.Contains(p.Dependencies[c.LogicalID], logicalID) && !slices.ContainsFunc(form.Key, differs)
+		})
+	})
 }

@@ -116,6 +116,11 @@ func (p *Plan) TakeBack(ctx context.Context, selected func(*plan.Change) bool) {
 			}
 		}
 	}
+	for _, c := range p.Plan.Changes {
+		if c.Action == plan.Replace && selected(c) {
+			_, _ = p.FindRetainedReplacement(ctx, c, c.Desired, p.compared.Row(c.LogicalID)) // only for its warnings
+		}
+	}
 	for i, c := range creates {
 		switch err := errs[i]; {
 		case found[i] != nil:
@@ -161,6 +166,20 @@ func (p *Plan) WarnOfRisks(e *Existing) {
 	for _, l := range loss.Of(&plan.Plan{Changes: []*plan.Change{c}}) {
 		p.reporter().WarnOnce(subject+l.Why, "%s: %s", subject, l.Why)
 	}
+}
+
+// FindRetainedReplacement returns the retained resource that replaces old, as when a name is changed
+// back, or nil. It warns of any risk to that resource's data.
+func (p *Plan) FindRetainedReplacement(ctx context.Context, c *plan.Change, properties *value.Object, old *state.Resource) (*Existing, error) {
+	if old == nil || !p.prover.Adopts(c) || !p.prover.ExpectsOwn(ctx, c, properties) {
+		return nil, nil
+	}
+	e, err := p.FindExisting(ctx, c, properties)
+	if e == nil || e.Row.Is(old) {
+		return nil, err
+	}
+	p.WarnOfRisks(e)
+	return e, nil
 }
 
 // FindExisting returns the resource that the stack takes back in place of a create, or nil.

@@ -69,7 +69,7 @@ func (r *Repairer) Sharers(logicalID string, row *state.Resource, leaving map[st
 // RestoreSharers is called when a deploy removes a logical ID. It reapplies the properties of the
 // other logical IDs that manage the same AWS resource.
 func (r *Repairer) RestoreSharers(ctx context.Context, logicalID string, leaving map[string]*state.Resource) error {
-	row := staterow.WithSentTargets(r.router, r.inventory.Row(logicalID))
+	row := r.lastSent(logicalID, staterow.WithSentTargets(r.router, r.inventory.Row(logicalID)))
 	for _, id := range r.Sharers(logicalID, row, leaving) {
 		upToDate := r.inventory.WasTakenBack(id) || r.inventory.WasCreated(id) && !upsertMerges(r.router, row)
 		if upToDate || !r.mayHaveOverwritten(ctx, logicalID, row) {
@@ -82,6 +82,18 @@ func (r *Repairer) RestoreSharers(ctx context.Context, logicalID string, leaving
 	return nil
 }
 
+// lastSent returns the state entry of a resource that two logical IDs can share by name, with the
+// properties of its interrupted update, if it has one.
+func (r *Repairer) lastSent(logicalID string, row *state.Resource) *state.Resource {
+	op := r.inventory.InDoubt(logicalID)
+	if op == nil || op.ChangeType != state.OpUpdate || op.PropertiesOmitted || !upsertMerges(r.router, row) {
+		return row
+	}
+	sent := row.Clone()
+	sent.Properties = op.Properties
+	return sent
+}
+
 func claimOf(stack *checkpoint.Stack, logicalID string) ownership.Claim {
 	return ownership.Claim{Stack: stack.Target.Name, LogicalID: logicalID, Row: stack.Inventory.Row(logicalID)}
 }
@@ -92,6 +104,7 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 	if !r.rollingBack() && len(r.prover.NestedRows()) == 0 || !r.mayHaveOverwritten(ctx, logicalID, row) {
 		return nil
 	}
+	row = r.lastSent(logicalID, row)
 	claims, err := r.prover.Claims.On(ctx, logicalID, row)
 	if err != nil {
 		return err

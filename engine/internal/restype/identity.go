@@ -1,6 +1,7 @@
 package restype
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
@@ -17,6 +18,9 @@ func Identifier(typ string) string {
 	}
 	return t.PrimaryIdentifier[0]
 }
+
+// NameProperty returns the property in which a template can name a resource, or "".
+func NameProperty(typ string) string { return cmp.Or(catalog.Of(typ).Name.Property, Identifier(typ)) }
 
 // IDIsName reports whether the physical id is the value of the property.
 func IDIsName(typ, property string) bool { return property != "" && Identifier(typ) == property }

@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -20,6 +21,14 @@ func (g *goal) restoreExisting(ctx context.Context, op *state.Operation, row *st
 		return row, nil
 	}
 	for _, previous := range existing {
+		if driver := g.router.Driver(op.ResourceType); driver != nil && driver.Resource().Lookup != nil {
+			// A retained resource served as the replacement.
+			updated, update := row.Clone(), &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, Previous: previous}
+			updated.Properties = op.Properties
+			if err := g.repairer.Apply(ctx, step.Revert{Operation: update, Row: updated, Unsure: true}).Err; err != nil {
+				return nil, fmt.Errorf("restore the settings of %s: %w", row.PhysicalID, err)
+			}
+		}
 		if previous.Observed == nil {
 			continue
 		}

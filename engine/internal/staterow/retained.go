@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
@@ -16,7 +17,7 @@ import (
 // or masked if its value in AWS must not be stored either.
 func Retained(logicalID string, row *state.Resource) state.Kept {
 	kept := state.Kept{LogicalID: logicalID, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, OwnerTag: row.OwnerTag, ProvisionedBy: row.ProvisionedBy}
-	if _, named := plan.NameRuleOf(row.ResourceType); !named || row.Properties == nil {
+	if _, named := plan.NameRuleOf(row.ResourceType); row.Properties == nil || !named && !row.Properties.Has(restype.Identifier(row.ResourceType)) {
 		return kept
 	}
 	kept.Properties = &value.Object{}

@@ -42,6 +42,15 @@ func (x *Executor) PrepareAdopt(s Create, physicalID string, earlier bool) Adopt
 	return Adopt{Create: s, Found: found, Row: x.IncompleteRow(s.Definition, found), Earlier: earlier}
 }
 
+// PrepareReuse returns the step that completes a replacement with a resource that the stack retained.
+// row holds its current properties.
+func (x *Executor) PrepareReuse(s Create, row *state.Resource) Adopt {
+	s.Existing = &state.Existing{Rows: []*state.Resource{row}}
+	a := x.PrepareAdopt(s, row.PhysicalID, false)
+	a.Surplus, a.Found.OwnerTag, a.Row.OwnerTag = row.Properties, row.OwnerTag, row.OwnerTag
+	return a
+}
+
 // ErrImmutable reports that an [Adopt] step found a resource which an earlier run created with
 // different values for properties that cannot be updated. The resource is in state, but its create
 // is not marked as finished.
@@ -59,7 +68,9 @@ func (s Adopt) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 
 func (s Adopt) update(ctx context.Context, x *Executor) (provider.Created, error) {
 	c, id := s.Change, s.Found.PhysicalID
-	x.notice(c.LogicalID, c.Type, id, "recovered: an earlier create succeeded, but its response was lost")
+	if s.Existing == nil {
+		x.notice(c.LogicalID, c.Type, id, "recovered: an earlier create succeeded, but its response was lost")
+	}
 	req := *s.Request
 	req.PhysicalID, req.Attributes = id, s.Row.Attributes
 	req.Previous = staterow.Merge(s.Surplus, x.cloud.PreviousProperties(s.Row, s.Resolved, nil))

@@ -52,7 +52,7 @@ func (x *Executor) PrepareCreate(ctx context.Context, d Definition, replaces *st
 		release()
 		return s, nil, err
 	}
-	if req.Held && plan.HoldsData(req.Type) && !x.inventory.HasEarlierCreate(req.LogicalID) {
+	if req.Held && replaces == nil && plan.HoldsData(req.Type) && !x.inventory.HasEarlierCreate(req.LogicalID) {
 		x.report.Warn("%s (%s) reuses the existing %s. Settings that the app does not declare, such as rules that expire data, may remain; check them in AWS", req.LogicalID, req.Type, req.Name)
 	}
 	if s.ProvisionedBy() == state.ByCloudControl {

@@ -106,7 +106,6 @@ func TestPlanSuggestsImportingARetainedDataStoreDeclaredAgain(t *testing.T) {
 	t.Parallel()
 	for name, store := range map[string]string{
 		"generated name": declare("T"),
-		"declared name":  strings.Replace(declare("T"), `"BillingMode"`, `"TableName": "orders", "BillingMode"`, 1),
 		"no name":        `"T": {"Type": "AWS::Cognito::UserPool"}`,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -152,6 +152,16 @@ func TestDeployStopsBeforeAnyCreateIfAResourceNameIsAlreadyTaken(t *testing.T) {
 	}
 }
 
+func TestTableNameOfAnotherStackIsRefusedInThePlan(t *testing.T) {
+	a := newCheckedApp(t)
+	checkedAppOn(t, a.aws, "Owner").deploy(result.Success, namedTable)
+	a.diff("refused: the name is taken\nlikely-to-fail: .* stack Owner in us-east-1 already manages .*", namedTable)
+	a.deploy(result.Failed, namedTable)
+	if sent := enginetest.NamesOf(a.aws.Log(), "CreateTable"); len(sent) > 1 {
+		t.Errorf("the refused deploy sent CreateTable: %v", sent)
+	}
+}
+
 func TestPossibleNameConflictDoesNotFailThePlan(t *testing.T) {
 	a := newCheckedApp(t)
 	a.createOutside(namedTable)
@@ -163,9 +173,6 @@ func TestPossibleNameConflictDoesNotFailThePlan(t *testing.T) {
 	a.aws.RemoveFault(deleting)
 
 	second := declareAWS("Second", "DynamoDB::Table", `"TableName": "second", `+tableByID)
-	checkedAppOn(t, a.aws, "Owner").deploy(result.Success, second)
-	a.diff("likely-to-fail: TableName second conflicts with Owner.Second", second)
-
 	a.aws.AddFault(sandbox.Fault{Action: "DescribeTable", Status: 400, Code: "AccessDeniedException"})
 	a.diff(`name conflicts of AWS::DynamoDB::Table \(DescribeTable was denied\)`, namedTable, second)
 }

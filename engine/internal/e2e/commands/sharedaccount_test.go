@@ -21,6 +21,7 @@ import (
 	cwtypes "github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
+	"github.com/aws/aws-sdk-go-v2/service/kinesis"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
@@ -137,6 +138,10 @@ func (s *tenant) handle(ctx context.Context, in middleware.InitializeInput, next
 	key := idempotencyKey(in.Parameters, request)
 	if out.Result = s.emulate(in.Parameters, key); out.Result == nil {
 		out, m, err = next.HandleInitialize(ctx, in)
+	}
+	// moto ignores the tags of CreateStream.
+	if stream, ok := in.Parameters.(*kinesis.CreateStreamInput); ok && err == nil && len(stream.Tags) > 0 {
+		_, err = kinesis.NewFromConfig(s.Config()).AddTagsToStream(s.t.Context(), &kinesis.AddTagsToStreamInput{StreamName: stream.StreamName, Tags: stream.Tags})
 	}
 	if err == nil && !readOperation.MatchString(operation) && !strings.Contains(request, s.bucket) {
 		s.mu.Lock()

@@ -347,18 +347,6 @@ func TestConditionalResourceOfAnotherStackIsNotAdopted(t *testing.T) {
 	u.deploy(0, enginetest.Stacks{"Prod<Shop": disabled, "Shop": declareUpsert("Topic")})
 }
 
-func TestReusingARetainedBucketWarnsThatOldSettingsRemain(t *testing.T) {
-	t.Parallel()
-	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
-	for _, reused := range []bool{false, true} {
-		warnings := fmt.Sprint(u.deploy(0, enginetest.Stacks{"Shop": retainAll(declareUpsert("Bucket"))}).Stacks[0].Warnings)
-		if strings.Contains(warnings, "reuses the existing theirs") != reused {
-			t.Errorf("the warnings are %s, want one about reuse: %t", warnings, reused)
-		}
-		u.destroy()
-	}
-}
-
 func TestRetainedResourceIsReusedDespiteCloudFormationThrottling(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})

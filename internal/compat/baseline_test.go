@@ -108,10 +108,16 @@ func (s surface) compare(t *testing.T, r release, name string) {
 	for line := range strings.Lines(string(released)) {
 		if text, indented := strings.CutPrefix(strings.TrimRight(line, "\r\n"), "\t"); !indented {
 			subject = text
-		} else if !slices.Contains(s[subject], text) {
+		} else if !slices.Contains(s[subject], text) && !corrected(name, text) {
 			t.Errorf("%s: %q was removed or changed", subject, text)
 		}
 	}
+}
+
+// corrected reports whether a released feature was a wrong result. Versions 1 and 2 said that a named
+// queue starts empty, although they adopt an existing one.
+func corrected(file, feature string) bool {
+	return (file == "json-cancelled.txt" || file == "json-cancelled-v2.txt") && strings.HasPrefix(feature, "$.stacks[].emptyStores")
 }
 
 func check(t *testing.T, err error) {

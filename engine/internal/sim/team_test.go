@@ -156,6 +156,8 @@ func (m *team) follow(p *process, keep bool) bool {
 	case advisedEntry.MatchString(f.Remedy):
 		advised := advisedEntry.FindStringSubmatch(f.Remedy)
 		m.tree.moves[advised[1]], m.advised = advised[2], append(m.advised, advised[1])
+	case advisedSwitch.MatchString(f.Remedy):
+		m.force = append(m.force, advisedSwitch.FindStringSubmatch(f.Remedy)[1])
 	case advisedOrphan.MatchString(f.Remedy):
 		advised := advisedOrphan.FindStringSubmatch(f.Remedy)
 		return m.orphan(engine.OrphanOptions{Stacks: advised[1:2], Resources: advised[2:]})
@@ -198,6 +200,7 @@ func importsAnother(remedy string, moves map[string]string) bool {
 var (
 	rejectedEntry  = regexp.MustCompile(`cannot move (\S+) to (\S+):`)
 	meantSource    = regexp.MustCompile(`if you meant (\S+), correct the entry`)
+	advisedSwitch  = regexp.MustCompile(`set force-stateful-recreation: ([^;]+);`)
 	advisedEntry   = regexp.MustCompile(`add "(\S+)": "(\S+)" to the mapping file`)
 	advisedOrphan  = regexp.MustCompile(`remove it from the state of (\S+): cdkd-action state orphan .* --resource (\w+)`)
 	advisedDiscard = regexp.MustCompile(`^check its owner, then discard the pending operation: cdkd-action state orphan (\S+) .*--pending (\w+)`)

@@ -350,20 +350,25 @@ func nonNilTags(tags map[string]string) map[string]string {
 	return tags
 }
 
-// tagsForReuse returns the tags to set on a reused resource. It omits the ownership tag, because
-// this request did not create the resource.
-func tagsForReuse(r *provider.Request) map[string]string {
+// reconfigure completes a create that found an existing resource, by updating that resource. It serves
+// a repeated create, and an adoption under behavior versions 1 to 3. The resource keeps its ownership
+// tag, because this request did not create it.
+func reconfigure(ctx context.Context, r *provider.Request, res provider.Resource, id string) (provider.Created, error) {
+	update := *r
+	update.PhysicalID, update.Name, update.Previous = id, text(r.Properties, res.Name), &value.Object{}
+	var out provider.Updated
+	var err error
+	if settings := provider.Without(r.Properties, []string{res.Name, "Tags", "FifoQueue"}); settings.Len() > 0 {
+		out, err = res.Update(ctx, &update, provider.Compare(update.Previous, update.Properties))
+	}
 	tags := provider.TagMap(r.Properties.Value("Tags"))
-	delete(tags, provider.OwnerTagKey)
-	return tags
-}
-
-// asUpdateOf converts a create request to an update of the existing resource with the given ID.
-func asUpdateOf(r *provider.Request, id string) *provider.Request {
-	c := *r
-	c.PhysicalID, c.Name = id, lastSegment(lastSegment(id, "/"), ":")
-	c.Previous = &value.Object{}
-	return &c
+	if delete(tags, provider.OwnerTagKey); err == nil && len(tags) > 0 {
+		err = res.Tags.Add(ctx, &update, tags)
+	}
+	if err != nil {
+		return provider.Created{}, err
+	}
+	return provider.Created{PhysicalID: id, Attributes: out.Attributes}, nil
 }
 
 // byTag wraps a [provider.Resource.Find] function that searches by the ownership tag, a tag whose

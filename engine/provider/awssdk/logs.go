@@ -151,27 +151,7 @@ func createLogGroup(ctx context.Context, r *provider.Request) (provider.Created,
 			return provider.Created{}, errCreatedConcurrently(err)
 		}
 	}
-	there := *r
-	there.PhysicalID = made.PhysicalID
-	if in.KmsKeyId != nil {
-		if _, err := c.AssociateKmsKey(ctx, &logs.AssociateKmsKeyInput{LogGroupName: in.LogGroupName, KmsKeyId: in.KmsKeyId}); err != nil {
-			return provider.Created{}, err
-		}
-	}
-	if tags := tagsForReuse(r); len(tags) > 0 {
-		if _, err := c.TagResource(ctx, &logs.TagResourceInput{ResourceArn: aws.String(logGroupARN(&there)), Tags: tags}); err != nil {
-			return provider.Created{}, err
-		}
-	}
-	if in.DeletionProtectionEnabled != nil {
-		_, err := c.PutLogGroupDeletionProtection(ctx, &logs.PutLogGroupDeletionProtectionInput{
-			LogGroupIdentifier: in.LogGroupName, DeletionProtectionEnabled: in.DeletionProtectionEnabled,
-		})
-		if err != nil {
-			return provider.Created{}, err
-		}
-	}
-	return made, nil
+	return reconfigure(ctx, r, logGroup(), made.PhysicalID)
 }
 
 // putIndexPolicy sets or deletes a log group's field index policy. FieldIndexPolicies is a list,

@@ -133,7 +133,7 @@ func lookupTopic(ctx context.Context, r *provider.Request) (*provider.Holder, er
 }
 
 // reuseTopic handles a CreateTopic that failed because the topic exists with other attributes or
-// tags. That happens for a topic retained by an earlier deploy, because each create sets a
+// tags. That happens for any topic from an earlier deploy, because each create sets a
 // different ownership tag. If the topic has an ownership tag and belongs to the stack, reuseTopic
 // applies the desired attributes to it.
 func reuseTopic(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
@@ -163,16 +163,7 @@ func reuseTopic(ctx context.Context, r *provider.Request, refusal error) (provid
 	if !mayReconfigure(ctx, r, h) {
 		return provider.Created{}, refusal
 	}
-	kept := asUpdateOf(r, h.PhysicalID)
-	if _, err := updateTopic(ctx, kept, provider.Compare(kept.Previous, kept.Properties)); err != nil {
-		return provider.Created{}, err
-	}
-	if tags := tagsForReuse(r); len(tags) > 0 {
-		if err := tagTopic(ctx, kept, tags); err != nil {
-			return provider.Created{}, err
-		}
-	}
-	return provider.Created{PhysicalID: h.PhysicalID}, nil
+	return reconfigure(ctx, r, topic(), h.PhysicalID)
 }
 
 func setTopicAttribute(ctx context.Context, r *provider.Request, name, v string) error {

@@ -116,8 +116,8 @@ func queue() provider.Resource {
 }
 
 // reuseQueue handles a CreateQueue that failed because the queue exists with other attributes. If
-// the queue has an ownership tag and belongs to the stack, for example because an earlier deploy
-// retained it, reuseQueue applies the desired attributes.
+// the queue has an ownership tag and belongs to the stack, for example because an interrupted run
+// created it, reuseQueue applies the desired attributes.
 func reuseQueue(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
 	named.Name = text(r.Properties, "QueueName")
@@ -125,22 +125,7 @@ func reuseQueue(ctx context.Context, r *provider.Request, refusal error) (provid
 	if err != nil || !mayReconfigure(ctx, r, h) {
 		return provider.Created{}, refusal
 	}
-	kept := asUpdateOf(r, h.PhysicalID)
-	in, err := setQueueInput.Input(kept)
-	if err != nil {
-		return provider.Created{}, err
-	}
-	if len(in.Attributes) > 0 {
-		if _, err := sqsClient(r.Session).SetQueueAttributes(ctx, in); err != nil {
-			return provider.Created{}, err
-		}
-	}
-	if tags := tagsForReuse(r); len(tags) > 0 {
-		if _, err := sqsClient(r.Session).TagQueue(ctx, &sqs.TagQueueInput{QueueUrl: &h.PhysicalID, Tags: tags}); err != nil {
-			return provider.Created{}, err
-		}
-	}
-	return provider.Created{PhysicalID: h.PhysicalID}, nil
+	return reconfigure(ctx, r, queue(), h.PhysicalID)
 }
 
 func queueAttributesOf(ctx context.Context, r *provider.Request, url string) (map[string]string, error) {

@@ -122,7 +122,7 @@ func lookupMachine(ctx context.Context, r *provider.Request) (*provider.Holder, 
 }
 
 // reuseStateMachine handles StateMachineAlreadyExists. If the state machine has an ownership tag
-// and belongs to the stack, for example because an earlier deploy retained it, reuseStateMachine
+// and belongs to the stack, for example because an interrupted run created it, reuseStateMachine
 // applies the desired properties.
 func reuseStateMachine(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
@@ -131,15 +131,5 @@ func reuseStateMachine(ctx context.Context, r *provider.Request, refusal error) 
 	if err != nil || !mayReconfigure(ctx, r, h) {
 		return provider.Created{}, refusal
 	}
-	kept := asUpdateOf(r, h.PhysicalID)
-	out, err := updateMachine(ctx, kept, provider.Compare(kept.Previous, kept.Properties))
-	if err != nil {
-		return provider.Created{}, err
-	}
-	if tags := tagsForReuse(r); len(tags) > 0 {
-		if err := tagMachine(ctx, kept, tags); err != nil {
-			return provider.Created{}, err
-		}
-	}
-	return provider.Created{PhysicalID: h.PhysicalID, Attributes: out.Attributes}, nil
+	return reconfigure(ctx, r, stateMachine(), h.PhysicalID)
 }

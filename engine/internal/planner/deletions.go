@@ -117,10 +117,6 @@ func (p *Plan) checkConsent(c *plan.Change, in inventory.Instance, v inventory.V
 // warnUnprotected warns of a destructive change that a newer behavior version would refuse without
 // the user's confirmation.
 func (p *Plan) warnUnprotected(c *plan.Change, what string) {
-	version := 2
-	if names, _ := c.Unchangeable(); names != nil && !plan.HoldsData(c.Type) {
-		version = 3
-	}
 	p.dataLossWarnings = run.AppendUnique(p.dataLossWarnings,
-		fmt.Sprintf("%s.%s (%s) %s; behavior-version %d requires consent for this", p.target.Name, c.LogicalID, c.OldType(), what, version))
+		fmt.Sprintf("%s.%s (%s) %s; %s requires consent for this", p.target.Name, c.LogicalID, c.OldType(), what, advice.NewestVersion))
 }

@@ -100,13 +100,19 @@ func (p *Plan) TakeBack(ctx context.Context, selected func(*plan.Change) bool) {
 	// A resource's name and properties can refer to another resource that is taken back, so it is
 	// examined again whenever more of them are known.
 	examined := make([]*value.Object, len(creates))
+	const concurrency = 8
+	slots := make(chan struct{}, concurrency)
 	for more := true; more; {
 		more = false
 		var wg routine.Group
 		for i, c := range creates {
 			if properties := p.foresee(ctx, c, rows); examined[i] == nil || !value.Equal(properties, examined[i]) {
 				examined[i] = properties
-				wg.Go(func() { found[i], errs[i] = p.FindExisting(ctx, c, properties) })
+				wg.Go(func() {
+					slots <- struct{}{}
+					defer func() { <-slots }()
+					found[i], errs[i] = p.FindExisting(ctx, c, properties)
+				})
 			}
 		}
 		wg.Wait()

@@ -23,7 +23,8 @@ func (g *goal) releaseTakenBack(ctx context.Context) {
 		heir := g.inv.Heir(g.router, id, row, nil)
 		if heir != "" {
 			g.inv.Apply(inventory.PartialResolved{LogicalID: heir}, inventory.Finished{LogicalID: heir, ChangeType: state.OpUpdate})
-		} else if plan.Keeps(last.DeletionPolicy) && !g.prover.Claims.ManagedElsewhere(ctx, id, row) {
+		} else if plan.Keeps(last.DeletionPolicy) {
+			// This includes a handover, because the other stack of the run may still give the resource up.
 			kept := staterow.Retained(id, last)
 			if kept.OwnerTag = row.OwnerTag; last.Properties.Len() == 0 {
 				kept.Properties = nil

@@ -26,5 +26,9 @@ func (s Delete) lingering(err error) error {
 	case s.Cause == Deploy:
 		return fmt.Errorf("%w: %w", ErrLingering, err)
 	}
-	return &run.RemedyError{Next: "wait until AWS releases it, which can take hours after its last use", Err: err}
+	next := "wait until AWS releases it, which can take hours after its last use"
+	if s.Cause == Destroy {
+		next = "for a closed pull request, a later sweep finishes the delete. Otherwise " + next
+	}
+	return &run.RemedyError{Next: next, Err: err}
 }

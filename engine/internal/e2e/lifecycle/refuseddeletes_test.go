@@ -1,6 +1,7 @@
 package lifecycle_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -13,12 +14,31 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
+const edgeFunction = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Statement": []}}},
+"Edge": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "nodejs22.x", "Handler": "index.h", "Code": {"ZipFile": "0"}}}`
+
+var stillReplicated = sandbox.Fault{Action: "DeleteFunction", Status: 400, Code: "InvalidParameterValueException",
+	Message: "Lambda was unable to delete it because it is a replicated function."}
+
+func TestDestroyThatLeavesAnEdgeFunctionSaysThatALaterSweepFinishes(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(edgeFunction)
+	s.Want(s.Process().Deploy(), result.Success)
+	replicated := s.AddFault(stillReplicated)
+	st := s.Process().Destroy()
+	s.Want(st, result.Partial)
+	if got := fmt.Sprint(st.Unaddressed); !strings.Contains(got, "a later sweep finishes the delete") {
+		t.Errorf("got the advice %s", got)
+	}
+	s.RemoveFault(replicated)
+	s.Want(s.Process().Destroy(), result.Success)
+}
+
 func TestLambdaEdgeFunctionThatStillHasReplicasIsDeletedByALaterDeploy(t *testing.T) {
 	t.Parallel()
-	const edge = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Statement": []}}},
-"Edge": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "nodejs22.x", "Handler": "index.h", "Code": {"ZipFile": "0"}}}`
 	s := enginetest.StartStack(t, "{}")
-	s.Declare(edge, topic)
+	s.Declare(edgeFunction, topic)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Declare(topic)
 
@@ -26,8 +46,7 @@ func TestLambdaEdgeFunctionThatStillHasReplicasIsDeletedByALaterDeploy(t *testin
 	s.Want(s.Process().Deploy(), result.Partial)
 	s.RemoveFault(denied)
 
-	replicated := s.AddFault(sandbox.Fault{Action: "DeleteFunction", Status: 400, Code: "InvalidParameterValueException",
-		Message: "Lambda was unable to delete it because it is a replicated function."})
+	replicated := s.AddFault(stillReplicated)
 	for range 2 {
 		st := s.Process().Deploy()
 		s.Want(st, result.Success)

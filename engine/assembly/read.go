@@ -54,6 +54,8 @@ type folder struct {
 	parent    *folder
 	artifacts map[string]entry
 	order     []string
+	// missing has the keys of the lookups that this Stage and those around it list as missing.
+	missing []string
 }
 
 // An entry is an artifact with the stack or nested assembly parsed from it.
@@ -98,6 +100,12 @@ func (r *reader) assembly(dir string, parent *folder) *folder {
 		}
 	}
 	f := &folder{dir: dir, parent: parent, artifacts: map[string]entry{}, order: m.Artifacts.Keys()}
+	if parent != nil {
+		f.missing = slices.Clone(parent.missing)
+		for _, lookup := range m.Missing {
+			f.missing = append(f.missing, lookup.Key)
+		}
+	}
 	r.folders = append(r.folders, f)
 	trees := 0
 	for _, id := range f.order {
@@ -140,6 +148,7 @@ func (r *reader) stack(f *folder, id string, a artifact) *Stack {
 		TerminationProtection: a.Properties.TerminationProtection,
 		Tags:                  a.Properties.Tags,
 		Messages:              a.Metadata.messages(),
+		missingInStage:        f.missing,
 		legacyAssets:          a.Metadata.assets(),
 		sources:               a.Metadata.sources(),
 	}

@@ -146,7 +146,10 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(a.CheckContext(), CheckStackNames(env, selected, parameters)); err != nil {
+	if missing := a.MissingFor(selected); missing != nil {
+		return nil, &assembly.MissingError{Dir: a.Dir, Missing: missing}
+	}
+	if err := CheckStackNames(env, selected, parameters); err != nil {
 		return nil, err
 	}
 	if err := reportMessages(env, selected, s); err != nil {
@@ -162,6 +165,10 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 	s.Exclusively = true
 	// This cannot fail, because the same selection succeeded above.
 	requested, _ := a.Select(s.Selection)
+	var names []string
+	for _, stack := range a.Stacks {
+		names = append(names, stack.Name)
+	}
 	var targets, unselected []*Target
 	for _, stack := range selected {
 		if stack.Region == "" && env.Config.AWS.Region == "" {
@@ -169,7 +176,7 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 				Text: "no region is set, using " + env.Region() + "; set the region input, AWS_REGION or a profile's region"})
 		}
 		t := NewTarget(stack, env.Region(), parameters)
-		t.Assets, t.Features = a.AssetsOf(stack), s.Features
+		t.Assets, t.Features, t.AppStacks = a.AssetsOf(stack), s.Features, names
 		t.Dependency = !slices.Contains(requested, stack)
 		if err := cmp.Or(ValidateStackName(t.Name), t.chooseTags()); err != nil {
 			return nil, err

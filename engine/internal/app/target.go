@@ -21,8 +21,9 @@ import (
 type Target struct {
 	Name, Region string
 	DisplayName  string
-	Account      string // empty if the stack is not tied to an account
-	Dependency   bool   // selected only because another stack depends on it
+	Account      string   // empty if the stack is not tied to an account
+	Dependency   bool     // selected only because another stack depends on it
+	AppStacks    []string // the names of all top-level stacks of its app
 
 	Template  *template.Template // nil if the stack is known only from state
 	Nested    map[string]*assembly.Nested
@@ -71,7 +72,7 @@ func (t *Target) Child(logicalID string, n *assembly.Nested, parameters map[stri
 		Name: t.Name + "~" + logicalID, Region: t.Region, DisplayName: t.DisplayName + "~" + logicalID,
 		Template: n.Template, Nested: n.Nested, Features: t.Features, Replacements: t.Replacements,
 		Parameters: parameters, Hidden: hidden, Parent: t, ParentLogicalID: logicalID,
-		redirection: t.redirection, storage: t.storage,
+		AppStacks: t.AppStacks, redirection: t.redirection, storage: t.storage,
 	}
 }
 

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,11 +19,12 @@ func (p *Plan) Limitations(all bool) (warnings []string) {
 	for _, c := range p.Plan.Changes {
 		written[c.LogicalID] = c.Action != plan.NoChange && !c.MetadataOnly()
 	}
+	readers := findStackReaders(p.target.AppStacks, p.input.Desired)
 	for _, r := range p.input.Desired {
 		if !all && !written[r.LogicalID] {
 			continue
 		}
-		if text := stackDependency(p.target.Name, r.Type, r.Written); text != "" {
+		if text := cmp.Or(stackDependency(p.target.Name, r.Type, r.Written), readers.dependency(r), cleanerDependency(p.target, r)); text != "" {
 			warnings = append(warnings, fmt.Sprintf("%s (%s) needs a CloudFormation stack: %s", r.LogicalID, r.Type, text))
 		}
 	}

@@ -1,0 +1,133 @@
+// Package copies finds what stops an app from being deployed twice in one account, and what a copy
+// does outside itself.
+//
+// It reads unevaluated templates and nothing else. Its results are advice, and no command fails
+// because of them. The package is pure.
+package copies
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/template"
+)
+
+// A Kind groups the obstacles that have the same fix.
+type Kind int
+
+// The kinds, in the order in which they are listed.
+const (
+	Name      Kind = iota // a resource or export has the same name in every copy
+	Placement             // a stack has a fixed name, or is in another account
+	Singleton             // only one can exist for an account, region or domain
+	Outside               // it changes or consumes a resource that is not in the copy
+	Trigger               // it starts work in every copy
+	Custom                // a custom resource whose effects are unknown
+	Input                 // a value that must exist in the copy's account
+	Parameter             // a template parameter without a default
+	Lookup                // a context lookup
+	AppWide               // a setting of the other stacks that does not reach a Stage
+	Kept                  // a resource that a destroy would leave, or fail to delete
+)
+
+// An Obstacle is one thing to change or review before an app is copied.
+type Obstacle struct {
+	Kind    Kind
+	Path    string // the construct path; "" if the obstacle concerns the whole app
+	Detail  string
+	Repeats []string // for a Name, the other properties that contain it as text
+}
+
+// An App is the part of an assembly that is to be copied.
+type App struct {
+	// Stage is the Stage that holds a copy. It is "" if the app has no copy yet.
+	Stage  string
+	Stacks []*assembly.Stack // the stacks of Stage, or else all stacks
+
+	assembly  *assembly.Assembly
+	scopes    []*scope
+	resources []resource
+	original  *App // the stacks outside Stage; nil without a Stage
+}
+
+// Of returns the copy in the given Stage, or the whole app if stage is "".
+func Of(a *assembly.Assembly, stage string) *App {
+	app := &App{Stage: stage, assembly: a}
+	if stage != "" {
+		app.original = &App{}
+	}
+	for _, s := range a.Stacks {
+		part := app
+		if stage != "" && !strings.HasPrefix(s.DisplayName, stage+"/") {
+			part = app.original
+		}
+		part.Stacks = append(part.Stacks, s)
+		part.add(&scope{stack: s, template: s.Template, path: s.DisplayName}, s.Nested)
+	}
+	return app
+}
+
+// A scope is the template of a top-level or nested stack.
+type scope struct {
+	stack    *assembly.Stack
+	template *template.Template
+	path     string
+	parent   *resource // nil for a top-level stack
+}
+
+type resource struct {
+	*template.Resource
+	in   *scope
+	path string
+}
+
+func (a *App) add(s *scope, nested map[string]*assembly.Nested) {
+	a.scopes = append(a.scopes, s)
+	for _, declared := range s.template.Resources {
+		path := cmp.Or(declared.Metadata.String("aws:cdk:path"), s.path+"/"+declared.LogicalID)
+		r := resource{declared, s, strings.TrimSuffix(strings.TrimSuffix(path, "/Default"), "/Resource")}
+		a.resources = append(a.resources, r)
+		if n := nested[r.LogicalID]; n != nil {
+			a.add(&scope{s.stack, n.Template, r.path, &r}, n.Nested)
+		}
+	}
+}
+
+// Has reports whether the app has a resource of a type.
+func (a *App) Has(typ string) bool {
+	return slices.ContainsFunc(a.resources, func(r resource) bool { return r.Type == typ })
+}
+
+// Obstacles returns the obstacles to copies in an account, sorted by kind. cached has the keys of
+// cdk.context.json.
+func (a *App) Obstacles(account string, cached []string) []Obstacle {
+	all := slices.Concat(a.placements(account), a.lookups(account, cached), a.appWide(), a.kept())
+	for _, r := range a.resources {
+		effect := a.effect(r)
+		// A name does not matter if its resource must be left out.
+		if effect == nil || effect[0].Kind == Trigger {
+			all = append(all, a.collision(r)...)
+		}
+		all = slices.Concat(all, effect, a.inputs(r, account))
+	}
+	for _, s := range a.scopes {
+		all = slices.Concat(all, a.exports(s), a.parameters(s))
+	}
+	slices.SortStableFunc(all, func(x, y Obstacle) int { return cmp.Compare(x.Kind, y.Kind) })
+	// An input is listed once, with its first reader.
+	listed := map[string]bool{}
+	return slices.DeleteFunc(all, func(o Obstacle) bool {
+		if o.Kind != Input {
+			return false
+		}
+		again := listed[o.Detail]
+		listed[o.Detail] = true
+		return again
+	})
+}
+
+func (r resource) obstacle(kind Kind, detail string) []Obstacle {
+	return []Obstacle{{Kind: kind, Path: r.path, Detail: detail}}
+}

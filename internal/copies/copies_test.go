@@ -1,0 +1,162 @@
+package copies
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/template"
+)
+
+const account = "111111111111"
+
+// stack returns a stack with the resource R, and the topic Own for it to refer to.
+func stack(t *testing.T, path, typ, properties string, more ...string) *assembly.Stack {
+	t.Helper()
+	if !strings.HasPrefix(typ, "Custom::") {
+		typ = "AWS::" + typ
+	}
+	resources := append(more, `"Own": {"Type": "AWS::SNS::Topic"}`, fmt.Sprintf(`"R": {"Type": %q, "Properties": {%s}}`, typ, properties))
+	parsed, err := template.Parse(path, []byte(`{"Parameters": {"P": {"Type": "String", "Default": "p"}}, "Resources": {`+strings.Join(resources, ",")+`},
+		"Outputs": {"O": {"Value": {"Ref": "Own"}, "Export": {"Name": "`+path+`:Own"}}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &assembly.Stack{Name: strings.ReplaceAll(path, "/", "-"), DisplayName: path, Template: parsed}
+}
+
+func obstacles(stage string, stacks ...*assembly.Stack) []Obstacle {
+	return Of(&assembly.Assembly{Stacks: stacks}, stage).Obstacles(account, nil)
+}
+
+func wantKinds(t *testing.T, name string, got []Obstacle, want ...Kind) {
+	t.Helper()
+	if !slices.EqualFunc(got, want, func(o Obstacle, k Kind) bool { return o.Kind == k }) {
+		t.Errorf("%s: got %+v, want the kinds %v", name, got, want)
+	}
+}
+
+// Each resource is an obstacle with a literal in place of %s, and is none with a value of the copy.
+func TestOnlyValuesThatCopiesShareAreObstacles(t *testing.T) {
+	for _, tt := range []struct {
+		typ, properties string
+		want            Kind
+	}{
+		{"DynamoDB::Table", `"TableName": %s`, Name},
+		{"Budgets::Budget", `"Budget": {"BudgetName": %s}`, Name},
+		{"EKS::Cluster", `"Name": %s`, Name},
+		{"AppRunner::Service", `"ServiceName": %s`, Name},
+		{"ApiGateway::Stage", `"StageName": "prod", "RestApiId": %s`, Name},
+		{"IAM::Policy", `"PolicyName": "R", "Roles": [{"Ref": "Own"}, %s]`, Outside},
+		{"CloudFront::Distribution", `"DistributionConfig": {"Aliases": [%s]}`, Singleton},
+		{"Route53::RecordSet", `"Name": "db.internal", "HostedZoneId": %s`, Singleton},
+		{"Custom::AWSCDKOpenIdConnectProvider", `"Url": %s`, Singleton},
+		{"SQS::QueuePolicy", `"Queues": [%s]`, Outside},
+		{"Lambda::EventSourceMapping", `"FunctionName": {"Ref": "Own"}, "EventSourceArn": %s`, Outside},
+		{"ElasticLoadBalancingV2::ListenerRule", `"Priority": 1, "ListenerArn": %s`, Outside},
+		{"Custom::CDKBucketDeployment", `"DestinationBucketName": %s`, Outside},
+		{"Events::Rule", `"EventPattern": {"resources": [%s]}`, Trigger},
+		{"Events::Rule", `"EventPattern": {"source": ["a"]}, "EventBusName": %s`, Trigger},
+	} {
+		for _, v := range []string{`"orders-20260101"`, `{"Ref": "P"}`, `{"Fn::Sub": "a-${AWS::AccountId}"}`} {
+			wantKinds(t, tt.typ+v, obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))), tt.want)
+		}
+		for _, v := range []string{
+			`{"Ref": "Own"}`, `{"Fn::GetAtt": ["Own", "TopicName"]}`, `{"Fn::Sub": "${AWS::StackName}-a"}`, `"Shop-a"`, `"Truncated1A2B3C4D"`,
+			`{"Fn::ImportValue": "Shop:Own"}`, `{"Fn::GetStackOutput": {"StackName": "Shop", "OutputName": "O"}}`,
+		} {
+			wantKinds(t, tt.typ+v, obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))))
+		}
+	}
+}
+
+func TestEveryTypeWithANameRuleIsListedByItsName(t *testing.T) {
+	// A layer's name is shared by design, and the others are unique only within their parent.
+	exceptions := []string{"AWS::Lambda::LayerVersion", "AWS::IAM::Policy", "AWS::AutoScaling::LifecycleHook"}
+	for _, typ := range schema.Names() {
+		if rule, ok := plan.NameRuleOf(typ); ok && !slices.Contains(exceptions, typ) {
+			wantKinds(t, typ, obstacles("", stack(t, "Shop", typ[len("AWS::"):], `"`+rule.Property+`": "fixed"`)), Name)
+		}
+	}
+}
+
+func TestTablesMatchTheSchemas(t *testing.T) {
+	properties := maps.Clone(otherKeys)
+	for _, typ := range singletons {
+		properties[typ] = nil
+	}
+	for typ, target := range targets {
+		properties[typ] = []string{target.property}
+	}
+	for typ, paths := range properties {
+		shape, known := schema.Lookup(typ)
+		absent := func(path string) bool { return shape.At(strings.ReplaceAll(path, ".", "/")) == nil }
+		if strings.HasPrefix(typ, "AWS::") && (!known || slices.ContainsFunc(paths, absent)) {
+			t.Errorf("no schema has %s with %q", typ, paths)
+		}
+	}
+}
+
+func TestOtherResources(t *testing.T) {
+	for _, tt := range []struct {
+		typ, properties string
+		want            []Kind
+	}{
+		{"GuardDuty::Detector", "", []Kind{Singleton}},
+		{"Macie::Session", "", []Kind{Singleton}},
+		{"CodePipeline::Pipeline", `"Name": "release"`, []Kind{Name, Trigger}},
+		{"Scheduler::Schedule", `"ScheduleExpression": "rate(1 day)"`, []Kind{Trigger}},
+		{"Events::Rule", `"ScheduleExpression": "rate(1 day)", "State": "DISABLED"`, nil},
+		{"ApiGateway::RestApi", `"Name": "Api"`, nil},
+		{"Lambda::LayerVersion", `"LayerName": "tools"`, nil},
+		{"Custom::S3AutoDeleteObjects", `"BucketName": {"Ref": "Own"}`, nil},
+		{"Custom::AWS", `"A": "{{resolve:ssm:/a}}", "B": "{{resolve:ssm:/a}}", "C": "{{resolve:secretsmanager:key:SecretString:::}}"`, []Kind{Custom, Input, Input}},
+		{"Lambda::Function", `"Layers": ["arn:aws:lambda:eu-west-1:222222222222:layer:a:1"], "Role": "arn:aws:iam::222222222222:role/a"`, []Kind{Input}},
+		{"SNS::Subscription", `"TopicArn": {"Ref": "Own"}, "Protocol": "https", "Endpoint": "https://example.com/hunter2"`, []Kind{Outside}},
+	} {
+		got := obstacles("", stack(t, "Shop", tt.typ, tt.properties))
+		if wantKinds(t, tt.typ, got, tt.want...); strings.Contains(fmt.Sprint(got), "hunter2") {
+			t.Errorf("a secret is listed: %v", got)
+		}
+	}
+}
+
+func TestRepeatsOfANameAreListed(t *testing.T) {
+	for text, want := range map[string]int{"shop-orders": 1, ":table/shop-orders/index/*": 1, ":table/shop-*": 1, "shop-orders-archive": 0, ":table/*": 0} {
+		other := `"F": {"Type": "AWS::Lambda::Function", "Properties": {"Environment": {"Variables": {"A": "` + text + `"}}}}`
+		if got := obstacles("", stack(t, "Web", "DynamoDB::Table", `"TableName": "shop-orders"`, other)); len(got) != 1 || len(got[0].Repeats) != want {
+			t.Errorf("%s: got %+v, want %d repeats", text, got, want)
+		}
+	}
+}
+
+func TestNestedStacksTakeValuesFromTheirParent(t *testing.T) {
+	for passed, want := range map[string][]Kind{`{"Ref": "Own"}`: nil, `"jobs"`: {Name}} {
+		parent := stack(t, "Shop", "CloudFormation::Stack", `"Parameters": {"P": `+passed+`}`)
+		parent.Nested = map[string]*assembly.Nested{"R": {Template: stack(t, "Shop", "SQS::Queue", `"QueueName": {"Ref": "P"}`).Template}}
+		wantKinds(t, passed, obstacles("", parent), want...)
+	}
+}
+
+func TestACopyIsJudgedByItsOwnStacks(t *testing.T) {
+	const settings = `"PermissionsBoundary": "b", "Tags": [{"Key": "team", "Value": "a"}]`
+	production := stack(t, "Shop", "IAM::Role", `"RoleName": "Shop-1A2B3C4D", `+settings)
+	for properties, want := range map[string][]Kind{
+		settings:                                nil,
+		"":                                      {AppWide, AppWide},
+		settings + `, "RoleName": "preview1-a"`: nil,
+		settings + `, "RoleName": "Shop-5E6F7A8B"`: nil,
+		settings + `, "RoleName": "Shop-1A2B3C4D"`: {Name},
+		settings + `, "RoleName": "Shop-a"`:        {Name},
+	} {
+		wantKinds(t, properties, obstacles("Preview-1", production, stack(t, "Preview-1/Shop", "IAM::Role", properties)), want...)
+	}
+	misplaced := stack(t, "Preview-1/Shop", "ECR::Repository", "", `"Q": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}`)
+	misplaced.Name, misplaced.AccountID = "shop", "222222222222"
+	wantKinds(t, "misplaced", obstacles("Preview-1", misplaced), Placement, Placement, Kept, Kept)
+}

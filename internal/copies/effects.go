@@ -1,0 +1,102 @@
+package copies
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/schema"
+)
+
+// singletons lists the types of which an account or region has one, other than those whose schema
+// identifies them by the account.
+var singletons = strings.Fields(`
+	AWS::AccessAnalyzer::Analyzer AWS::Config::ConfigurationRecorder AWS::Config::DeliveryChannel
+	AWS::Detective::Graph AWS::GuardDuty::Detector AWS::IAM::ServiceLinkedRole AWS::LakeFormation::DataLakeSettings
+	AWS::Organizations::Account AWS::Organizations::Organization AWS::ResourceExplorer2::Index AWS::SecurityHub::Hub AWS::SecurityHub::Standard`)
+
+// targets has, by type, the property that makes a resource an obstacle if all copies share its value.
+var targets = map[string]struct {
+	kind     Kind
+	property string
+}{
+	"AWS::Amplify::Domain":                    {Singleton, "DomainName"},
+	"AWS::ApiGateway::DomainName":             {Singleton, "DomainName"},
+	"AWS::ApiGatewayV2::DomainName":           {Singleton, "DomainName"},
+	"AWS::AppSync::DomainName":                {Singleton, "DomainName"},
+	"AWS::CertificateManager::Certificate":    {Singleton, "DomainName"},
+	"AWS::Chatbot::SlackChannelConfiguration": {Singleton, "SlackChannelId"},
+	"AWS::CloudFront::Distribution":           {Singleton, "DistributionConfig.Aliases"},
+	"AWS::IAM::OIDCProvider":                  {Singleton, "Url"},
+	"AWS::Route53::HostedZone":                {Singleton, "Name"},
+	"AWS::Route53::RecordSet":                 {Singleton, "Name"},
+	"AWS::Route53::RecordSetGroup":            {Singleton, "HostedZoneId"},
+	"AWS::SES::EmailIdentity":                 {Singleton, "EmailIdentity"},
+	"Custom::AWSCDKOpenIdConnectProvider":     {Singleton, "Url"},
+	"Custom::CrossAccountZoneDelegation":      {Singleton, "DelegatedZoneName"},
+	"Custom::DeleteExistingRecordSet":         {Singleton, "RecordName"},
+
+	"AWS::Lambda::EventSourceMapping": {Outside, "EventSourceArn"},
+	"AWS::Pipes::Pipe":                {Outside, "Source"},
+	"AWS::SNS::Subscription":          {Outside, "TopicArn"},
+	"Custom::CDKBucketDeployment":     {Outside, "DestinationBucketName"},
+	"Custom::LogRetention":            {Outside, "LogGroupName"},
+	"Custom::S3BucketNotifications":   {Outside, "BucketName"},
+}
+
+// contained lists the CDK's custom resources that act only on the app's own resources.
+var contained = strings.Fields(`
+	Custom::CrossRegionExportReader Custom::CrossRegionExportWriter Custom::CrossRegionStringParameterReader Custom::AWSCDKCfnJson
+	Custom::AWSCDKCfnJsonStringify Custom::DescribeCognitoUserPoolClient Custom::DynamoDBReplica Custom::ECRAutoDeleteImages
+	Custom::S3AutoDeleteObjects Custom::UserPoolCloudFrontDomainName Custom::VpcRestrictDefaultSG`)
+
+// effect reports a resource that reaches beyond its copy.
+func (a *App) effect(r resource) []Obstacle {
+	target, hasTarget := targets[r.Type]
+	switch {
+	case r.Type == "AWS::ApiGateway::Account":
+		return r.obstacle(Singleton, "API Gateway's logging role; the workflow turns it off unless cloudWatchRole is true")
+	case r.isSingleton():
+		return r.obstacle(Singleton, r.Type)
+	case r.Type == "AWS::SNS::Subscription" && a.shared(r, "Endpoint"):
+		return r.obstacle(Outside, r.describe("Protocol")) // a webhook's URL is a secret
+	case hasTarget && a.shared(r, target.property) && !a.inOwnZone(r):
+		return r.obstacle(target.kind, r.describe(target.property))
+	case hasTarget, slices.Contains(contained, r.Type):
+		return nil
+	case !strings.HasPrefix(r.Type, "AWS::"), r.Type == "AWS::CloudFormation::CustomResource":
+		return r.obstacle(Custom, r.Type)
+	}
+	if trigger := a.trigger(r); trigger != "" {
+		return r.obstacle(Trigger, trigger)
+	}
+	return nil
+}
+
+func (r resource) isSingleton() bool {
+	if shape, known := schema.Lookup(r.Type); known && len(shape.PrimaryIdentifier) == 1 {
+		if id := shape.PrimaryIdentifier[0]; strings.HasSuffix(id, "AccountId") || id == "RegistryId" {
+			return true
+		}
+	}
+	return slices.Contains(singletons, r.Type)
+}
+
+// inOwnZone reports whether r is a private zone of the copy's VPC, or a record in a zone of the copy.
+func (a *App) inOwnZone(r resource) bool {
+	return a.varies(r.in, r.at("VPCs")) || a.varies(r.in, r.at("HostedZoneId"))
+}
+
+// trigger describes what starts r without a request to the copy, or returns "".
+func (a *App) trigger(r resource) string {
+	switch {
+	case r.at("State") == "DISABLED":
+	case r.Type == "AWS::CodePipeline::Pipeline", r.Type == "AWS::Synthetics::Canary":
+		return r.Type
+	case r.Type != "AWS::Events::Rule" && r.Type != "AWS::Scheduler::Schedule":
+	case r.at("ScheduleExpression") != nil:
+		return r.describe("ScheduleExpression")
+	case !a.varies(r.in, r.at("EventBusName")) && a.shared(r, "EventPattern"):
+		return "matches events from outside the copy"
+	}
+	return ""
+}

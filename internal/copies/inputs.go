@@ -1,0 +1,74 @@
+package copies
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/template"
+)
+
+var (
+	// The CDK splits the ARN in a reference to a secret, so only its end may be in one string.
+	dynamicReference = regexp.MustCompile(`\{\{resolve:(ssm|ssm-secure|secretsmanager):([\w/+=.@-]+)[:}]|:(secret):([\w/+=.@-]+):SecretString:`)
+	literalARN       = regexp.MustCompile(`^arn:[\w-]+:[\w-]+:[\w-]*:(\d{12}):\S+[^:/]$`)
+	// Principals and layers of other accounts are normally meant for every account.
+	publicARN = regexp.MustCompile(`:root$|:layer:`)
+)
+
+// inputs reports the values that r reads from outside the app.
+func (a *App) inputs(r resource, account string) (all []Obstacle) {
+	add := func(detail string) { all = append(all, r.obstacle(Input, detail)...) }
+	leaves("", r.Properties, func(member, text string) {
+		if member == "Fn::ImportValue" && !a.exported(text) {
+			add("export " + text)
+		}
+		for _, m := range dynamicReference.FindAllStringSubmatch(text, -1) {
+			switch service, name := m[1]+m[3], m[2]+m[4]; {
+			case name == "arn", a.declares(name), strings.HasPrefix(name, publicParameters), strings.HasPrefix(name, "/cdk/exports/"):
+			case strings.HasPrefix(service, "ssm"):
+				add("SSM parameter " + name)
+			default:
+				add("secret " + name)
+			}
+		}
+		// An ARN in the stack's own account may be one that the CDK built from env.
+		if m := literalARN.FindStringSubmatch(text); m != nil && m[1] != account && m[1] != r.in.stack.AccountID && !publicARN.MatchString(text) {
+			add(text)
+		}
+	})
+	return all
+}
+
+const publicParameters = "/aws/service/"
+
+func readsSSM(p *template.Parameter) bool {
+	return strings.HasPrefix(p.Type, "AWS::SSM::Parameter::Value")
+}
+
+func (a *App) parameters(s *scope) (all []Obstacle) {
+	for _, p := range s.template.Parameters {
+		switch name := plan.Readable(p.Default); {
+		case p.Default == nil && s.parent == nil:
+			all = append(all, Obstacle{Kind: Parameter, Path: s.path, Detail: p.Name})
+		case p.Default == nil, !readsSSM(p), p.Name == "BootstrapVersion":
+		case !strings.HasPrefix(name, publicParameters) && !a.declares(name):
+			all = append(all, Obstacle{Kind: Input, Path: s.path, Detail: "SSM parameter " + name})
+		}
+	}
+	return all
+}
+
+// lookups reports the lookups that have no result for the account. Until the app has a copy, the
+// results for other accounts show which lookups it will make.
+func (a *App) lookups(account string, cached []string) (all []Obstacle) {
+	for _, m := range a.assembly.MissingFor(a.Stacks) {
+		all = append(all, Obstacle{Kind: Lookup, Detail: m.Key})
+	}
+	for _, key := range cached {
+		if a.Stage == "" && strings.Contains(key, ":account=") && !strings.Contains(key, ":account="+account) {
+			all = append(all, Obstacle{Kind: Lookup, Detail: key})
+		}
+	}
+	return all
+}

@@ -26,6 +26,7 @@ type Server struct {
 	pulls    map[string][]int   // pull requests by commit
 	states   map[pullKey]string // "open" or "closed" for each pull request
 	history  history
+	runs     []Run
 	deploys  []*Deployment
 	http     *httptest.Server
 	tokens   map[string]token
@@ -85,6 +86,8 @@ func NewVersion(version string) *Server {
 	mux.HandleFunc("POST "+repo+"/deployments", s.authorized(s.deploy, "deployments"))
 	mux.HandleFunc("POST "+repo+"/deployments/{id}/statuses", s.authorized(s.deployStatus, "deployments"))
 	mux.HandleFunc("GET "+repo+"/deployments/{id}/statuses", s.authorized(s.deployStatuses, "deployments"))
+	mux.HandleFunc("GET "+repo+"/actions/artifacts", s.authorized(s.artifacts, "actions"))
+	mux.HandleFunc("GET "+repo+"/actions/runs/{id}", s.authorized(s.run, "actions"))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { refuse(w, http.StatusNotFound, "Not Found") })
 	minimize := s.authorized(s.minimize, "issues", "pull-requests")
 	s.http = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

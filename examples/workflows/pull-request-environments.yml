@@ -29,6 +29,9 @@ jobs:
       github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
+    # EDIT: the app's variables, with values for previews. A secret here reaches every branch and the uploaded assembly.
+    # env:
+    #   MAIL_FROM: ${{ vars.PREVIEW_MAIL_FROM }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -45,6 +48,8 @@ jobs:
       - name: Install dependencies
         run: |
           npm ci
+      # EDIT: steps that build what the app deploys, such as a site or a binary.
+      # EDIT: the app's context. Append --context KEY=VALUE to cdk synth.
       # Commit cdk.context.json if the app uses lookups. tar keeps file modes and links.
       - name: Synthesize
         run: |
@@ -84,6 +89,8 @@ jobs:
           force-stateful-recreation: true # the data is disposable
           skip-final-snapshot: true
           exports-in-use: warn # one push may change an export and its imports
+          # EDIT: template parameters, if the app has any.
+          # parameters: Name=value
           lock-wait: 30m
           image-cache: true
           environment: preview-${{ github.event.number }}

@@ -1,14 +1,18 @@
 package scaffold
 
 import (
+	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/partition"
-	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/copies"
 )
 
 // previewSynth holds the cdk synth arguments for a pull request's preview Stage. Without the
@@ -28,19 +32,85 @@ func (p project) previewName() string {
 	return name
 }
 
-// fillPreview fills in the placeholders that only the templates for previews have.
-func (p project) fillPreview(text string) string {
-	code := "preview-typescript.txt"
-	if strings.Contains(p.toolchain.Setup.Action, "python") {
-		code = "preview-python.txt"
+// A preview is what the assembly shows about the app's previews.
+type preview struct {
+	app       *copies.App // nil without an assembly
+	stage     string      // the preview in the assembly, if there is one
+	obstacles []copies.Obstacle
+	warnings  string          // about stacks that previews could affect
+	facts     map[string]bool // the conditions of [[If]] lines
+}
+
+func (p project) inspectPreview(app *assembly.Assembly) preview {
+	v := preview{warnings: p.warnOfNeighbors(app), facts: map[string]bool{
+		"buckets": true, "images": true,
+		"commonjs": usesRequire(os.DirFS(p.Root), p.Dir, p.opt.App),
+		"untested": p.toolchain.syntax.untested,
+		"upgrade":  len(p.otherWorkflows(sweeps)) > 0,
+	}}
+	if app == nil {
+		return v
 	}
+	for _, s := range app.Stacks {
+		v.stage = cmp.Or(v.stage, p.previewOf(s))
+		v.facts["account"] = v.facts["account"] || s.AccountID != ""
+		v.facts["env"] = v.facts["env"] || s.AccountID != "" || s.Region != ""
+	}
+	// A missing or invalid file has no lookups to list.
+	text, _ := os.ReadFile(filepath.Join(p.opt.Dir, "cdk.context.json"))
+	cached, _ := value.ParseObject(text)
+	v.app = copies.Of(app, v.stage)
+	v.obstacles = v.app.Obstacles(p.accounts()[0], cached.Keys())
+	v.facts["buckets"], v.facts["images"] = v.app.Has("AWS::S3::Bucket"), v.app.Has("AWS::ECR::Repository")
+	v.facts["draining"] = v.app.Has("AWS::ECS::Service") && v.app.Has("AWS::ElasticLoadBalancingV2::TargetGroup")
+	v.facts["kept"] = slices.ContainsFunc(v.obstacles, func(o copies.Obstacle) bool { return o.Kind == copies.Kept })
+	return v
+}
+
+// previewOf returns the Stage of a pull request's stack, and "" for any other stack.
+func (p project) previewOf(s *assembly.Stack) string {
+	return strings.TrimSuffix(regexp.MustCompile(`^`+p.previewName()+`-\d+/`).FindString(s.DisplayName), "/")
+}
+
+// withoutPreviews drops the Stage that trialSynth leaves in the assembly.
+func (p project) withoutPreviews(app *assembly.Assembly) *assembly.Assembly {
+	if app != nil {
+		app.Stacks = slices.DeleteFunc(app.Stacks, func(s *assembly.Stack) bool { return p.previewOf(s) != "" })
+	}
+	return app
+}
+
+// trialSynth returns the command that synthesizes a preview as the workflow does.
+func (p project) trialSynth() string {
+	return p.toolchain.CDK + " synth " + strings.ReplaceAll(previewSynth, "$PREVIEW", p.previewName()+"-1") + " --quiet"
+}
+
+var conditionalLine = regexp.MustCompile(`(?m)^\[\[If ([^]]+)]](.*\n)`)
+
+// selectLines keeps a line such as "[[If env !account]]text" only if all of its conditions hold.
+func (v preview) selectLines(text string) string {
+	return conditionalLine.ReplaceAllStringFunc(text, func(line string) string {
+		m := conditionalLine.FindStringSubmatch(line)
+		for condition := range strings.FieldsSeq(m[1]) {
+			if fact, negated := strings.CutPrefix(condition, "!"); v.facts[fact] == negated {
+				return ""
+			}
+		}
+		return m[2]
+	})
+}
+
+// fillPreview fills in the placeholders that only the templates for previews have. code is the
+// template of the lines for the app.
+func (p project) fillPreview(text, code string) string {
 	role := p.prefixFor("-preview") + "-preview"
 	return strings.NewReplacer(
 		"[[PreviewName]]", p.previewName(), "[[PreviewEnvironment]]", slug("preview-"+p.Dir),
 		"[[PreviewRole]]", role, "[[PreviewRoleFile]]", p.file("preview-role"),
 		"[[PreviewRoleArn]]", fmt.Sprintf("arn:%s:iam::%s:role/%s", partition.Of(p.opt.Region), p.accounts()[0], role),
-		"[[PreviewCode]]", "[[Include "+code+"]]\n",
-	).Replace(text)
+		"[[PreviewCode]]", indent(p.preview.selectLines(code), 5), "[[PreviewStage]]", p.preview.stage,
+		"[[PreviewsFile]]", p.file("previews"), "[[TrialSynth]]", p.trialSynth(),
+	).Replace(p.preview.selectLines(text))
 }
 
 // previewsDeployElsewhere reports whether the existing previews workflow deploys to a different
@@ -59,7 +129,7 @@ func (p project) warnOfNeighbors(app *assembly.Assembly) (text string) {
 	warn := func(message string, applies func(*assembly.Stack) bool) {
 		var names []string
 		for _, s := range app.Stacks {
-			if applies(s) && !strings.HasPrefix(s.DisplayName, p.previewName()+"-") {
+			if applies(s) && p.previewOf(s) == "" {
 				names = append(names, s.DisplayName)
 			}
 		}
@@ -71,10 +141,5 @@ func (p project) warnOfNeighbors(app *assembly.Assembly) (text string) {
 		func(s *assembly.Stack) bool { return s.AccountID == p.accounts()[0] })
 	warn("these stacks name no account. If they are in this one, any branch could change or delete them",
 		func(s *assembly.Stack) bool { return s.AccountID == "" })
-	warn("these stacks set API Gateway's logging role for the whole region. A preview must not have\ncloudWatchRole: true, or closing it stops the logs of other APIs", setsLoggingRole)
 	return text
-}
-
-func setsLoggingRole(s *assembly.Stack) bool {
-	return s.Template != nil && slices.ContainsFunc(s.Template.Resources, func(r *template.Resource) bool { return r.Type == "AWS::ApiGateway::Account" })
 }

@@ -2,9 +2,11 @@ package scaffold
 
 import (
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,7 +47,7 @@ func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
 		t.Errorf("run this test with -update (-generated +example):\n%s", diff)
 	}
 	page := readText(t, "../../docs/previews.md")
-	for line := range strings.Lines(out[strings.Index(out, "if (app"):strings.Index(out, "To link")]) {
+	for line := range strings.Lines(out[strings.Index(out, "if (app"):strings.Index(out, "If you have a Stage")]) {
 		if !strings.Contains(page, strings.TrimSpace(line)) {
 			t.Errorf("previews.md lacks the printed line %q", line)
 		}
@@ -122,5 +124,70 @@ func TestRepeatedPreviewEnvironmentSetupReportsIgnoredSettings(t *testing.T) {
 		if strings.Contains(out, "If account "+c.account+" already has") != c.written || strings.Contains(out, "was not changed") == c.written || strings.Contains(out, "Warning") {
 			t.Errorf("%+v: got\n%s", c, out)
 		}
+	}
+}
+
+// writeStack replaces the assembly with one that has a single stack.
+func writeStack(t *testing.T, root, path, environment string, types ...string) {
+	t.Helper()
+	var resources []string
+	for i, typ := range types {
+		resources = append(resources, fmt.Sprintf(`"R%d": {"Type": "AWS::%s"}`, i, typ))
+	}
+	for name, text := range map[string]string{
+		"t.json": `{"Resources": {` + strings.Join(resources, ",") + `}}`,
+		"manifest.json": fmt.Sprintf(`{"version": "48.0.0", "artifacts": {%q: {"type": "aws:cloudformation:stack", "displayName": %q,
+			"environment": "aws://%s", "properties": {"templateFile": "t.json"}}}}`, strings.ReplaceAll(path, "/", "-"), path, environment),
+	} {
+		check(t, os.WriteFile(filepath.Join(root, "cdk.out", name), []byte(text), 0o600))
+	}
+}
+
+func TestLinesHaveOnlyWhatTheAppNeedsInItsLanguage(t *testing.T) {
+	for _, app := range []struct {
+		command, file, code string
+		untested            bool
+	}{
+		{"npx tsx app.ts", "package.json", "import * as cdk", false},
+		{"node app.mjs", "package.json", "import * as cdk", false},
+		{"node app.js", "package.json", "const cdk = require", false},
+		{"go run app.go", "go.mod", "awscdk.NewStage", false},
+		{"python3 app.py", "requirements.txt", "import aws_cdk", true},
+		{"mvn exec:java", "pom.xml", "Stage.Builder", true},
+		{"dotnet run", "App.csproj", "using Amazon.CDK", true},
+	} {
+		opt := Options{Dir: checkout(t, app.file, "cdk.out/t.json"), App: app.command, Region: "eu-west-1"}
+		writeStack(t, opt.Dir, "Web", "unknown-account/unknown-region", "ElasticLoadBalancingV2::TargetGroup")
+		plain := initPreviews(t, opt, devAccount)
+		writeStack(t, opt.Dir, "Web", prodAccount+"/eu-west-1", "S3::Bucket", "ECR::Repository", "ECS::Service", "ElasticLoadBalancingV2::TargetGroup")
+		full := initPreviews(t, opt, devAccount)
+		for _, pattern := range []string{"auto-delete-objects", "EmptyOnDelete", "deregistration_delay", `['"]` + devAccount} {
+			if line := regexp.MustCompile(pattern); line.MatchString(plain) || !line.MatchString(full) {
+				t.Errorf("%s: want %s only in the second of:\n%s\n%s", app.command, pattern, plain, full)
+			}
+		}
+		if !strings.Contains(plain, app.code) || strings.Contains(plain, "has not been run") != app.untested || strings.Contains(plain, "upgrading.md") {
+			t.Errorf("%+v: got\n%s", app, plain)
+		}
+	}
+}
+
+func TestInitAfterSynthesizingAPreview(t *testing.T) {
+	opt := stagesApp(t)
+	initPreviews(t, opt, devAccount)
+	writeStack(t, opt.Dir, "Preview-1/Web", devAccount+"/eu-west-1", "S3::Bucket")
+	out := initPreviews(t, opt, devAccount)
+	if !strings.Contains(out, "- Preview-1/Web/R0: its objects") || !strings.Contains(out, "auto-delete-objects") || strings.Contains(out, "create the role") {
+		t.Errorf("want only the new bucket and the lines for it:\n%s", out)
+	}
+}
+
+func TestPipelineOmitsAPreviewInTheAssembly(t *testing.T) {
+	opt := stagesApp(t)
+	manifest := filepath.Join(opt.Dir, "cdk.out/Test/manifest.json")
+	check(t, os.WriteFile(manifest, []byte(strings.Replace(readText(t, manifest), "Test/Api", "Preview-1/Api", 1)), 0o600))
+	check(t, Write(t.Context(), opt, io.Discard))
+	if text := readWorkflow(t, opt.Dir, "deploy"); strings.Contains(text, "Preview") || !strings.Contains(text, "Prod/**") {
+		t.Errorf("want only the Stage Prod in:\n%s", text)
 	}
 }

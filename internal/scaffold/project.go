@@ -20,7 +20,7 @@ type project struct {
 	toolchain toolchain
 	stages    []stage
 	boundary  string // ARN of the permissions boundary in cdk.json, or ""
-	warnings  string // warnings about stacks that previews could affect
+	preview   preview
 
 	mayBuildAssets bool
 }
@@ -56,24 +56,34 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 	if p.repository, err = findRepository(ctx, opt.Dir, opt.DefaultBranch); err != nil {
 		return p, err
 	}
+	if p.toolchain, err = detectToolchain(os.DirFS(p.Root), p.Dir, opt.App); err != nil {
+		return p, err
+	}
 	app, err := readAssembly(opt)
 	if err != nil {
 		return p, err
 	}
 	if opt.Previews {
-		p.warnings = p.warnOfNeighbors(app)
-	} else if p.stages, err = p.findStages(app); err != nil {
+		p.preview = p.inspectPreview(app)
+	} else if p.stages, err = p.findStages(p.withoutPreviews(app)); err != nil {
 		return p, err
 	}
 	p.mayBuildAssets = app == nil || slices.ContainsFunc(app.Stacks, buildsAssets)
-	p.toolchain, err = detectToolchain(os.DirFS(p.Root), p.Dir, opt.App)
-	return p, err
+	return p, nil
 }
 
 // buildsAssets reports whether publishing a stack's assets runs Docker or another program.
 func buildsAssets(s *assembly.Stack) bool {
 	generated := func(f assembly.FileAsset) bool { return len(f.Executable) > 0 }
 	return s.Assets != nil && (len(s.Assets.Images) > 0 || slices.ContainsFunc(s.Assets.Files, generated))
+}
+
+// templates names the files that this form of init writes.
+func (p project) templates() []string {
+	if p.opt.Previews {
+		return []string{"previews", "preview-role"}
+	}
+	return []string{"synth", "diff", "deploy", "drift", "manual", "roles"}
 }
 
 // file returns the path of the file generated from a template. The name includes the app's

@@ -25,11 +25,17 @@ const (
 	chosenCommit = "ref: ${{ inputs.commit }}"
 )
 
+// notFork is the condition of the jobs that skip pull requests from forks. It is not on the job that
+// calls the synth workflow, because a skipped call never reports the called job's status check.
+const notFork = "github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name == github.repository"
+
 // render fills in a template. It avoids text/template, whose method calls by name
 // would make the linker keep every operation of the AWS SDK.
 func (p project) render(name string) (string, error) {
 	template, err := templates.ReadFile("templates/" + name)
-	text := include.ReplaceAllStringFunc(p.fillPreview(string(template)), func(line string) string {
+	lines, noLines := templates.ReadFile("templates/lines/" + p.toolchain.syntax.file)
+	err = cmp.Or(err, noLines)
+	text := include.ReplaceAllStringFunc(p.fillPreview(string(template), string(lines)), func(line string) string {
 		part, missing := templates.ReadFile("templates/" + include.FindStringSubmatch(line)[1])
 		err = cmp.Or(err, missing)
 		return string(part)
@@ -67,7 +73,7 @@ func (p project) render(name string) (string, error) {
 		bootstrapFlags = " --state-bucket " + p.opt.StateBucket
 	}
 	if len(p.opt.Accounts) == 0 {
-		accountStep = "Store the AWS account ID in a repository variable:\n\n     gh variable set AWS_ACCOUNT_ID\n\n6. "
+		accountStep = "Store the AWS account ID in a repository variable:\n\n     gh variable set AWS_ACCOUNT_ID\n\n7. "
 	}
 	if len(p.opt.Stacks) == 0 && slices.Contains(allStacks, "**") {
 		stageNote = "\nFound no Stages. If the app has some, run cdk synth, delete these files and run init again.\n"
@@ -76,21 +82,26 @@ func (p project) render(name string) (string, error) {
 	if awsPartition == "aws-cn" {
 		audience += ".cn"
 	}
+	deployedCommit := "github.sha"
+	if name == "manual.yml" {
+		deployedCommit = "inputs.commit || github.sha"
+	}
 	mappings, environmentClaim := p.environmentsByAccount()
 	boundary, boundaryStep := p.boundaryText()
 	return strings.NewReplacer(
 		"[[Owner]]", p.Owner, "[[Name]]", p.Name, "[[Branch]]", p.Branch, "[[Title]]", title,
 		"[[Account]]", p.accounts()[0], "[[Region]]", p.opt.Region, "[[Partition]]", awsPartition, "[[Audience]]", audience,
 		"[[Prefix]]", p.prefix(), "[[RolesFile]]", p.file("roles"), "[[RequireReview]]", strconv.FormatBool(p.opt.RequireReview),
-		"[[Synth]]", p.synthSteps(false), "[[CachedSynth]]", p.synthSteps(true),
-		"[[Restore]]", p.restoreSteps(""), "[[NeedsApp]]", needsApp,
-		"[[SynthOfCommit]]", p.synthSteps(false, chosenCommit), "[[RestoreOfCommit]]", p.restoreSteps(needsApp, chosenCommit),
+		"[[SynthSteps]]", p.synthSteps(), "[[Restore]]", p.restoreSteps(), "[[RestoreOfPlan]]", p.restorePlanSteps(),
+		"[[SynthFile]]", p.file("synth"), "[[DeployFile]]", p.file("deploy"), "[[ManualFile]]", p.file("manual"),
+		"[[NeedsApp]]", needsApp, "[[NotFork]]", notFork, "[[DeployedCommit]]", deployedCommit, "[[StartingPoint]]", p.startingPoint(),
 		"[[DiffCommand]]", p.diffCommand(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
 		"[[Action]]", p.actionStep(slimAction), "[[DeployAction]]", p.actionStep(p.deployAction()),
 		"[[StateBucket]]", cmp.Or(p.opt.StateBucket, "cdkd-state-${AWS::AccountId}"),
 		"[[AccountInput]]", accountInput, "[[Mappings]]", mappings, "[[EnvironmentClaim]]", environmentClaim,
 		"[[BootstrapFlags]]", bootstrapFlags, "[[AccountStep]]", accountStep, "[[StageNote]]", stageNote,
-		"[[Boundary]]", boundary, "[[BoundaryStep]]", boundaryStep, "[[PreviewWarnings]]", p.warnings,
+		"[[Boundary]]", boundary, "[[BoundaryStep]]", boundaryStep, "[[PreviewWarnings]]", p.preview.warnings,
+		"[[Obstacles]]", indent(p.listObstacles(), 3),
 		"[[AllStacks]]", "'"+strings.Join(allStacks, "' '")+"'",
 	).Replace(text), err
 }

@@ -56,19 +56,15 @@ func Write(ctx context.Context, opt Options, out io.Writer) error {
 	if err := root.MkdirAll(".github/workflows", 0o755); err != nil {
 		return err
 	}
-	files, all, nextSteps := []string{"diff", "deploy", "drift", "manual", "roles"}, "all five", "next.txt"
-	if opt.Previews {
-		files, all, nextSteps = []string{"previews", "preview-role"}, "both", "preview-next.txt"
-	}
-	skipped := false
-	for _, name := range files {
+	skipped := 0
+	for _, name := range p.templates() {
 		text, err := p.render(name + ".yml")
 		if err != nil {
 			return err
 		}
 		switch err := create(root, p.file(name), text); {
 		case errors.Is(err, fs.ErrExist):
-			skipped = true
+			skipped++
 			fmt.Fprintf(out, "Skipped %s (already exists)\n", p.file(name))
 		case err != nil:
 			return err
@@ -76,12 +72,22 @@ func Write(ctx context.Context, opt Options, out io.Writer) error {
 			fmt.Fprintf(out, "Created %s\n", p.file(name))
 		}
 	}
-	if skipped {
-		fmt.Fprintln(out, "The roles and the workflows must match. To update them, delete", all, "files and run init again.")
-		if opt.Previews && p.previewsDeployElsewhere(root) {
-			fmt.Fprintf(out, "The existing workflow was not changed to account %s in %s.\n", p.accounts()[0], p.opt.Region)
-			return nil
-		}
+	const regenerate = "The roles and the workflows must match. To update them, delete all these files, run init again and restore your edits."
+	nextSteps := "preview-next.txt"
+	switch {
+	case !opt.Previews:
+		nextSteps = "next.txt"
+	case p.previewsDeployElsewhere(root):
+		fmt.Fprintf(out, "The existing workflow was not changed to account %s in %s.\n%s\n", p.accounts()[0], p.opt.Region, regenerate)
+		return nil
+	case p.preview.stage != "" && skipped == len(p.templates()):
+		nextSteps = "preview-left.txt"
+	}
+	if skipped > 0 && nextSteps != "preview-left.txt" {
+		fmt.Fprintln(out, regenerate)
+	}
+	if !opt.Previews && !p.callsSynth(root) {
+		fmt.Fprintf(out, "Until then, the existing workflows do not call %s.\n", p.file("synth"))
 	}
 	next, err := p.render(nextSteps)
 	fmt.Fprint(out, next)

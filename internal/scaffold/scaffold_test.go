@@ -64,13 +64,13 @@ func generate(t *testing.T, dir, command, files string) (root string, workflows 
 	root = checkout(t, strings.Fields(files)...)
 	check(t, Write(t.Context(), Options{Dir: filepath.Join(root, dir), App: command, Region: "eu-west-1"}, io.Discard))
 	workflows, err := filepath.Glob(filepath.Join(root, ".github/workflows/*.yml"))
-	if len(workflows) != 4 {
+	if len(workflows) != 5 {
 		t.Fatalf("workflows: %q, %v", workflows, err)
 	}
 	return root, workflows
 }
 
-func TestWorkflowsInstallDependencies(t *testing.T) {
+func TestOnlyTheSynthWorkflowInstallsDependencies(t *testing.T) {
 	for _, app := range apps {
 		t.Run(app.name, func(t *testing.T) {
 			_, workflows := generate(t, app.dir, app.command, app.files)
@@ -78,8 +78,8 @@ func TestWorkflowsInstallDependencies(t *testing.T) {
 				text, err := os.ReadFile(file)
 				check(t, err)
 				check(t, yaml.Unmarshal(text, new(yaml.Node)))
-				if !strings.Contains(string(text), app.want) || strings.Contains(string(text), "[[") {
-					t.Errorf("want %q and no placeholder in:\n%s", app.want, text)
+				if strings.Contains(string(text), app.want) != strings.Contains(file, "cdkd-synth") || strings.Contains(string(text), "[[") {
+					t.Errorf("want %q only in the synth workflow, and no placeholder:\n%s", app.want, text)
 				}
 			}
 		})

@@ -54,25 +54,25 @@ func checkoutSteps(inputs ...string) *steps {
 
 // synthSteps returns the YAML steps that run the app and upload its assembly. A template can append
 // inputs to the upload step.
-//
-// cache adds a package cache, and is only for pull request workflows. A deploy must not use the
-// cache, because another workflow could have tampered with it.
-func (p project) synthSteps(cache bool, checkout ...string) string {
-	s, t := checkoutSteps(checkout...), p.toolchain
+func (p project) synthSteps() string {
+	s, t, selection := checkoutSteps(chosenCommit), p.toolchain, "'**'"
+	// A deploy must not use the package cache, because another workflow could have tampered with it.
+	mayCache := "github.event_name == 'pull_request' || github.event_name == 'merge_group'"
+	if p.opt.Previews {
+		s, selection, mayCache = checkoutSteps(), previewSynth, ""
+	}
 	s.uses("actions/setup-node@v5", "node-version: 24", "package-manager-cache: false")
 	if t.Setup.Action != "" {
 		s.uses(t.Setup.Action, t.Setup.Inputs...)
 	}
-	if cache {
-		s.uses("actions/cache@v5", "key: cdkd-packages-${{ hashFiles('"+path.Join(t.Dir, t.marker)+"') }}", "path: |")
-		s.add(3, t.Cache...)
-	}
+	s.condition = mayCache
+	s.uses("actions/cache@v5", "key: cdkd-packages-${{ hashFiles('"+path.Join(t.Dir, t.marker)+"') }}", "path: |")
+	s.add(3, t.Cache...)
+	s.condition = ""
 	s.run("Install dependencies", t.Dir, t.Install...)
+	s.add(0, "# EDIT: steps that build what the app deploys, such as a site or a binary.")
 	s.run("Build", p.Dir, t.Build...)
-	selection := "'**'"
-	if p.opt.Previews {
-		selection = previewSynth
-	}
+	s.add(0, "# EDIT: the app's context. Append --context KEY=VALUE to cdk synth.")
 	s.add(0, "# Commit cdk.context.json if the app uses lookups. tar keeps file modes and links.")
 	s.run("Synthesize", p.Dir, t.CDK+" synth "+selection+" --quiet --output cdk.out", `tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out .`)
 	s.uses("actions/upload-artifact@v6", "name: assembly", "path: ${{ runner.temp }}/assembly.tar", "overwrite: true")
@@ -81,10 +81,20 @@ func (p project) synthSteps(cache bool, checkout ...string) string {
 
 // restoreSteps returns the YAML steps that check out the repository, for cdk.json and the mapping
 // file, and then download and unpack the synthesized assembly.
-func (p project) restoreSteps(condition string, checkout ...string) string {
-	s := checkoutSteps(checkout...)
-	s.condition = condition
-	s.uses("actions/download-artifact@v7", "name: assembly", "path: ${{ runner.temp }}")
+func (p project) restoreSteps() string { return p.unpack(checkoutSteps(), "name: assembly") }
+
+// restorePlanSteps is like restoreSteps, for the manual workflow. It prefers the assembly that the
+// job find-plan accepted. Without a token, download-artifact reads from the current run.
+func (p project) restorePlanSteps() string {
+	s := checkoutSteps(chosenCommit)
+	s.condition = needsApp
+	return p.unpack(s, "name: ${{ needs.find-plan.outputs.artifact || 'assembly' }}",
+		"run-id: ${{ needs.find-plan.outputs.run || github.run_id }}",
+		"github-token: ${{ needs.find-plan.outputs.run && github.token || '' }}")
+}
+
+func (p project) unpack(s *steps, artifact ...string) string {
+	s.uses("actions/download-artifact@v7", append(artifact, "path: ${{ runner.temp }}")...)
 	s.run("Unpack the assembly", p.Dir, `mkdir -p cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out`)
 	return s.String()
 }

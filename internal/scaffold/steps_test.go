@@ -40,15 +40,12 @@ func TestWorkflowsUseSmallerActionUnlessTheyMayBuildDockerImages(t *testing.T) {
 	}
 }
 
-func TestOnlyTheDiffWorkflowCachesPackageDownloads(t *testing.T) {
+func TestSynthWorkflowCachesPackagesOnlyForPullRequests(t *testing.T) {
+	const cache = "actions/cache@v5\n        if: github.event_name == 'pull_request' || github.event_name == 'merge_group'\n"
 	for _, app := range apps {
-		_, workflows := generate(t, app.dir, app.command, app.files)
-		for _, file := range workflows {
-			text, err := os.ReadFile(file)
-			check(t, err)
-			if cached := strings.Contains(string(text), "path: |\n            ~/"); cached != strings.Contains(filepath.Base(file), "diff") {
-				t.Errorf("%s: %s caches packages: %t", app.name, filepath.Base(file), cached)
-			}
+		root, _ := generate(t, app.dir, app.command, app.files)
+		if text := readWorkflow(t, root, slug("synth-"+app.dir)); !strings.Contains(text, cache) || !strings.Contains(text, "path: |\n            ~/") {
+			t.Errorf("%s: want a conditional cache in:\n%s", app.name, text)
 		}
 	}
 }
@@ -67,6 +64,7 @@ func TestManualWorkflowScriptsContainNoGitHubExpressions(t *testing.T) {
 		Jobs map[string]struct{ Steps []struct{ Run string } }
 	}
 	check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, "manual")), &workflow))
+	check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, "synth")), &workflow))
 	if scripts := fmt.Sprint(workflow); !strings.Contains(scripts, "cdk synth") || strings.Contains(scripts, "${{") {
 		t.Errorf("want scripts without expressions:\n%s", scripts)
 	}

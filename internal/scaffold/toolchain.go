@@ -19,6 +19,7 @@ type toolchain struct {
 	Build   []string
 	Cache   []string // directories with downloaded packages
 	CDK     string
+	syntax  syntax
 }
 
 // A setupStep installs a language runtime other than Node.js, which the CDK always needs.
@@ -30,6 +31,7 @@ type setupStep struct {
 type language struct {
 	command    *regexp.Regexp // matches the app command in cdk.json
 	setup      setupStep
+	syntax     syntax
 	toolchains []toolchain // toolchains detected by a lock or project file, such as yarn.lock or pom.xml
 	unlocked   []toolchain // fallbacks if there is no lock file, such as package.json alone
 }
@@ -44,6 +46,7 @@ var nuget = []string{"~/.nuget/packages"}
 var languages = []language{
 	{
 		command: regexp.MustCompile(`\b(node|tsx|npx|npm|pnpm|yarn|bunx?)\s`),
+		syntax:  typeScript,
 		toolchains: []toolchain{
 			{marker: "pnpm-lock.yaml", Cache: []string{"~/.local/share/pnpm/store"}, Install: []string{"corepack enable", "pnpm install --frozen-lockfile"}},
 			// Yarn 2 and later accept --frozen-lockfile as an alias of --immutable.
@@ -55,6 +58,7 @@ var languages = []language{
 	},
 	{
 		command: regexp.MustCompile(`\bpython[\d.]*\s|\.py\b`),
+		syntax:  python,
 		setup:   setupStep{"actions/setup-python@v6", []string{`python-version: "3.13"`}},
 		toolchains: []toolchain{
 			{marker: "uv.lock", Cache: []string{"~/.cache/uv"}, Install: []string{"pip install uv", "uv sync --locked --all-packages", activateVenv}},
@@ -66,16 +70,19 @@ var languages = []language{
 	},
 	{
 		command:    regexp.MustCompile(`\b(mvnw?|gradlew?)\s`),
+		syntax:     java,
 		setup:      setupStep{"actions/setup-java@v5", []string{"distribution: corretto", "java-version: 21"}},
 		toolchains: []toolchain{{marker: "pom.xml", Cache: []string{"~/.m2/repository"}}, {marker: "*.gradle*", Cache: []string{"~/.gradle/caches"}}},
 	},
 	{
 		command:    regexp.MustCompile(`\bgo run\s`),
+		syntax:     golang,
 		setup:      setupStep{"actions/setup-go@v6", []string{"go-version: stable", "cache: false"}},
 		toolchains: []toolchain{{marker: "go.mod", Cache: []string{"~/go/pkg/mod", "~/.cache/go-build"}}},
 	},
 	{
 		command:    regexp.MustCompile(`\bdotnet\s`),
+		syntax:     cSharp,
 		setup:      setupStep{"actions/setup-dotnet@v5", []string{"dotnet-version: 8.x"}},
 		toolchains: []toolchain{{marker: "src/*/*.?sproj", Cache: nuget}, {marker: "*/*.?sproj", Cache: nuget}, {marker: "*.?sproj", Cache: nuget}},
 	},
@@ -96,7 +103,7 @@ func detectToolchain(repo fs.FS, dir, app string) (toolchain, error) {
 		if !ok {
 			continue
 		}
-		t.Setup, t.CDK = l.setup, cmp.Or(t.CDK, "npx --yes cdk")
+		t.Setup, t.syntax, t.CDK = l.setup, l.syntax, cmp.Or(t.CDK, "npx --yes cdk")
 		if strings.HasPrefix(app, "node ") && strings.HasSuffix(app, "js") && exists(repo, dir, "tsconfig.json") {
 			t.Build = []string{"npm run build --if-present"}
 		}

@@ -12,16 +12,13 @@ permissions:
 
 env:
   AWS_REGION: [[Region]]
-  CDK_DEFAULT_ACCOUNT: "[[Account]]"
 
 jobs:
-  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
   synth:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-[[Synth]]
-          retention-days: 30 # as long as an approval can wait
+    uses: ./[[SynthFile]]
+    secrets: inherit
+    with:
+      retention-days: 30 # as long as an approval can wait
 [[EachStage]]
 
   deploy-[[Stage]]:
@@ -47,4 +44,6 @@ jobs:
           require-reviewed-plan: [[RequireReview]]
           role-arn: |
             [[DeployRoles]]
+        id: deploy
+[[Include keep-plan.yml]]
 [[End]]

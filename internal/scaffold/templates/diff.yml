@@ -15,22 +15,19 @@ permissions:
 
 env:
   AWS_REGION: [[Region]]
-  CDK_DEFAULT_ACCOUNT: "[[Account]]"
 
 jobs:
-  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
   synth:
-    # Pull requests from forks cannot assume the role.
-    if: github.event_name == 'merge_group' || github.event.pull_request.head.repo.full_name == github.repository
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-[[CachedSynth]]
-          retention-days: 3
+    uses: ./[[SynthFile]]
+    secrets: inherit
+    with:
+      retention-days: 3
 [[EachStage]]
 
   diff-[[Stage]]:
     needs: synth
+    # Pull requests from forks cannot assume the role.
+    if: [[NotFork]]
     permissions:
       contents: read
       id-token: write # to assume the role

@@ -13,16 +13,13 @@ permissions:
 
 env:
   AWS_REGION: [[Region]]
-  CDK_DEFAULT_ACCOUNT: "[[Account]]"
 
 jobs:
-  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
   synth:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-[[Synth]]
-          retention-days: 1
+    uses: ./[[SynthFile]]
+    secrets: inherit
+    with:
+      retention-days: 1
 [[EachStage]]
 
   drift-[[Stage]]:

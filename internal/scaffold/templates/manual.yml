@@ -46,17 +46,14 @@ permissions:
 
 env:
   AWS_REGION: [[Region]]
-  CDK_DEFAULT_ACCOUNT: "[[Account]]"
 
 jobs:
-  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
   synth:
     if: [[NeedsApp]]
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-[[Synth]]
-          retention-days: 30 # as long as an approval can wait
+    uses: ./[[SynthFile]]
+    secrets: inherit
+    with:
+      retention-days: 30 # as long as an approval can wait
 
   # Nothing of an earlier commit runs until the stacks' records show that it was deployed.
   verify-commit:
@@ -84,15 +81,17 @@ jobs:
 
   synth-commit:
     needs: verify-commit
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-[[SynthOfCommit]]
-          retention-days: 30
+    uses: ./[[SynthFile]]
+    secrets: inherit
+    with:
+      retention-days: 30
+      commit: ${{ inputs.commit }}
+
+[[Include find-plan.yml]]
 [[EachStage]]
 
   manual-[[Stage]]:
-    needs: [synth, verify-commit, synth-commit]
+    needs: [synth, verify-commit, synth-commit, find-plan]
     if: >-
       !failure() && !cancelled() && inputs.environment == '[[Stage]]' &&
       (inputs.command != 'deploy' || !inputs.commit || needs.synth-commit.result == 'success')
@@ -101,6 +100,7 @@ jobs:
       group: cdkd-[[Stage]]
       queue: max
     permissions:
+      actions: read # to download the planned assembly
       contents: read
       id-token: write # to assume the role
       pull-requests: write # to post the result
@@ -114,7 +114,7 @@ jobs:
       - name: Reject unused inputs
         if: inputs.command != 'deploy' && inputs.commit || inputs.command == 'state orphan (whole stack)' && inputs.resource
         run: echo "::error::Only deploy takes a commit, and orphaning a whole stack takes no resource." && exit 1
-[[RestoreOfCommit]]
+[[RestoreOfPlan]]
 [[DeployAction]]
           command: deploy
           app: cdk.out
@@ -130,6 +130,8 @@ jobs:
           role-arn: |
             [[DeployRoles]]
         if: inputs.command == 'deploy'
+        id: deploy
+[[Include keep-plan.yml]]
 [[DeployAction]]
           command: ${{ inputs.command }}
           stacks: ${{ inputs.stack }}

@@ -29,8 +29,11 @@ jobs:
       github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
+    # EDIT: the app's variables, with values for previews. A secret here reaches every branch and the uploaded assembly.
+    # env:
+    #   MAIL_FROM: ${{ vars.PREVIEW_MAIL_FROM }}
     steps:
-[[CachedSynth]]
+[[SynthSteps]]
           retention-days: 3
 
   # Without a checkout, the approval setting and the mapping file of other Stages do not apply.
@@ -60,6 +63,8 @@ jobs:
           force-stateful-recreation: true # the data is disposable
           skip-final-snapshot: true
           exports-in-use: warn # one push may change an export and its imports
+          # EDIT: template parameters, if the app has any.
+          # parameters: Name=value
           lock-wait: 30m
           image-cache: true
           environment: [[PreviewEnvironment]]-${{ github.event.number }}

@@ -1,0 +1,43 @@
+package scaffold
+
+import (
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	runsCDK = regexp.MustCompile(`(?m)^[^#\n]*\bcdk(@\S+)?[ :-].*\b(deploy|synth|github-actions?)\b`)
+	// A workflow with AWS credentials may run the CDK through a script.
+	usesAWS = regexp.MustCompile(`configure-aws-credentials|AWS_ACCESS_KEY_ID`)
+	sweeps  = regexp.MustCompile(`command: *["']?sweep`)
+)
+
+// otherWorkflows returns the repository's workflows that match pattern, except those that this form
+// of init writes.
+func (p project) otherWorkflows(pattern *regexp.Regexp) []string {
+	repo := os.DirFS(p.Root)
+	files, _ := fs.Glob(repo, ".github/workflows/*.y*ml") // fails only for a malformed pattern
+	return slices.DeleteFunc(files, func(file string) bool {
+		text, err := fs.ReadFile(repo, file)
+		return err != nil || !pattern.Match(text) || slices.ContainsFunc(p.templates(), func(name string) bool { return p.file(name) == file })
+	})
+}
+
+// startingPoint tells the user where to find the app's build steps and variables.
+func (p project) startingPoint() string {
+	for _, pattern := range []*regexp.Regexp{runsCDK, usesAWS} {
+		if files := p.otherWorkflows(pattern); len(files) > 0 {
+			return "Start from " + printable(strings.Join(files, " and ")) + ", without any AWS credentials."
+		}
+	}
+	return "Found no other workflow that runs the CDK; start from what you run before cdk deploy."
+}
+
+// callsSynth is false if an earlier release wrote the deploy workflow, with synth steps of its own.
+func (p project) callsSynth(root *os.Root) bool {
+	text, err := root.ReadFile(p.file("deploy"))
+	return err == nil && strings.Contains(string(text), p.file("synth"))
+}

@@ -1,0 +1,32 @@
+# Builds and synthesizes the app for the other CDK workflows. Edit the places marked EDIT.
+name: CDK synth[[Title]]
+
+on:
+  workflow_call:
+    inputs:
+      commit:
+        description: An earlier commit to synthesize with these steps.
+        type: string
+      retention-days:
+        type: number
+        required: true
+
+permissions:
+  contents: read
+
+env:
+  AWS_REGION: [[Region]]
+  CDK_DEFAULT_ACCOUNT: "[[Account]]"
+
+jobs:
+  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
+  synth:
+    if: [[NotFork]]
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
+    # env:
+    #   MAIL_FROM: ${{ vars.MAIL_FROM }}
+    steps:
+[[SynthSteps]]
+          retention-days: ${{ inputs.retention-days }}

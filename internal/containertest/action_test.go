@@ -79,6 +79,7 @@ func TestActionRunsInDocker(t *testing.T) {
 	t.Run("setup and slim actions", testSetup)
 	t.Run("init to deploy", testInit)
 	t.Run("previews", testPreviews)
+	t.Run("an existing repository", testExistingRepository)
 	t.Run("a pipeline across many runs", testPipeline)
 	t.Run("repairs from the manual workflow", testRepairs)
 	t.Run("the post step waits after the docker client is killed", testPostStepWaitsForContainer)

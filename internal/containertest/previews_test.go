@@ -110,12 +110,18 @@ type previews struct {
 	heads   map[int]string
 }
 
-func newPreviews(t *testing.T) *previews {
+// startPreviews prepares an account and the real CDK, but no repository.
+func startPreviews(t *testing.T) *previews {
 	p := &previews{t: t, cloud: acceptance.Start(t).Dev, program: binary(t), heads: map[int]string{}}
 	p.workflows = newWorkflowsIn(t, &awsAccount{Sandbox: p.cloud.Sandbox, env: map[string]string{}})
 	p.check(os.Remove(filepath.Join(p.home, "bin/npx")))
 	// Put node_modules in a parent directory of every checkout, where Node.js finds it.
 	p.check(os.Symlink(acceptance.Modules(t), filepath.Join(p.home, "node_modules")))
+	return p
+}
+
+func newPreviews(t *testing.T) *previews {
+	p := startPreviews(t)
 	app := readTrimmed(t, "testdata/previews.js")
 	p.write(t, "app/app.js", app)
 	p.write(t, "app/.gitignore", "cdk.out")
@@ -140,15 +146,19 @@ func newPreviews(t *testing.T) *previews {
 	}
 	p.write(t, "app/app.js", app+"\n"+strings.Replace(lines, "new MyStack(preview, 'App')", "addStacks(preview)", 1))
 	p.repo.commitAll(t, "Add previews")
-	p.issuer = oidctest.Start(t, p.repo.dir, repository, p.URL)
+	p.startIssuer()
+	return p
+}
+
+func (p *previews) startIssuer() {
+	p.issuer = oidctest.Start(p.t, p.repo.dir, repository, p.URL)
 	p.jobEnv = []string{
 		"AWS_ENDPOINT_URL=" + p.URL, "AWS_ENDPOINT_URL_STS=" + p.issuer, "ISSUER=" + p.issuer, "ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token",
 		// This OIDC token URL is for the sweep job. In the other jobs, the download-artifact stub
 		// overrides it.
 		"ACTIONS_ID_TOKEN_REQUEST_URL=" + p.issuer + "/token?job=sweep&ref=refs/heads/main",
-		"CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true", "npm_config_offline=true",
+		"CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true", "npm_config_offline=true", "CDK_VALIDATION=false",
 	}
-	return p
 }
 
 func (p *previews) check(err error) {

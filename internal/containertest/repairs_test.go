@@ -88,7 +88,7 @@ func testRepairs(t *testing.T) {
 	if w.run(t, repo, "cdkd-deploy.yml", "push", "{}"); liveCode() == goodCode {
 		t.Fatal("the release did not change the code")
 	}
-	if log := manual("no successful deploy of commit", "commit", unreviewed); strings.Contains(log, "/synth-commit") || strings.Contains(log, "/manual-prod") {
+	if log := manual("no successful deploy of commit", "commit", unreviewed); strings.Contains(log, "synth-commit/") || strings.Contains(log, "/manual-prod") {
 		t.Errorf("a commit that was never deployed was checked out:\n%s", log)
 	}
 	manual("state orphan Prod-Shop .*--resource Invoices", "commit", good)

@@ -29,6 +29,7 @@ import (
 // act sends no signals, so it cannot test cancellation.
 func testWorkflows(t *testing.T) {
 	w := newWorkflows(t)
+	w.write(t, "bin/jq", "#!/bin/sh\ncat >'"+w.home+"/jq'\n")
 
 	alone := w.repository(t, "alone")
 	w.run(t, alone, "deploy-on-merge.yml", "push", "{}")
@@ -140,7 +141,6 @@ for word; do
 done
 cp -r "`+w.home+`/assemblies/$(cat assembly)" "$to"
 `)
-	w.write(t, "bin/jq", "#!/bin/sh\ncat >'"+w.home+"/jq'\n")
 	w.write(t, "setup-node/action.yml", `name: node
 inputs: {node-version: {}, cache: {}, package-manager-cache: {}, key: {}, path: {}}
 runs: {using: composite, steps: [{run: "true", shell: sh}]}
@@ -153,18 +153,18 @@ runs: {using: composite, steps: [{run: 'git clone --quiet "`+w.home+`/app" . && 
 `)
 	w.write(t, "upload/action.yml", `name: upload
 inputs: {name: {}, path: {}, overwrite: {}, retention-days: {}}
-runs: {using: composite, steps: [{run: 'install -D -m 644 -t "`+w.home+`/artifacts/${{ inputs.name }}" "${{ inputs.path }}"', shell: sh}]}
+runs: {using: composite, steps: [{run: 'install -D -m 644 -t "`+w.home+`/artifacts/$RUN/${{ inputs.name }}" "${{ inputs.path }}"', shell: sh}]}
 `)
 	// act issues no OIDC tokens, so this stub of actions/download-artifact also points the job at
 	// the test's token issuer.
 	w.write(t, "download/action.yml", `name: download
-inputs: {name: {}, path: {}}
+inputs: {name: {}, path: {}, run-id: {}, github-token: {}}
 runs:
   using: composite
   steps:
     - shell: sh
       run: |
-        cp "`+w.home+`/artifacts/${{ inputs.name }}"/* "${{ inputs.path }}"
+        cp "`+w.home+`/artifacts/${{ inputs.github-token && inputs.run-id || env.RUN }}/${{ inputs.name }}"/* "${{ inputs.path }}"
         [ -z "$ISSUER" ] || echo "ACTIONS_ID_TOKEN_REQUEST_URL=$ISSUER/token?job=$GITHUB_JOB&ref=$GITHUB_REF" >>"$GITHUB_ENV"
 `)
 	w.write(t, "credentials/action.yml", `name: credentials
@@ -291,6 +291,7 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 	w.mu.Lock()
 	w.runs++
 	id := fmt.Sprint(w.runs)
+	run := githubtest.Run{ID: w.runs, Path: ".github/workflows/" + workflow, Event: event, From: repository, Branch: "main", Commit: c.commit}
 	if !slices.Contains(w.ran, workflow) {
 		w.ran = append(w.ran, workflow)
 	}
@@ -327,7 +328,7 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 		// act keeps output and summary files on the host, so mount them.
 		"--container-options", "--network host --volume " + cache + ":" + cache,
 		"--secret", "GITHUB_TOKEN=" + token, "--env", "GITHUB_API_URL=" + w.hub.URL, "--env", "GITHUB_GRAPHQL_URL=" + w.hub.GraphQL,
-		"--env", "AWS_EC2_METADATA_DISABLED=true"}
+		"--env", "RUN=" + id, "--env", "AWS_EC2_METADATA_DISABLED=true"}
 	for _, kv := range w.jobEnv {
 		args = append(args, "--env", kv)
 	}
@@ -346,6 +347,11 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 	var out bytes.Buffer
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = c.dir, env, &out, &out, 10*time.Second
 	err = cmd.Run()
+	artifacts, _ := os.ReadDir(filepath.Join(w.home, "artifacts", id)) // absent if the run uploaded nothing
+	for _, artifact := range artifacts {
+		run.Artifacts = append(run.Artifacts, artifact.Name())
+	}
+	w.hub.AddRun(run)
 	if strings.Contains(out.String(), token) {
 		t.Errorf("%s: the token is in the log", workflow)
 	}

@@ -43,10 +43,13 @@ func Start(t *testing.T, dir, repository, upstream string) string {
 		t.Fatal(err)
 	}
 	templates, _ := filepath.Glob(filepath.Join(dir, ".github/cdkd-*role*.yml"))
-	if len(templates) != 1 {
-		t.Fatalf("found the role templates %q, want one", templates)
+	if len(templates) == 0 {
+		t.Fatal("found no role template")
 	}
 	roles, mux := ReadRoles(t, templates[0], repository), http.NewServeMux()
+	for _, file := range templates[1:] {
+		read(t, file, &roles) // adds to its maps
+	}
 	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
 		claims := JobClaims(t, dir, repository, r.FormValue("job"), r.FormValue("ref"))
 		if claims == nil {

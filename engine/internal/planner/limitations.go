@@ -19,7 +19,7 @@ func (p *Plan) Limitations(all bool) (warnings []string) {
 	for _, c := range p.Plan.Changes {
 		written[c.LogicalID] = c.Action != plan.NoChange && !c.MetadataOnly()
 	}
-	readers := findStackReaders(p.target.AppStacks, p.input.Desired)
+	readers := findStackReaders(p.target, p.input.Desired)
 	for _, r := range p.input.Desired {
 		if !all && !written[r.LogicalID] {
 			continue

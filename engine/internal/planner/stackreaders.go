@@ -14,13 +14,13 @@ import (
 
 // stackReaders finds the handlers that expect to read one of the app's stacks from CloudFormation.
 type stackReaders struct {
-	stacks    []string
+	target    *app.Target
 	functions map[string]plan.Resource
 	roles     map[string]bool // the roles that may describe every stack, by logical ID
 }
 
-func findStackReaders(stacks []string, resources []plan.Resource) stackReaders {
-	s := stackReaders{stacks, map[string]plan.Resource{}, map[string]bool{}}
+func findStackReaders(t *app.Target, resources []plan.Resource) stackReaders {
+	s := stackReaders{t, map[string]plan.Resource{}, map[string]bool{}}
 	everyStack := func(statement *value.Object) bool {
 		return containsValue(statement.Value("Resource"), func(v any) bool { return v == "*" || strings.Contains(plan.Readable(v), ":stack/*") })
 	}
@@ -54,12 +54,12 @@ func (s stackReaders) dependency(r plan.Resource) string {
 		granted = append(granted, statement.Value("Resource"))
 	}
 	arns := value.JSON(granted)
-	for _, stack := range s.stacks {
+	for _, stack := range s.target.AppStacks {
 		isName := func(v any) bool {
-			text, _ := v.(string)
+			text := withStackName(v, s.target.Name)
 			return text == stack || strings.Contains(text, `"StackName":"`+stack+`"`) // AwsCustomResource passes JSON text
 		}
-		if containsValue(given, isName) || strings.Contains(arns, ":stack/"+stack+"/") {
+		if given != nil && containsValue(given, isName) || strings.Contains(arns, ":stack/"+stack+"/") {
 			return "it lets code describe stack " + stack + ", which fails unless CloudFormation manages that stack. " +
 				"Pass the values that the code needs as references or SSM parameters"
 		}

@@ -91,7 +91,7 @@ func testRepairs(t *testing.T) {
 	if log := manual("no successful deploy of commit", "commit", unreviewed); strings.Contains(log, "synth-commit/") || strings.Contains(log, "/manual-prod") {
 		t.Errorf("a commit that was never deployed was checked out:\n%s", log)
 	}
-	manual("state orphan Prod-Shop .*--resource Invoices", "commit", good)
+	manual("(?s)synth-commit/.*state orphan Prod-Shop .*--resource Invoices", "commit", good)
 	manual("", "command", "state orphan --resource", "resource", "Invoices")
 	deploy("commit", good)
 	if liveCode() != goodCode {

@@ -2,7 +2,6 @@
   # Any run can upload an artifact of that name, and a digest does not cover the contents of assets.
   # head_sha also rules out a tag with the name of the branch.
   find-plan:
-    if: inputs.command == 'deploy' && inputs.approved-plan
     permissions:
       actions: read
     runs-on: ubuntu-latest
@@ -13,6 +12,7 @@
     steps:
       - name: Find the run that made the plan
         id: find
+        if: inputs.command == 'deploy' && inputs.approved-plan
         shell: bash
         env:
           TOKEN: ${{ github.token }}

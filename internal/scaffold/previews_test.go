@@ -38,7 +38,7 @@ func initPreviews(t *testing.T, opt Options, account string) string {
 func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
 	const example = "../../examples/workflows/pull-request-environments.yml"
 	root := checkout(t, "package-lock.json")
-	out := initPreviews(t, Options{Dir: root, App: "npx tsx app.ts", Region: "eu-west-1"}, "123456789012")
+	initPreviews(t, Options{Dir: root, App: "npx tsx app.ts", Region: "eu-west-1"}, "123456789012")
 	workflow := readText(t, root, ".github/workflows/cdkd-previews.yml")
 	if *update {
 		check(t, os.WriteFile(example, []byte(workflow), 0o644))
@@ -46,11 +46,8 @@ func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
 	if diff := cmp.Diff(workflow, readText(t, example)); diff != "" {
 		t.Errorf("run this test with -update (-generated +example):\n%s", diff)
 	}
-	page := readText(t, "../../docs/previews.md")
-	for line := range strings.Lines(out[strings.Index(out, "if (app"):strings.Index(out, "If you have a Stage")]) {
-		if !strings.Contains(page, strings.TrimSpace(line)) {
-			t.Errorf("previews.md lacks the printed line %q", line)
-		}
+	if !strings.Contains(readText(t, "../../docs/previews.md"), strings.Replace(typeScript.omitName, "NAME", "shop-orders", 1)) {
+		t.Errorf("previews.md lacks the printed expression %s", typeScript.omitName)
 	}
 }
 

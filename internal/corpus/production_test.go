@@ -40,6 +40,8 @@ var limitations = map[string]int{
 	// rule that matches a stack's events.
 	"landing-zone/prepare-stack":  2,
 	"landing-zone/security-stack": 1,
+	// An integration test of this app describes another of its stacks.
+	"cdk-aws-cloudformation-core-cross-region-references": 1,
 	// These apps have an output that is withheld because it contains a secret.
 	"cdk-aws-apigatewayv2-authorizers-http-iam":      1,
 	"cdk-aws-apigatewayv2-authorizers-websocket-iam": 1,

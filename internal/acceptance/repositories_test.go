@@ -20,7 +20,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-var listEntry = regexp.MustCompile(`(?m)^ +(- .*)`)
+var listEntry = regexp.MustCompile(`(?m)^ +- .*`)
 
 // The owner of each repository does only what init prints. Two previews must then deploy at once and
 // be swept completely, and production's templates must not change.
@@ -148,13 +148,7 @@ func (o *owner) followInit() string {
 		credentials = o.cloud.Dev.Env()
 	}
 	o.synthLocally(o.Find(`(npx .* synth "Preview.*)`, printed), credentials...)
-	var left []string
-	for _, m := range listEntry.FindAllStringSubmatch(o.Find(`(?s)(Checked the Stage.*)`, o.cloud.Run(0, setUp...)), -1) {
-		left = append(left, m[1])
-	}
-	if diff := cmp.Diff(o.Left, left); diff != "" {
-		o.t.Errorf("entries after the edits (-want +got):\n%s", diff)
-	}
+	o.Find(`(Checked the Stage .*\s+Found no obstacle)`, o.cloud.Run(0, setUp...))
 	return string(workflow)
 }
 

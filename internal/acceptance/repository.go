@@ -28,8 +28,7 @@ type Repository struct {
 	Build, Variable, Context, Parameters string // from its own workflow
 
 	Edits   []Edit
-	Left    []string // the entries that init still lists after the edits
-	Drained int      // the number of target groups that need shorter draining
+	Drained int // the number of target groups that need shorter draining
 
 	t testing.TB
 }

@@ -60,11 +60,20 @@ func (p project) inspectPreview(app *assembly.Assembly) preview {
 	text, _ := os.ReadFile(filepath.Join(p.opt.Dir, "cdk.context.json"))
 	cached, _ := value.ParseObject(text)
 	v.app = copies.Of(app, v.stage)
-	v.obstacles = v.app.Obstacles(p.accounts()[0], cached.Keys())
+	v.obstacles = slices.DeleteFunc(v.app.Obstacles(p.accounts()[0], cached.Keys()), p.setInWorkflow)
 	v.facts["buckets"], v.facts["images"] = v.app.Has("AWS::S3::Bucket"), v.app.Has("AWS::ECR::Repository")
 	v.facts["draining"] = v.app.Has("AWS::ECS::Service") && v.app.Has("AWS::ElasticLoadBalancingV2::TargetGroup")
 	v.facts["kept"] = slices.ContainsFunc(v.obstacles, func(o copies.Obstacle) bool { return o.Kind == copies.Kept })
 	return v
+}
+
+// setInWorkflow reports whether o is a template parameter that the existing workflow passes.
+func (p project) setInWorkflow(o copies.Obstacle) bool {
+	if o.Kind != copies.Parameter {
+		return false
+	}
+	text, err := os.ReadFile(filepath.Join(p.Root, p.file("previews")))
+	return err == nil && regexp.MustCompile(`(?m)^[^#\n]*\b`+regexp.QuoteMeta(o.Detail)+`=`).Match(text)
 }
 
 // previewOf returns the Stage of a pull request's stack, and "" for any other stack.

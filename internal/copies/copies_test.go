@@ -63,11 +63,11 @@ func TestOnlyValuesThatCopiesShareAreObstacles(t *testing.T) {
 		{"Events::Rule", `"EventPattern": {"resources": [%s]}`, Trigger},
 		{"Events::Rule", `"EventPattern": {"source": ["a"]}, "EventBusName": %s`, Trigger},
 	} {
-		for _, v := range []string{`"orders-20260101"`, `{"Ref": "P"}`, `{"Fn::Sub": "a-${AWS::AccountId}"}`} {
+		for _, v := range []string{`"shop-20260101"`, `"orders-1a2b3c4d"`, `{"Ref": "P"}`, `{"Fn::Sub": "a-${AWS::AccountId}"}`} {
 			wantKinds(t, tt.typ+v, obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))), tt.want)
 		}
 		for _, v := range []string{
-			`{"Ref": "Own"}`, `{"Fn::GetAtt": ["Own", "TopicName"]}`, `{"Fn::Sub": "${AWS::StackName}-a"}`, `"Shop-a"`, `"Truncated1A2B3C4D"`,
+			`{"Ref": "Own"}`, `{"Fn::GetAtt": ["Own", "TopicName"]}`, `{"Fn::Sub": "${AWS::StackName}-a"}`, `"Shop-a"`, `"Truncated1A2B3C4D"`, `"shopgroup1a2b3c4d"`,
 			`{"Fn::ImportValue": "Shop:Own"}`, `{"Fn::GetStackOutput": {"StackName": "Shop", "OutputName": "O"}}`,
 		} {
 			wantKinds(t, tt.typ+v, obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))))
@@ -159,4 +159,12 @@ func TestACopyIsJudgedByItsOwnStacks(t *testing.T) {
 	misplaced := stack(t, "Preview-1/Shop", "ECR::Repository", "", `"Q": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}`)
 	misplaced.Name, misplaced.AccountID = "shop", "222222222222"
 	wantKinds(t, "misplaced", obstacles("Preview-1", misplaced), Placement, Placement, Kept, Kept)
+}
+
+func TestOnlyDeclaredStackNamesAreListed(t *testing.T) {
+	for name, want := range map[string][]Kind{"Dev-Shop": nil, "Pipeline-Dev-Shop": nil, "shop-dev": {Placement}} {
+		s := stack(t, "Pipeline/Dev/Shop", "SQS::Queue", "")
+		s.Name = name
+		wantKinds(t, name, obstacles("", s), want...)
+	}
 }

@@ -137,7 +137,9 @@ func (a *App) placements(account string) (all []Obstacle) {
 	for _, s := range a.Stacks {
 		fixed := !strings.HasPrefix(s.Name, a.Stage+"-")
 		if a.Stage == "" {
-			fixed = s.Name != s.ArtifactID && s.Name != strings.ReplaceAll(s.DisplayName, "/", "-") && !pathHash.MatchString(s.Name)
+			// A generated name joins the path from the outermost Stage, which may be inside a stack.
+			fromPath := strings.HasSuffix("-"+strings.ReplaceAll(s.DisplayName, "/", "-"), "-"+s.Name)
+			fixed = !fromPath && s.Name != s.ArtifactID && !pathHash.MatchString(s.Name)
 		} else if s.AccountID != "" && s.AccountID != account {
 			all = append(all, Obstacle{Kind: Placement, Path: s.DisplayName, Detail: "account " + s.AccountID})
 		}

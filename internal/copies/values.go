@@ -88,11 +88,13 @@ func (a *App) derivesFromPath(s *scope, text string) bool {
 	if s.template.Resource(text) != nil { // a logical ID's hash covers only the path within its stack
 		return false
 	}
-	hashed := pathHash.MatchString(number.ReplaceAllString(text, ""))
+	fold := func(text string) string { return punctuation.Replace(strings.ToLower(text)) }
+	hasHash := func(text string) bool { return pathHash.MatchString(number.ReplaceAllString(text, "")) }
+	// A hash in lowercase can also be a fixed random suffix, so it needs the stack's name beside it.
+	hashed := hasHash(text) || hasHash(strings.ToUpper(text)) && strings.Contains(fold(text), fold(s.stack.Name))
 	if a.Stage == "" {
 		return hashed || strings.Contains(text, s.stack.Name) || strings.Contains(text, s.stack.DisplayName)
 	}
-	fold := func(text string) string { return punctuation.Replace(strings.ToLower(text)) }
 	return strings.Contains(fold(text), fold(a.Stage)) || hashed && !a.original.contains(text)
 }
 

@@ -158,6 +158,8 @@ func (m *team) follow(p *process, keep bool) bool {
 		m.tree.moves[advised[1]], m.advised = advised[2], append(m.advised, advised[1])
 	case advisedSwitch.MatchString(f.Remedy):
 		m.force = append(m.force, advisedSwitch.FindStringSubmatch(f.Remedy)[1])
+		// This allows the app to stop using the store that the error names, but not to delete it.
+		maps.DeleteFunc(m.serving, func(_ string, s served) bool { return strings.Contains(f.Message, " uses "+s.contents.location()+" (") })
 	case advisedOrphan.MatchString(f.Remedy):
 		advised := advisedOrphan.FindStringSubmatch(f.Remedy)
 		return m.orphan(engine.OrphanOptions{Stacks: advised[1:2], Resources: advised[2:]})

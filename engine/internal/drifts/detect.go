@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/drift"
@@ -220,7 +221,7 @@ func deniedOnlyData(err error) bool {
 	}
 	denied := awserror.DeniedActions(err.Error())
 	return len(denied) > 0 && !slices.ContainsFunc(denied, func(action string) bool {
-		return action != "secretsmanager:GetSecretValue" && action != "s3:GetObject"
+		return !strings.EqualFold(action, "secretsmanager:GetSecretValue") && !strings.EqualFold(action, "s3:GetObject")
 	})
 }
 

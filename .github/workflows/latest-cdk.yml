@@ -36,3 +36,4 @@ jobs:
           npm ci --prefix internal/acceptance/app
           NODE_PATH="$PWD/internal/acceptance/app/node_modules" node internal/measure/apps/current.js worker
       - run: go test -tags full -timeout 0 ./internal/measure ./internal/corpus -run 'WithinBudget/^worker|^TestExampleApps/^worker'
+      - run: go test -tags full -timeout 0 ./internal/cli -run '^TestSweepRemovesPreviewAfterKilledFirstDeploy$'

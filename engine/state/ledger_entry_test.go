@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -210,5 +211,27 @@ func TestErrorOfAFailedCreateShowsWhetherTheResourceMayExist(t *testing.T) {
 				t.Errorf("got %v, want %v", got, tt.want)
 			}
 		})
+	}
+}
+
+// Either attempt may have been sent, so only what holds for both describes the resource.
+func TestResumedCreateKeepsOnlyCommonPrerequisitesAndLocator(t *testing.T) {
+	d := newLedgerDoc()
+	for _, attempt := range []struct{ prerequisites, locator, wantPrerequisites, wantLocator string }{
+		{"A B", `{"Name":"a b"}`, "A B", `{"Name":"a\u0020b"}`},
+		{"B C", `{"Name":"a b"}`, "B", `{"Name":"a\u0020b"}`},
+		{"C", `{"Name":"c"}`, "", ""},
+	} {
+		d.enter(Intent{LogicalID: "R", Type: typeQueue, Keep: true, Prerequisites: strings.Fields(attempt.prerequisites), Locator: attempt.locator}, false)
+		stored, err := d.marshal()
+		if err == nil {
+			d, err = parseLedger(ledgerName, stored)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if e := d.sent["R"]; e.prerequisites != attempt.wantPrerequisites || e.Locator != attempt.wantLocator || e.settings != "" {
+			t.Errorf("%+v: got %+v", attempt, e)
+		}
 	}
 }

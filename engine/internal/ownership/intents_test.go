@@ -1,9 +1,13 @@
 package ownership
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // Resource types whose name lookups finish close together share the first write of the create-token
@@ -36,5 +40,19 @@ func TestCreatesThatAreReadyTogetherSaveTheirTokensInOneWrite(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestCreateIsNotRecordedBeforeItsPrerequisites(t *testing.T) {
+	create := func(id string, prerequisites ...string) *intentWrite {
+		return &intentWrite{change: &plan.Change{LogicalID: id}, intent: &state.Intent{Prerequisites: prerequisites}}
+	}
+	logs, function, role, written := create("Logs", "Function"), create("Function", "Role", "Queue"), create("Role"), map[string]bool{}
+	next, rest := writable([]*intentWrite{logs, function, role}, written)
+	if !slices.Equal(next, []*intentWrite{role}) {
+		t.Errorf("wrote %v before the queue's name was checked, want only the role", written)
+	}
+	if next, rest = writable(append(rest, create("Queue")), written); len(next) != 3 || rest != nil {
+		t.Errorf("wrote %v, want the rest in one write with the queue", written)
 	}
 }

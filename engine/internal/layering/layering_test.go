@@ -81,12 +81,13 @@ func TestOnlyPackageCheckpointWritesStackState(t *testing.T) {
 				!slices.Contains([]string{"state.Bootstrap", "state.Migrate", "state.Open", "state.Resolve"}, callee)
 		},
 		owner: "checkpoint/*",
-		reads: `Account Confirm EarlierIndexes EarlierVersions Events LeftAnswers License LoggedCommands Lookup Missing NestedJournals Of OpenBelow UnfinishedBelow Others
+		reads: `Account Confirm EarlierIndexes EarlierVersions Events LeftAnswers License LoggedCommands Missing NestedJournals Of OpenBelow UnfinishedBelow Others
 			Peek Presence Read ReadDeployments ReadHandover ReadJournal ReadParameters ReadPending ReadProvisional ReadUndoable Remains
 			RetainedResources RunIndex Runs Unsettled`,
 		exceptions: map[string]string{
 			"move state.Stack.OpenLedger":     "only to read its entries",
 			"move state.Ledger.End":           "the ledger is unchanged",
+			"planner state.Exports.Find":      "repairs only the exports index, which is a cache",
 			"records state.Stack.ForceUnlock": "removes another process's lock",
 			"records state.Stack.ReleaseDead": "removes another process's lock",
 			"records state.Stack.PruneRuns":   "the history is not guarded by the lock",

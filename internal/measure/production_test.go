@@ -1,10 +1,7 @@
 package main
 
 import (
-	"fmt"
 	"testing"
-
-	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/org/cdkd-action/internal/outside"
 	"github.com/org/cdkd-action/internal/tier"
@@ -23,16 +20,11 @@ func productionPreviews(t *testing.T) []preview {
 	return all
 }
 
-func TestProfiledDeploysOfALambdaCodeChangeStayWithinRoundTripBudget(t *testing.T) {
+func TestDeploysOfALambdaCodeChangeStayWithinRoundTripBudget(t *testing.T) {
 	tier.Require(t, tier.Full)
-	figures := table.NewWriter()
-	figures.AppendHeader(table.Row{"Scenario", "Time", "Requests", "Serial round trips"})
 	for _, p := range productionPreviews(t) {
 		t.Run(p.name, func(t *testing.T) {
 			runs := playAll(t, p.specs()...)
-			for i, c := range p.specs() {
-				figures.AppendRow(table.Row{c.name, fmt.Sprintf("%.1f s", runs[i].wall.Seconds()), len(runs[i].log), len(chain(runs[i].log))})
-			}
 			if updated, trips := count(runs[1], "UpdateFunctionCode"), len(chain(runs[1].log)); updated != 1 || trips > codePushBudgets[p.name] {
 				t.Errorf("the push updated %d functions in %d round trips, want one in at most %d", updated, trips, codePushBudgets[p.name])
 			}
@@ -41,5 +33,4 @@ func TestProfiledDeploysOfALambdaCodeChangeStayWithinRoundTripBudget(t *testing.
 			}
 		})
 	}
-	publishProfile(t, "previews", figures.RenderMarkdown())
 }

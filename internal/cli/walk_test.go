@@ -240,6 +240,7 @@ func (k *walk) step(args []string) {
 	f.Changing, f.Nth = true, 2+k.dice.IntN(4+k.dice.IntN(22))
 	k.aws.ClearLog()
 	if how != "calmly" {
+		f.Optional = true // the command may send fewer requests
 		k.aws.AddFault(f)
 	}
 	cmd, out := k.command(args)

@@ -37,7 +37,7 @@ var WithMoto = sandbox.Options{Upstream: sandbox.Moto}
 func StartSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, error) {
 	options.Stored = stateshape.Watch(t, t.Name(), Bucket, "other")
 	options.Stock = &stock
-	return sandbox.Start(t.Context(), options)
+	return sandbox.StartFor(t, options)
 }
 
 // NewEngine returns an engine and its sandbox.

@@ -47,7 +47,7 @@ type sharedAccount struct {
 
 func newSharedAccount(t *testing.T) *sharedAccount {
 	_, cloud := enginetest.NewEngineOn(t, enginetest.WithMoto)
-	cloud.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Code: "ValidationException"})
+	cloud.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Code: "ValidationException", Optional: true})
 	return &sharedAccount{Sandbox: cloud, results: map[string]any{}}
 }
 

@@ -28,7 +28,7 @@ type tenant struct {
 // newTenants returns two tenants of one account.
 func newTenants(t *testing.T, options sandbox.Options) (preview, production *tenant) {
 	_, cloud := enginetest.NewEngineOn(t, options)
-	cloud.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Status: 400, Code: "ValidationException"})
+	cloud.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Status: 400, Code: "ValidationException", Optional: true})
 	return &tenant{&enginetest.MultiStack{T: t, AWS: cloud}, "cdkd", 4}, &tenant{&enginetest.MultiStack{T: t, AWS: cloud}, "production", 4}
 }
 

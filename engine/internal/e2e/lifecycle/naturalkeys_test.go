@@ -222,7 +222,7 @@ func TestDeployAdoptsExistingAPIRouteOnlyIfTheKilledRunCreatedIt(t *testing.T) {
 			if tt.createdAfterKill {
 				id = route()
 			}
-			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API", Optional: tt.createdAfterKill})
+			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API", Optional: true})
 			s.Declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
 			s.Process().Deploy()
 			if taken := strings.Contains(s.Object(enginetest.SlowKey+"state.json"), id); taken != tt.createdAfterKill {

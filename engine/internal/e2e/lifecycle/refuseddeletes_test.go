@@ -95,7 +95,7 @@ func TestUpdatedLambdaCapacityProviderKeepsItsGeneratedName(t *testing.T) {
 "PermissionsConfig": {"CapacityProviderOperatorRoleArn": "r"}, "VpcConfig": {"SubnetIds": ["s"], "SecurityGroupIds": ["g"]}}}`)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Edit("20", "30")
-	s.AddFault(sandbox.Fault{Action: "UpdateResource", Mentions: "/CapacityProviderName", Status: 400, Code: "NotUpdatableException"})
+	s.AddFault(sandbox.Fault{Action: "UpdateResource", Mentions: "/CapacityProviderName", Status: 400, Code: "NotUpdatableException", Optional: true})
 	s.Want(s.Process().Deploy(), result.Success)
 	if id := *s.IDOf("It"); !strings.HasPrefix(id, "Slow-It") {
 		t.Errorf("got ID %s; want the prefix Slow-It", id)

@@ -29,7 +29,10 @@ func TestCustomResourceCreateSucceedsOrFailsAccordingToItsHandlersResponse(t *te
 	}{
 		{rule: "put before the function returns: no wait", handle: func(w *world, e *value.Object) reply { w.put(e, 0, success); return reply{payload: "null"} },
 			id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, events: 1},
-		{rule: "an asynchronous response is noticed within two seconds", handle: func(w *world, e *value.Object) reply { w.put(e, 40*time.Minute+time.Second, success); return reply{payload: "{}"} },
+		{rule: "an asynchronous response is noticed within two seconds", handle: func(w *world, e *value.Object) reply {
+			w.put(e, 40*time.Minute+time.Second, success)
+			return reply{payload: "{}"}
+		},
 			id: "made-1", data: `{"Url":"u","Nested":{"A":1}}`, took: 40*time.Minute + 2*time.Second, events: 1},
 		{rule: "times out after an hour", handle: func(*world, *value.Object) reply { return reply{payload: "null"} }, fails: "did not respond within 1h0m0s", took: time.Hour, events: 1},
 		{rule: "an unrecognized payload waits 30 seconds", handle: func(*world, *value.Object) reply { return reply{payload: `{"ok":true}`} }, fails: "did not respond within 30s", took: 30 * time.Second, events: 1},

@@ -48,7 +48,6 @@ func TestNamedTableThatAnEarlierRollbackLeftKeepsItsItems(t *testing.T) {
 		_, err := client.PutItem(a.t.Context(), &dynamodb.PutItemInput{TableName: new("orders"), Item: key})
 		check(a.t, err)
 
-		a.wantExit(0, "import App --app table --resource Orders=orders --yes")
 		a.wantExit(0, "deploy --app table --parameters Value=added")
 		a.wantExit(0, "diff --app table --fail")
 

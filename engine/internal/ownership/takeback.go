@@ -3,6 +3,7 @@ package ownership
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -90,9 +91,15 @@ func (p *Prover) hasExclusiveName(name plan.Name, typ, provisionedBy string) boo
 	return name.Value != "" && !name.Generated && !name.Shared && !overwrites && provisionedBy != state.ByCloudFormation
 }
 
+// secretARN matches a secret's ARN, which ends in its name and a random suffix.
+var secretARN = regexp.MustCompile(`^arn:.*:secret:(.+)-\w{6}$`)
+
 // isNamed reports whether row's resource has the name that req asks for.
 func isNamed(req *provider.Request, row *state.Resource) bool {
-	if row.ResourceType != req.Type || state.NameIn(req.Type, row.PhysicalID) != req.Name && row.Sent().String(req.NameProperty) != req.Name {
+	if row.ResourceType != req.Type {
+		return false
+	}
+	if names := []string{state.NameIn(req.Type, row.PhysicalID), row.Sent().String(req.NameProperty), secretARN.ReplaceAllString(row.PhysicalID, "$1")}; !slices.Contains(names, req.Name) {
 		return false
 	}
 	if row.Properties == nil {
@@ -240,7 +247,7 @@ func (p *Prover) proveNamed(ctx context.Context, req *provider.Request, own *Own
 // the same name has another.
 func hasUniqueID(req *provider.Request, row *state.Resource) bool {
 	if req.Type == "AWS::SecretsManager::Secret" {
-		return strings.HasPrefix(row.PhysicalID, "arn:") // the ARN has a random suffix
+		return secretARN.MatchString(row.PhysicalID)
 	}
 	return !strings.Contains(strings.ToLower(row.PhysicalID), strings.ToLower(req.Name)) && !strings.Contains(value.JSON(req.Properties), row.PhysicalID)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/awssdk"
@@ -23,6 +24,8 @@ import (
 type currentValues struct {
 	properties *value.Object
 	unread     []string // declared properties that must be sent, because their values in AWS are unknown
+	warnings   []string
+	hidden     []string // properties whose values in AWS may be secrets that were set by hand
 	err        error    // why the resource could not be read, or nil
 }
 
@@ -42,6 +45,9 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 	r := reading{typ: typ, live: live, complete: driver == nil || row.ProvisionedBy == state.ByCloudControl || awssdk.ReadsAll(driver.Resource())}
 
 	current := currentValues{properties: &value.Object{}}
+	if names := UndeclaredExpiry(subject, live); names != nil {
+		current.warnings = append(current.warnings, "it keeps its "+strings.Join(names, " and ")+", which the app does not declare and which can expire data; change that in AWS if it is not intended")
+	}
 	fixed := restype.FixedProperties(router, typ, declared)
 	for name := range declared.All() {
 		old, wanted := last.Value(name), desired.Value(name)
@@ -56,7 +62,7 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 		case credential && withheld && wanted != nil:
 			// Sending it again would undo a rotation or generate another password.
 			old = wanted
-			p.reporter().WarnOnce(logicalID+name, "%s (%s) keeps its current %s, which cannot be compared with the declared one", logicalID, typ, name)
+			current.warnings = append(current.warnings, "it keeps its current "+name+", which cannot be compared; if the app has changed it, set the new value in AWS")
 		case credential:
 		case isSharedList(typ, name):
 			old = p.withoutStandalone(logicalID, typ, name, old)
@@ -75,6 +81,10 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 			old = r.inFormOf(name, old)
 		default:
 			old = withDeclaredKeys(live.Value(name), wanted)
+		}
+		if onlyInAWS := old != nil && !value.Equal(old, wanted) && !value.Equal(old, last.Value(name)); onlyInAWS && staterow.MayBeSecret(typ, name, old) {
+			current.hidden = append(current.hidden, name)
+			current.warnings = append(current.warnings, "its current "+name+" differs from the app's and is overwritten")
 		}
 		staterow.SetOrDelete(current.properties, name, old)
 	}
@@ -145,4 +155,21 @@ func (p *Plan) withoutStandalone(logicalID, typ, name string, list any) any {
 			return c.Type == form.Type && slices.Contains(p.Dependencies[c.LogicalID], logicalID) && !slices.ContainsFunc(form.Key, differs)
 		})
 	})
+}
+
+// UndeclaredExpiry returns the properties that expire a resource's data in AWS although the template
+// does not declare them.
+func UndeclaredExpiry(row *state.Resource, live *value.Object) (names []string) {
+	facts := catalog.Of(row.ResourceType)
+	for _, name := range []string{facts.Expiry, facts.Retention.Property} {
+		v := live.Value(name)
+		if plan.Unset(v) || row.Properties.Has(name) || live.Object(name).Value("Enabled") == false {
+			continue
+		}
+		added := &plan.Change{Type: row.ResourceType, Action: plan.Update, Properties: []plan.PropertyChange{{Path: name, New: v, HasNew: true}}}
+		if loss.Of(&plan.Plan{Changes: []*plan.Change{added}}) != nil {
+			names = append(names, name)
+		}
+	}
+	return names
 }

@@ -30,7 +30,7 @@ type Existing struct {
 	Change   *plan.Change
 	Decision provider.Decision
 
-	readErr error
+	current currentValues
 }
 
 // foreseenKey is the context key for the state entries, by logical ID, that references to new
@@ -166,8 +166,11 @@ func (p *Plan) reporter() *run.Reporter { return p.stack.LockHolder().Report }
 func (p *Plan) WarnOfRisks(e *Existing) {
 	c := e.Change
 	subject := fmt.Sprintf("%s.%s (%s) takes back the existing %s", p.target.Name, c.LogicalID, c.Type, c.PhysicalID)
-	if e.readErr != nil {
-		p.reporter().WarnOnce(subject, "%s, whose settings could not be read; all declared values are applied: %v", subject, e.readErr)
+	if e.current.err != nil {
+		p.reporter().WarnOnce(subject, "%s, whose settings could not be read; all declared values are applied: %v", subject, e.current.err)
+	}
+	for _, text := range e.current.warnings {
+		p.reporter().WarnOnce(subject+text, "%s: %s", subject, text)
 	}
 	for _, l := range loss.Of(&plan.Plan{Changes: []*plan.Change{c}}) {
 		p.reporter().WarnOnce(subject+l.Why, "%s: %s", subject, l.Why)
@@ -211,14 +214,14 @@ func (p *Plan) FindExisting(ctx context.Context, create *plan.Change, properties
 		return nil, err
 	}
 	row.Properties = current.properties
-	e := &Existing{Own: own, Row: row, readErr: current.err, Change: new(*create)}
+	e := &Existing{Own: own, Row: row, current: current, Change: new(*create)}
 	if e.Decision, err = p.RouteRestored(create, row); err != nil {
 		return nil, err
 	}
 	update, err := p.compareRow(row, plan.Resource{
 		LogicalID: id, Type: create.Type, Properties: properties, DeletionPolicy: create.DeletionPolicy, UpdateReplacePolicy: create.UpdateReplacePolicy,
 		Unresolved: slices.DeleteFunc(properties.Keys(), func(name string) bool { return !plan.Unresolved(properties.Value(name)) }),
-		Uncertain:  slices.Concat(current.unread, principalPolicies(row)),
+		Uncertain:  slices.Concat(current.unread, principalPolicies(row)), Secret: current.hidden,
 	}, e.Decision.Route)
 	if err != nil {
 		return nil, err

@@ -30,7 +30,7 @@ func (e unmappedMove) reason() string {
 
 func (e unmappedMove) Unwrap() error {
 	return &run.InputError{What: e.Error(), Page: guide.MoveRejected, Next: fmt.Sprintf(
-		"to keep it, add %q: %q to the mapping file, with the other detected entries; to start without its data, give the new resource another name", e.move.From, e.move.To) + advice.RenameEffect}
+		"to keep it, add %q: %q to the mapping file, with the other detected entries, and change no property that requires replacement; to start without its data, give the new resource another name", e.move.From, e.move.To) + advice.RenameEffect}
 }
 
 // refuseUnmappedMoves refuses to remove a data store if the run also creates a resource with the

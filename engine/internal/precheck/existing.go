@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
 )
 
@@ -105,7 +106,18 @@ func (s *pass) takeBack(ctx context.Context) {
 	}
 	for _, p := range s.top.Tree() {
 		complete := s.Shown || p.Stack().Lock.Taken()
-		p.TakeBack(ctx, func(c *plan.Change) bool { return complete || inUse[c] })
+		p.TakeBack(ctx, func(c *plan.Change) bool { return (complete || inUse[c]) && !s.deletedUpstream(c) })
 	}
 	s.findings = slices.DeleteFunc(s.findings, func(f finding) bool { return f.of.TakesBack() && (f.nameTaken || f.kind == result.Adopts) })
+}
+
+// deletedUpstream reports whether a stack that is deployed earlier deletes the resource with the name
+// that c declares.
+func (s *pass) deletedUpstream(c *plan.Change) bool {
+	name := c.Desired.String(restype.NameProperty(c.Type))
+	return slices.ContainsFunc(s.Upstream, func(p *plan.Plan) bool {
+		return p.Region == s.top.Plan.Region && slices.ContainsFunc(p.Changes, func(other *plan.Change) bool {
+			return other.Action == plan.Delete && other.Type == c.Type && state.NameIn(c.Type, other.PhysicalID) == name
+		})
+	})
 }

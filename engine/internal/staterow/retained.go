@@ -23,7 +23,7 @@ func Retained(logicalID string, row *state.Resource) state.Kept {
 	kept.Properties = &value.Object{}
 	for name, v := range Merge(row.Properties, row.Begun).All() {
 		switch {
-		case !mayBeSecret(row.ResourceType, name, v):
+		case !MayBeSecret(row.ResourceType, name, v):
 			kept.Properties.Set(name, v)
 		case HasSecret(v):
 			kept.Properties.Set(name, state.Masked)
@@ -37,7 +37,8 @@ func Retained(logicalID string, row *state.Resource) state.Kept {
 // freeForm matches the properties and members in which users put secrets under arbitrary names.
 var freeForm = regexp.MustCompile(`^\{"Value":|"\w*(Environment|Variables|UserData|ZipFile|Input|HeaderParameters)":`)
 
-func mayBeSecret(typ, name string, v any) bool {
+// MayBeSecret reports whether the value of a property may contain a secret in plaintext.
+func MayBeSecret(typ, name string, v any) bool {
 	if text, isText := v.(string); isText && secret.IsExpression(text) {
 		return false
 	} else if isText && catalog.Of(typ).IsCredential(name) {

@@ -5,11 +5,10 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/exposure"
-	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
-	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -30,23 +29,6 @@ func (i *importer) immutable(row *state.Resource, live *value.Object, differs []
 	for _, change := range p.Changes[0].Properties {
 		if slices.Contains(differs, change.Path) && (change.Replaces || slices.Contains(fixed, change.Path)) {
 			names = append(names, change.Path)
-		}
-	}
-	return names
-}
-
-// undeclaredExpiry returns the properties that expire a resource's data in AWS although the template
-// does not declare them.
-func undeclaredExpiry(row *state.Resource, live *value.Object) (names []string) {
-	facts := catalog.Of(row.ResourceType)
-	for _, name := range []string{facts.Expiry, facts.Retention.Property} {
-		v := live.Value(name)
-		if plan.Unset(v) || row.Properties.Has(name) || live.Object(name).Value("Enabled") == false {
-			continue
-		}
-		added := &plan.Change{Type: row.ResourceType, Action: plan.Update, Properties: []plan.PropertyChange{{Path: name, New: v, HasNew: true}}}
-		if loss.Of(&plan.Plan{Changes: []*plan.Change{added}}) != nil {
-			names = append(names, name)
 		}
 	}
 	return names
@@ -80,7 +62,7 @@ func (i *importer) describe(ctx context.Context, found *ImportedResource) {
 	}
 	live := row.Observed
 	found.Differs, found.Untold = i.trimBaseline(row)
-	found.Immutable, found.Undeclared = i.immutable(row, live, found.Differs), undeclaredExpiry(row, live)
+	found.Immutable, found.Undeclared = i.immutable(row, live, found.Differs), planner.UndeclaredExpiry(row, live)
 	// A migration imports all policies of the CloudFormation stack.
 	if i.live == nil && i.hasPublicPolicy(ctx, found.LogicalID, row, live) {
 		found.Undeclared = append(found.Undeclared, "a policy that allows public access")

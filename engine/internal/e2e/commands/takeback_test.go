@@ -13,7 +13,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
@@ -296,6 +298,49 @@ func TestPlanSuggestsNoMoveThatCannotWork(t *testing.T) {
 	for scheme, want := range map[string]int{"internet-facing": 1, "internal": 0} {
 		if moves := s.plan(balanced(scheme, "New")).PossibleMoves; len(moves) != want {
 			t.Errorf("with the scheme %s, suggested %v; want %d", scheme, moves, want)
+		}
+	}
+}
+
+func TestPlanHidesAValueThatOnlyTheRetainedResourceHas(t *testing.T) {
+	t.Parallel()
+	s, app := newSharedAccount(t).stack(t, "Shop"), retainedP("SSM::Parameter", `"Name": "p", "Type": "String", "Value": "placeholder"`)
+	enginetest.Must(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new(s.leave(app)), Value: new("hunter2"), Overwrite: new(true)}))
+	st := s.plan(app).Stacks[0]
+	if text := report.PlanText(st.Plan) + fmt.Sprint(st.Warnings); strings.Contains(text, "hunter2") || !strings.Contains(text, "is overwritten") {
+		t.Errorf("want a warning without the value, got %s", text)
+	}
+}
+
+func TestEntryWithoutPropertiesIsTakenBackWithAWarning(t *testing.T) {
+	t.Parallel()
+	account := newSharedAccount(t)
+	for typ, c := range map[string]struct{ before, after, warning string }{
+		"S3::Bucket":             {`"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "ExpirationInDays": 7}]}`, "", "keeps its LifecycleConfiguration"},
+		"SecretsManager::Secret": {`"Name": "a/b", "GenerateSecretString": {}`, `"Name": "a/b", "GenerateSecretString": {}`, "keeps its current GenerateSecretString"},
+	} {
+		s := account.stack(t, logicalIDOf(typ))
+		id := s.leave(retainedP(typ, c.before))
+		s.S3.PutObject(s.bucket, s.retainedKey(), fmt.Appendf(nil, `{"retainedVersion": 1, "resources": [{"logicalId": "P", "resourceType": "AWS::%s", "physicalId": %q}]}`, typ, id))
+		s.writes = nil
+		run := s.deploy(retainedP(typ, c.after))
+		if s.want(run, result.Success); s.writes != nil || !strings.Contains(fmt.Sprint(run.Stacks[0].Warnings), c.warning) {
+			t.Errorf("%s: sent %v, and warned %v", typ, s.writes, run.Stacks[0].Warnings)
+		}
+	}
+}
+
+func TestResourceThatAnEarlierStackDeletesIsNotTakenBack(t *testing.T) {
+	t.Parallel()
+	const queue = `"P": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "t"}}`
+	v := enginetest.NewMultiStack(t)
+	wantRun(t, v.Deploy(enginetest.Stacks{"A": queue}), result.Success)
+	v.Write(enginetest.Stacks{"A": `"Q": {"Type": "AWS::SQS::Queue"}`, "B<A": queue})
+	opt := enginetest.DeployAll(t, v.Dir)
+	opt.DryRun = true
+	for _, s := range enginetest.Must(v.Engine().Deploy(t.Context(), opt)).Stacks {
+		if got, want := s.Plan.Change("P").Action, map[string]plan.Action{"A": plan.Delete, "B": plan.Create}[s.Name]; got != want {
+			t.Errorf("%s plans %s, want %s", s.Name, got, want)
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -61,6 +63,9 @@ func startHub(latency time.Duration) *hub {
 	mux.HandleFunc("/token", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"value": "header.claims.signature"}`) })
 	h.front = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
+		// The server closes the body when the response starts, while the proxy may still read it.
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
 		time.Sleep(latency)
 		h.mu.Lock()
 		h.log = append(h.log, sandbox.Request{Service: "github", Action: r.Method, Resource: r.URL.Path, Start: start, End: time.Now()})

@@ -94,10 +94,11 @@ func (o *owner) synthLocally(command string, env ...string) {
 	if o.Context != "" {
 		command += " --context " + o.Context
 	}
-	o.shell(o.Dir, "rm -rf cdk.out\n"+o.Build+"\n"+command, env...)
+	o.shell(o.Dir, o.Build+"\n"+command, env...)
 }
 
 func (o *owner) productionTemplates() map[string]string {
+	o.shell(o.Dir, "rm -rf cdk.out")
 	o.synthLocally("npx cdk synth '**' --quiet", "CDK_DEFAULT_ACCOUNT="+ProdAccount, "SOURCE_DATE_EPOCH=1")
 	return o.templates("*")
 }

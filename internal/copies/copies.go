@@ -20,6 +20,8 @@ type Kind int
 // The kinds, in the order in which they are listed.
 const (
 	Name      Kind = iota // a resource or export has the same name in every copy
+	Reference             // the copy uses the name of a resource or export of production
+	Protected             // a push could not replace or remove it
 	Placement             // a stack has a fixed name, or is in another account
 	Singleton             // only one can exist for an account, region or domain
 	Outside               // it changes or consumes a resource that is not in the copy
@@ -37,7 +39,7 @@ type Obstacle struct {
 	Kind    Kind
 	Path    string // the construct path; "" if the obstacle concerns the whole app
 	Detail  string
-	Repeats []string // for a Name, the other properties that contain it as text
+	Repeats []string // for a Name or Reference, the other properties that contain the name as text
 }
 
 // An App is the part of an assembly that is to be copied.
@@ -50,6 +52,8 @@ type App struct {
 	scopes    []*scope
 	resources []resource
 	original  *App // the stacks outside Stage; nil without a Stage
+
+	productionNames []string
 }
 
 // Of returns the copy in the given Stage, or the whole app if stage is "".
@@ -103,12 +107,15 @@ func (a *App) Has(typ string) bool {
 // Obstacles returns the obstacles to copies in an account, sorted by kind. cached has the keys of
 // cdk.context.json.
 func (a *App) Obstacles(account string, cached []string) []Obstacle {
-	all := slices.Concat(a.placements(account), a.lookups(account, cached), a.appWide(), a.kept())
+	all := slices.Concat(a.references(), a.placements(account), a.lookups(account, cached), a.appWide(), a.kept())
 	for _, r := range a.resources {
 		effect := a.effect(r)
 		// A name does not matter if its resource must be left out.
 		if effect == nil || effect[0].Kind == Trigger {
 			all = append(all, a.collision(r)...)
+		}
+		if setting := protection(r.Properties); setting != "" {
+			all = append(all, r.obstacle(Protected, setting)...)
 		}
 		all = slices.Concat(all, effect, a.inputs(r, account))
 	}
@@ -124,7 +131,7 @@ func (a *App) Obstacles(account string, cached []string) []Obstacle {
 		}
 		again := listed[o.Detail]
 		listed[o.Detail] = true
-		return again
+		return again || a.fromProduction(o)
 	})
 }
 

@@ -168,3 +168,41 @@ func TestOnlyDeclaredStackNamesAreListed(t *testing.T) {
 		wantKinds(t, name, obstacles("", s), want...)
 	}
 }
+
+func TestReferencesToProductionAreListed(t *testing.T) {
+	production := &assembly.Assembly{Stacks: []*assembly.Stack{
+		stack(t, "Shop", "S3::Bucket", `"BucketName": "shop-files"`),
+		stack(t, "Api", "ApiGateway::Stage", `"StageName": "prod", "RestApiId": {"Ref": "Own"}`),
+	}}
+	for v, want := range map[string][]Kind{
+		`"shop-files"`:                    {Reference},
+		`":s3:::shop-files/*"`:            {Reference},
+		`{"Fn::ImportValue": "Shop:Own"}`: {Reference},
+		`{"Fn::ImportValue": "other"}`:    {Input},
+		`"shop-filespreview-1"`:           nil,
+		`"prod"`:                          nil,
+	} {
+		reader := stack(t, "Preview-1/Shop", "Lambda::Function", `"Environment": {"Variables": {"A": `+v+`}}`)
+		app := Of(&assembly.Assembly{Stacks: []*assembly.Stack{reader}}, "Preview-1")
+		app.CompareWith(production)
+		wantKinds(t, v, app.Obstacles(account, nil), want...)
+	}
+}
+
+func TestDeletionProtectionIsListedUntilItIsOff(t *testing.T) {
+	off := strings.NewReplacer("true", "false", "ACTIVE", "INACTIVE")
+	for typ, properties := range map[string]string{
+		"DynamoDB::Table":                      `"DeletionProtectionEnabled": true`,
+		"DynamoDB::GlobalTable":                `"Replicas": [{"DeletionProtectionEnabled": true}]`,
+		"Cognito::UserPool":                    `"DeletionProtection": "ACTIVE"`,
+		"ElasticLoadBalancingV2::LoadBalancer": `"Subnets": ["a"], "LoadBalancerAttributes": [{"Key": "deletion_protection.enabled", "Value": "true"}]`,
+	} {
+		wantKinds(t, typ, obstacles("", stack(t, "Shop", typ, properties)), Protected)
+		wantKinds(t, typ, obstacles("", stack(t, "Shop", typ, off.Replace(properties))))
+	}
+}
+
+func TestLoggingRoleIsListedOnlyIfTheCopyHasIt(t *testing.T) {
+	wantKinds(t, "production", obstacles("", stack(t, "Shop", "ApiGateway::Account", "")))
+	wantKinds(t, "copy", obstacles("Preview-1", stack(t, "Preview-1/Shop", "ApiGateway::Account", "")), Singleton)
+}

@@ -53,8 +53,10 @@ var contained = strings.Fields(`
 func (a *App) effect(r resource) []Obstacle {
 	target, hasTarget := targets[r.Type]
 	switch {
+	case r.Type == "AWS::ApiGateway::Account" && a.Stage == "":
+		return nil // a copy is synthesized with a flag that omits the default one
 	case r.Type == "AWS::ApiGateway::Account":
-		return r.obstacle(Singleton, "API Gateway's logging role; the workflow turns it off unless cloudWatchRole is true")
+		return r.obstacle(Singleton, "API Gateway's logging role; set cloudWatchRole to false in previews only")
 	case r.isSingleton():
 		return r.obstacle(Singleton, r.Type)
 	case r.Type == "AWS::SNS::Subscription" && a.shared(r, "Endpoint"):

@@ -26,12 +26,20 @@ func (p project) otherWorkflows(pattern *regexp.Regexp) []string {
 	})
 }
 
-// startingPoint tells the user where to find the app's build steps and variables.
-func (p project) startingPoint() string {
+// cdkWorkflows names the other workflows that may run the CDK, or returns "".
+func (p project) cdkWorkflows() string {
 	for _, pattern := range []*regexp.Regexp{runsCDK, usesAWS} {
 		if files := p.otherWorkflows(pattern); len(files) > 0 {
-			return "Start from " + printable(strings.Join(files, " and ")) + ", without any AWS credentials."
+			return printable(strings.Join(files, " and "))
 		}
+	}
+	return ""
+}
+
+// startingPoint tells the user where to find the app's build steps and variables.
+func (p project) startingPoint() string {
+	if files := p.cdkWorkflows(); files != "" {
+		return "Start from " + files + ", without any AWS credentials."
 	}
 	return "Found no other workflow that runs the CDK; start from what you run before cdk deploy."
 }

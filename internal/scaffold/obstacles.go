@@ -15,6 +15,9 @@ func (p project) fix(kind copies.Kind) string {
 		copies.Name: "Fixed names, which stop a second preview. A changed name would replace production's resource,\n" +
 			"so omit it in previews only:\n    " + code.omitName +
 			"\nIf it is required or repeated, or a library derives it from a construct ID, extend every occurrence:\n    " + code.ownName,
+		copies.Reference: "References to production, whose data a preview could change or delete. Unless you share the resource\n" +
+			"on purpose, refer to the preview's construct, or extend the name here and where it is declared:\n    " + code.ownName,
+		copies.Protected: "Deletion protection, which fails every push that replaces or removes the resource. Set it to:\n    " + code.unlessPreview,
 		copies.Placement: "Stacks that the workflow would refuse. In previews only, pass no stack name or account.",
 		copies.Singleton: "Resources that exist once for an account, region or domain. A preview would fail, or take them\n" +
 			"over and delete them. Leave them out of previews, along with their uses:" + leaveOut,
@@ -30,8 +33,8 @@ func (p project) fix(kind copies.Kind) string {
 	}[kind]
 }
 
-const unseen = `Not checked: names in application code, resources imported by name, services that the code calls,
-and steps after cdk deploy, such as aws s3 sync, which are not part of a preview.
+const unseen = `Not checked: names in application code, other apps' resources imported by name, services that the code
+calls, and steps after cdk deploy, such as aws s3 sync, which are not part of a preview.
 `
 
 // listObstacles formats the app's obstacles to previews, grouped by their fix.

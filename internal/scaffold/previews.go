@@ -41,7 +41,21 @@ type preview struct {
 	facts     map[string]bool // the conditions of [[If]] lines
 }
 
-func (p project) inspectPreview(app *assembly.Assembly) preview {
+// trialDir receives the output of trialSynth, in which production's stacks have the preview's names.
+// It is inside the assembly's directory, where git ignores it and no deploy reads it.
+const trialDir = "preview-check"
+
+// readTrial returns the output of trialSynth, or nil if the app has been synthesized since.
+func (p project) readTrial() (*assembly.Assembly, error) {
+	dir := filepath.Join(p.opt.assemblyDir(), trialDir)
+	if synthesizedAt(dir).Before(synthesizedAt(p.opt.assemblyDir())) {
+		return nil, nil
+	}
+	return readAssembly(dir)
+}
+
+// inspectPreview inspects app, which is the same as production unless there is a trial.
+func (p project) inspectPreview(app, production *assembly.Assembly) preview {
 	v := preview{warnings: p.warnOfNeighbors(app), facts: map[string]bool{
 		"buckets": true, "images": true,
 		"commonjs": usesRequire(os.DirFS(p.Root), p.Dir, p.opt.App),
@@ -60,6 +74,11 @@ func (p project) inspectPreview(app *assembly.Assembly) preview {
 	text, _ := os.ReadFile(filepath.Join(p.opt.Dir, "cdk.context.json"))
 	cached, _ := value.ParseObject(text)
 	v.app = copies.Of(app, v.stage)
+	v.facts["production"] = v.stage == ""
+	if production != nil && production != app && !p.hasPreview(production) {
+		v.app.CompareWith(production)
+		v.facts["compared"] = true
+	}
 	v.obstacles = slices.DeleteFunc(v.app.Obstacles(p.accounts()[0], cached.Keys()), p.setInWorkflow)
 	v.facts["buckets"], v.facts["images"] = v.app.Has("AWS::S3::Bucket"), v.app.Has("AWS::ECR::Repository")
 	v.facts["draining"] = v.app.Has("AWS::ECS::Service") && v.app.Has("AWS::ElasticLoadBalancingV2::TargetGroup")
@@ -81,7 +100,11 @@ func (p project) previewOf(s *assembly.Stack) string {
 	return strings.TrimSuffix(regexp.MustCompile(`^`+p.previewName()+`-\d+/`).FindString(s.DisplayName), "/")
 }
 
-// withoutPreviews drops the Stage that trialSynth leaves in the assembly.
+func (p project) hasPreview(app *assembly.Assembly) bool {
+	return slices.ContainsFunc(app.Stacks, func(s *assembly.Stack) bool { return p.previewOf(s) != "" })
+}
+
+// withoutPreviews drops the Stages of previews from the assembly.
 func (p project) withoutPreviews(app *assembly.Assembly) *assembly.Assembly {
 	if app != nil {
 		app.Stacks = slices.DeleteFunc(app.Stacks, func(s *assembly.Stack) bool { return p.previewOf(s) != "" })
@@ -91,7 +114,8 @@ func (p project) withoutPreviews(app *assembly.Assembly) *assembly.Assembly {
 
 // trialSynth returns the command that synthesizes a preview as the workflow does.
 func (p project) trialSynth() string {
-	return p.toolchain.CDK + " synth " + strings.ReplaceAll(previewSynth, "$PREVIEW", p.previewName()+"-1") + " --quiet"
+	return p.toolchain.CDK + " synth " + strings.ReplaceAll(previewSynth, "$PREVIEW", p.previewName()+"-1") +
+		` --quiet --output "` + printable(p.opt.output()) + "/" + trialDir + `"`
 }
 
 var conditionalLine = regexp.MustCompile(`(?m)^\[\[If ([^]]+)]](.*\n)`)

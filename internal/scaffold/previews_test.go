@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -187,4 +188,30 @@ func TestPipelineOmitsAPreviewInTheAssembly(t *testing.T) {
 	if text := readWorkflow(t, opt.Dir, "deploy"); strings.Contains(text, "Preview") || !strings.Contains(text, "Prod/**") {
 		t.Errorf("want only the Stage Prod in:\n%s", text)
 	}
+}
+
+func TestPreviewIsCheckedBesideProductionsAssembly(t *testing.T) {
+	opt, scratch := stagesApp(t), stagesApp(t).Dir
+	want := func(text string) {
+		t.Helper()
+		if out := initPreviews(t, opt, devAccount); !strings.Contains(out, text) {
+			t.Errorf("want %q in:\n%s", text, out)
+		}
+	}
+	write := func(file, resource string) {
+		check(t, os.WriteFile(filepath.Join(opt.Dir, file), []byte(`{"Resources": {"R": `+resource+`}}`), 0o600))
+	}
+	write("cdk.out/Prod/t.json", `{"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "shop-files"}}`)
+	want(`--output "cdk.out/preview-check"`)
+
+	writeStack(t, scratch, "Preview-1/Api", devAccount+"/eu-west-1")
+	check(t, os.Rename(filepath.Join(scratch, "cdk.out"), filepath.Join(opt.Dir, "cdk.out/preview-check")))
+	write("cdk.out/preview-check/t.json", `{"Type": "AWS::SSM::Parameter", "Properties": {"Value": "shop-files"}}`)
+	want("References to production")
+
+	manifest := filepath.Join(opt.Dir, "cdk.out/manifest.json")
+	check(t, os.Chtimes(manifest, time.Time{}, time.Now().Add(time.Hour)))
+	want("includes what you have already handled")
+	check(t, os.Remove(manifest))
+	want("references to production were not checked")
 }

@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -59,12 +60,16 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 	if p.toolchain, err = detectToolchain(os.DirFS(p.Root), p.Dir, opt.App); err != nil {
 		return p, err
 	}
-	app, err := readAssembly(opt)
+	app, err := readAssembly(opt.assemblyDir())
 	if err != nil {
 		return p, err
 	}
 	if opt.Previews {
-		p.preview = p.inspectPreview(app)
+		trial, err := p.readTrial()
+		if err != nil {
+			return p, err
+		}
+		p.preview = p.inspectPreview(cmp.Or(trial, app), app)
 	} else if p.stages, err = p.findStages(p.withoutPreviews(app)); err != nil {
 		return p, err
 	}

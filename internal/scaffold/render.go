@@ -101,6 +101,7 @@ func (p project) render(name string) (string, error) {
 		"[[AccountInput]]", accountInput, "[[Mappings]]", mappings, "[[EnvironmentClaim]]", environmentClaim,
 		"[[BootstrapFlags]]", bootstrapFlags, "[[AccountStep]]", accountStep, "[[StageNote]]", stageNote,
 		"[[Boundary]]", boundary, "[[BoundaryStep]]", boundaryStep, "[[PreviewWarnings]]", p.preview.warnings,
+		"[[OtherWorkflows]]", cmp.Or(p.cdkWorkflows(), "any other pipeline"),
 		"[[Obstacles]]", indent(p.listObstacles(), 3),
 		"[[AllStacks]]", "'"+strings.Join(allStacks, "' '")+"'",
 	).Replace(text), err

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/engine/assembly"
 )
@@ -28,14 +29,27 @@ var (
 	stageName    = regexp.MustCompile(`^[A-Za-z][\w.-]*$`) // the CDK's rule for Stage names
 )
 
-// readAssembly returns the app's existing cloud assembly, or nil if the app has not been
-// synthesized.
-func readAssembly(opt Options) (*assembly.Assembly, error) {
-	dir := cmp.Or(opt.Output, "cdk.out")
-	if !filepath.IsAbs(dir) {
-		dir = filepath.Join(opt.Dir, dir)
+func (opt Options) output() string { return cmp.Or(opt.Output, "cdk.out") }
+
+func (opt Options) assemblyDir() string {
+	if filepath.IsAbs(opt.output()) {
+		return opt.output()
 	}
-	if _, err := os.Stat(filepath.Join(dir, "manifest.json")); err != nil {
+	return filepath.Join(opt.Dir, opt.output())
+}
+
+// synthesizedAt returns the zero time if dir has no assembly.
+func synthesizedAt(dir string) time.Time {
+	info, err := os.Stat(filepath.Join(dir, "manifest.json"))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
+}
+
+// readAssembly returns the cloud assembly in dir, or nil if there is none.
+func readAssembly(dir string) (*assembly.Assembly, error) {
+	if synthesizedAt(dir).IsZero() {
 		return nil, nil
 	}
 	app, err := assembly.Read(dir)

@@ -69,3 +69,17 @@ func TestManualWorkflowScriptsContainNoGitHubExpressions(t *testing.T) {
 		t.Errorf("want scripts without expressions:\n%s", scripts)
 	}
 }
+
+func TestPipelineWarnsOfTheOldDeployAndOfARunWithoutADigest(t *testing.T) {
+	opt := stagesApp(t)
+	check(t, os.MkdirAll(filepath.Join(opt.Dir, ".github/workflows"), 0o755))
+	check(t, os.WriteFile(filepath.Join(opt.Dir, ".github/workflows/release.yml"), []byte("run: npx cdk deploy"), 0o600))
+	var out strings.Builder
+	check(t, Write(t.Context(), opt, &out))
+	text := out.String() + readWorkflow(t, opt.Dir, "manual")
+	for _, want := range []string{"Disable cdk deploy for them in .github/workflows/release.yml", "its digest, then fails"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in:\n%s", want, text)
+		}
+	}
+}

@@ -32,7 +32,7 @@ on:
       resource:
         description: For state orphan, logical IDs. For import, LogicalId=physical-id.
       approved-plan:
-        description: For deploy, the digest of the plan. Leave it empty to see the plan and its digest.
+        description: For deploy, the digest of the plan. Without it, a run with changes shows the plan and its digest, then fails.
       commit:
         description: For deploy, the full hash of a commit that was deployed before.
       force-stateful-recreation:

@@ -337,7 +337,7 @@ func TestResourceThatAnEarlierStackDeletesIsNotTakenBack(t *testing.T) {
 	wantRun(t, v.Deploy(enginetest.Stacks{"A": queue}), result.Success)
 	v.Write(enginetest.Stacks{"A": `"Q": {"Type": "AWS::SQS::Queue"}`, "B<A": queue})
 	opt := enginetest.DeployAll(t, v.Dir)
-	opt.DryRun = true
+	opt.DryRun, opt.LoseData = true, []string{"true"}
 	for _, s := range enginetest.Must(v.Engine().Deploy(t.Context(), opt)).Stacks {
 		if got, want := s.Plan.Change("P").Action, map[string]plan.Action{"A": plan.Delete, "B": plan.Create}[s.Name]; got != want {
 			t.Errorf("%s plans %s, want %s", s.Name, got, want)

@@ -24,7 +24,8 @@ const (
 func killBeforeSave(s *enginetest.Stack, dependsOn string, inLedger []string, resources ...string) {
 	s.Declare(append(resources, `"End": {"Type": "AWS::SSM::Parameter", "DependsOn": `+dependsOn+`, "Properties": {"Type": "String", "Value": "v"}}`)...)
 	s.ClearLog()
-	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Hold: true, Drop: true})
+	// The kill may come before the first save is sent.
+	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Hold: true, Drop: true, Optional: true})
 	s.KillAfter("PutParameter", s.Process().Deploy, inLedger...)
 }
 

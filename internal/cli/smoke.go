@@ -46,7 +46,8 @@ func (s *step) smokeTest(ctx context.Context) error {
 	}
 
 	done := make(chan error, 1)
-	go func() { done <- routine.Try(func() error { return smoke.Run(ctx, opt) }) }()
+	var test routine.Group
+	test.Go(func() { done <- routine.Try(func() error { return smoke.Run(ctx, opt) }) })
 	select {
 	case err = <-done:
 	case <-s.window.SecondSignal():

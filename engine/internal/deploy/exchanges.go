@@ -136,8 +136,25 @@ func (g *gate) checkData(ctx context.Context, p *proposal) error {
 	proposals := maps.Clone(g.proposals)
 	g.mu.Unlock()
 	if checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p }) == nil {
+		g.warnOfOutsideStores(ctx, p)
 		// checkData also returns nil if it was cancelled, which must not count as a pass.
 		return ctx.Err()
 	}
 	return p.planned.FailIfRefused()
+}
+
+// warnOfOutsideStores warns before p is applied if it stops using a data store outside the assembly,
+// and that needs no consent. The same warning at the end of the run is lost if the run is cancelled.
+func (g *gate) warnOfOutsideStores(ctx context.Context, p *proposal) {
+	if !p.createsStore() || p.mayRefuseNewStore() {
+		return
+	}
+	for _, a := range advisers(g.stacks, map[string]*proposal{p.stack.target.Key(): p}, false) {
+		outside := a.findOutside(ctx)
+		for _, name := range run.SortedKeys(outside) {
+			if len(outside[name].stores) > 0 {
+				outside[name].warn(name)
+			}
+		}
+	}
 }

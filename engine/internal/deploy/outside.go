@@ -53,19 +53,33 @@ func (a *adviser) findOutside(ctx context.Context) map[string]*outsideStack {
 			continue
 		}
 		self := p.stack.target.Node(p.stack.env)
+		// stopsUsing notes the data stores of an outside stack that values refer to.
+		stopsUsing := func(name, user string, values []string, stillRead refgraph.Graph) {
+			records := a.stateOf(ctx, name)
+			kept := resourcesBehind(records, outputValues(records, stillRead))
+			for at, row := range resourcesBehind(records, values) {
+				if kept[at] == nil && plan.RemovalNeedsConsent(row.ResourceType) && p.creates(func(typ string) bool { return typ == row.ResourceType }) {
+					add(name, p).stores[at] = planner.OutsideStore{Row: row, User: user}
+				}
+			}
+		}
 		for _, use := range a.usersOf(ctx, p) {
 			for _, r := range use.dropped() {
 				name := r.Producer.Top().Name
 				if r.Producer.Account != self.Account || r.Producer.Region != self.Region || a.account.InApp(name) {
 					continue
 				}
-				records := a.stateOf(ctx, name)
-				kept := resourcesBehind(records, use.kept.Into(r.Producer.Top()))
-				for at, row := range resourcesBehind(records, refgraph.Graph{r}) {
-					if kept[at] == nil && plan.RemovalNeedsConsent(row.ResourceType) && p.creates(func(typ string) bool { return typ == row.ResourceType }) {
-						add(name, p).stores[at] = planner.OutsideStore{Row: row, User: r.Consumer.Top().Name}
-					}
+				values := outputValues(a.stateOf(ctx, name), refgraph.Graph{r})
+				if values == nil && r.Consumer.Top() == self { // the output was removed after this stack read it
+					values = p.droppedValues()
 				}
+				stopsUsing(name, r.Consumer.Top().Name, values, use.kept.Into(r.Producer.Top()))
+			}
+		}
+		// Until a stack is deployed after a move, it uses the moved resource without a stored reference.
+		for _, name := range p.moveDestinations() {
+			if values := p.droppedValues(); values != nil && !a.account.InApp(name) {
+				stopsUsing(name, self.Name, values, p.usage().kept)
 			}
 		}
 	}
@@ -124,16 +138,45 @@ func (a *adviser) usersOf(ctx context.Context, p *proposal) (all []usage) {
 	return all
 }
 
-// resourcesBehind returns the resources that a stack uses through the given references. These are
-// the resources whose identifiers appear in the referenced outputs, and their dependencies, such as
-// the table behind an API.
-func resourcesBehind(records move.Records, references refgraph.Graph) map[plan.Location]*state.Resource {
-	var values []string
+// droppedValues returns the strings that the plan removes from the properties of remaining resources.
+func (p *proposal) droppedValues() (values []string) {
+	for _, planned := range p.planned.Tree() {
+		for _, c := range planned.Plan.Changes {
+			for _, property := range c.Properties {
+				kept := staterow.Strings(property.New)
+				values = append(values, slices.DeleteFunc(staterow.Strings(property.Old), func(v string) bool { return slices.Contains(kept, v) })...)
+			}
+		}
+	}
+	return values
+}
+
+// moveDestinations returns the top-level stacks to which earlier runs moved resources of p's stack.
+func (p *proposal) moveDestinations() (names []string) {
+	for _, planned := range p.planned.Tree() {
+		if record := planned.Compared(); record != nil {
+			for _, to := range staterow.Strings(record.MovedTo) {
+				stack, _, _ := strings.Cut(to, ".")
+				names = run.AppendUnique(names, plan.Location{Stack: stack}.TopStack())
+			}
+		}
+	}
+	return names
+}
+
+// outputValues returns the strings in the referenced outputs.
+func outputValues(records move.Records, references refgraph.Graph) (values []string) {
 	for _, r := range references {
 		if producer := records[r.Producer.Name]; producer != nil {
 			values = append(values, staterow.Strings(producer.Outputs.Value(r.Name))...)
 		}
 	}
+	return values
+}
+
+// resourcesBehind returns the resources whose identifiers appear in values, and their dependencies,
+// such as the table behind an API.
+func resourcesBehind(records move.Records, values []string) map[plan.Location]*state.Resource {
 	found := map[plan.Location]*state.Resource{}
 	var visit func(stack string, ids ...string)
 	visit = func(stack string, ids ...string) {
@@ -170,6 +213,6 @@ func (s *outsideStack) warn(name string) {
 		uses = append(uses, "; stack "+store.User+" stops using the data in "+at.String())
 	}
 	slices.Sort(uses)
-	s.successor.stack.report.Warn("stack %s is not in this assembly and keeps %s%s. Map its resources only if no app declares them there any more",
+	s.successor.stack.report.WarnOnce(s.successor.stack.target.Key()+name+strings.Join(uses, ""), "stack %s is not in this assembly and keeps %s%s. Map its resources only if no app declares them there any more",
 		name+s.owner.Caution, amount.Of(len(s.records[name].Resources), "resource"), strings.Join(uses, ""))
 }

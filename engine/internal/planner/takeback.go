@@ -165,15 +165,19 @@ func (p *Plan) reporter() *run.Reporter { return p.stack.LockHolder().Report }
 // WarnOfRisks warns, once per run, if taking a resource back puts its data at risk.
 func (p *Plan) WarnOfRisks(e *Existing) {
 	c := e.Change
-	subject := fmt.Sprintf("%s.%s (%s) takes back the existing %s", p.target.Name, c.LogicalID, c.Type, c.PhysicalID)
-	if e.current.err != nil {
-		p.reporter().WarnOnce(subject, "%s, whose settings could not be read; all declared values are applied: %v", subject, e.current.err)
+	warn := func(risk string) {
+		text := fmt.Sprintf("%s.%s (%s) takes back the existing %s: %s", p.target.Name, c.LogicalID, c.Type, c.PhysicalID, risk)
+		p.reporter().WarnOnce(p.target.Region+text, "%s", text)
+	}
+	if err := e.current.err; err != nil {
+		p.cloud.ReportReadFailure(c.LogicalID, e.Row, err)
+		warn("its settings could not be read, so all declared values are applied; the verbose log has the cause")
 	}
 	for _, text := range e.current.warnings {
-		p.reporter().WarnOnce(subject+text, "%s: %s", subject, text)
+		warn(text)
 	}
 	for _, l := range loss.Of(&plan.Plan{Changes: []*plan.Change{c}}) {
-		p.reporter().WarnOnce(subject+l.Why, "%s: %s", subject, l.Why)
+		warn(l.Why)
 	}
 }
 

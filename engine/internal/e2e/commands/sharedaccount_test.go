@@ -70,6 +70,11 @@ func (a *sharedAccount) stack(t *testing.T, name string) *tenant {
 	a.S3.AddBucket(s.bucket, "us-east-1", "")
 	s.config, s.options = enginetest.ConfigOn(t, a.Sandbox), enginetest.DeployAll(t, t.TempDir())
 	s.config.Bucket, s.options.Wait, s.options.LoseData = state.Wanted{Input: s.bucket}, provider.WaitNone, []string{"true"}
+	// By default, each SDK client of each run keeps its own idle connections, which exhausts file
+	// descriptors in a test with many runs.
+	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
+	t.Cleanup(client.CloseIdleConnections)
+	s.config.AWS.HTTPClient = client
 	s.config.AWS.APIOptions = append(slices.Clone(s.config.AWS.APIOptions), func(stack *middleware.Stack) error {
 		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Tenant", s.handle), middleware.Before)
 	})

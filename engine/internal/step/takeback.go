@@ -1,7 +1,6 @@
 package step
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
@@ -39,7 +38,10 @@ func (s TakeBack) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 		attributes = found.Attributes
 	}
 	if err == nil {
-		err = cmp.Or(x.stack.CheckLock(ctx), x.prover.Intents.Withdraw(ctx, s.Change))
+		err = x.stack.CheckLock(ctx)
+	}
+	if err == nil {
+		err = x.prover.Intents.Withdraw(ctx, s.Change)
 	}
 	if err != nil {
 		return outcome(row.PhysicalID, err)

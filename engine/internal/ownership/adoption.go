@@ -179,7 +179,7 @@ func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provide
 	if !p.checksAdoption() || p.hasFunction(functionOfLogGroup(req)) {
 		if c.Action == plan.Create && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID) {
 			req.Adopted = func() {
-				p.Stack.Report.WarnOnce("adopt "+c.LogicalID, "%s (%s): %s already exists. This stack adopts it, applies the declared settings to it and may later delete it; %s checks this in the plan", c.LogicalID, c.Type, req.Name, advice.NewestVersion)
+				p.Stack.Report.WarnOnce("adopt "+p.Stack.Target.Key()+" "+c.LogicalID, "%s (%s): %s already exists. This stack adopts it, applies the declared settings to it and may later delete it; %s checks this in the plan", c.LogicalID, c.Type, req.Name, advice.NewestVersion)
 			}
 		}
 		return nil

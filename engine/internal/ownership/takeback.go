@@ -226,7 +226,7 @@ func (p *Prover) proveNamed(ctx context.Context, req *provider.Request, own *Own
 		proven = !held.Created.IsZero() && !held.Created.After(own.lastSeen)
 	}
 	if provider.AccessDenied(err) {
-		p.Stack.Report.WarnOnce("take back "+req.LogicalID, "%s (%s): could not check whether %s is the resource that this stack retained: %v", req.LogicalID, req.Type, req.Name, err)
+		p.Stack.Report.WarnOnce("take back "+p.Stack.Target.Key()+" "+req.LogicalID, "%s (%s): could not check whether %s is the resource that this stack retained: %v", req.LogicalID, req.Type, req.Name, err)
 		// A role that only plans may lack the permission, so the plan follows the records.
 		proven, err = p.Stack.Top().Run.Options.DryRun, nil
 	}

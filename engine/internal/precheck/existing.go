@@ -116,7 +116,8 @@ func (s *pass) takeBack(ctx context.Context) {
 func (s *pass) deletedUpstream(c *plan.Change) bool {
 	name := c.Desired.String(restype.NameProperty(c.Type))
 	return slices.ContainsFunc(s.Upstream, func(p *plan.Plan) bool {
-		return p.Region == s.top.Plan.Region && slices.ContainsFunc(p.Changes, func(other *plan.Change) bool {
+		sameEnvironment := p.Account == s.top.Plan.Account && p.Region == s.top.Plan.Region
+		return sameEnvironment && slices.ContainsFunc(p.Changes, func(other *plan.Change) bool {
 			return other.Action == plan.Delete && other.Type == c.Type && state.NameIn(c.Type, other.PhysicalID) == name
 		})
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // shown returns a redacted copy of a run. Every renderer starts from it.
@@ -204,7 +205,7 @@ func safeToShow(v any) bool {
 		case "", "***", "true", "false":
 			return true
 		}
-		return strings.HasPrefix(v, "arn:") || dynamicReference.MatchString(v)
+		return strings.HasPrefix(v, "arn:") || onlyReference(v)
 	case *value.Object:
 		if v.Len() == 0 {
 			return true
@@ -232,7 +233,10 @@ func safeToShow(v any) bool {
 	return false
 }
 
-var dynamicReference = regexp.MustCompile(`^\{\{resolve:[a-z-]+:[^{}]*\}\}$`)
+func onlyReference(text string) bool {
+	found := dynamicref.Find(text)
+	return len(found) == 1 && found[0].Text == text && found[0].Literal()
+}
 
 // markChanged returns a copy of new in which hidden values that differ from those in old are displayed
 // as "(hidden, changed)". A newly added value stays "(hidden)". had reports whether old exists.

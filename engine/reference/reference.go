@@ -26,6 +26,7 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // A Resolver resolves references with one AWS configuration. It is safe for concurrent use.
@@ -277,18 +278,15 @@ func (r *Resolver) parameter(ctx context.Context, service, name string, decrypt 
 // where id may be an ARN with colons of its own.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references-secretsmanager.html
 func (r *Resolver) secretsManager(ctx context.Context, reference string) (string, error) {
-	segments := strings.Split(reference, ":")
-	n := 1 // a secret's name has no colon
-	if segments[0] == "arn" {
-		n = min(7, len(segments))
-	}
-	id, part := strings.Join(segments[:n], ":"), make([]string, 4)
-	switch copy(part, segments[n:]); {
+	parsed := dynamicref.New(dynamicref.SecretsManager, reference)
+	id, part := parsed.Name, make([]string, 4)
+	copy(part, parsed.Selectors)
+	switch {
 	case part[0] == "SecretBinary":
 		return "", errors.New("only SecretString can be referred to")
 	case part[0] != "SecretString" && part[0] != "":
 		return "", errors.New("expected SecretString after the secret name")
-	case len(segments) > n+len(part):
+	case len(parsed.Selectors) > len(part):
 		return "", errors.New("only a JSON key, version stage and version ID may follow SecretString")
 	}
 	key, stage, version := part[1], part[2], part[3]

@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // A RegionalWorld is a [World] that can resolve dynamic references in other regions. Without it, a
@@ -21,8 +22,6 @@ type RegionalWorld interface {
 type PlainWorld interface {
 	Plain(ctx context.Context, region, name string) (text string, plain bool, err error)
 }
-
-var token = regexp.MustCompile(`\{\{resolve:([^}]*)\}\}`)
 
 // in returns an evaluation that resolves dynamic references in the given region.
 func (e *evaluation) in(region string) *evaluation {
@@ -40,44 +39,38 @@ func (e *evaluation) dynamic(text string) (pieces []any, err error) {
 	if !strings.Contains(text, "{{resolve:") {
 		return []any{text}, nil
 	}
-	end := 0
-	for _, m := range token.FindAllStringSubmatchIndex(text, -1) {
-		if m[0] > end {
-			pieces = append(pieces, text[end:m[0]])
+	references := dynamicref.Find(text)
+	for i, literal := range dynamicref.Split(text) {
+		if literal != "" {
+			pieces = append(pieces, literal)
 		}
-		end = m[1]
-		piece, err := e.token(text[m[0]:m[1]], text[m[2]:m[3]])
+		if i == len(references) {
+			break
+		}
+		piece, err := e.token(references[i])
 		if err != nil {
 			return nil, err
 		}
 		pieces = append(pieces, piece)
 	}
-	if end < len(text) {
-		pieces = append(pieces, text[end:])
-	}
 	return pieces, nil
 }
 
-func (e *evaluation) token(whole, inner string) (any, error) {
-	service, reference, _ := strings.Cut(inner, ":")
-	alwaysSecret := false // whether every value from this service is a secret
-	switch service {
-	case "ssm":
-	case "ssm-secure", "secretsmanager":
-		alwaysSecret = true
-	default:
-		return nil, fmt.Errorf("%s: unknown dynamic reference service %q; expected secretsmanager, ssm or ssm-secure", whole, service)
+func (e *evaluation) token(r dynamicref.Reference) (any, error) {
+	whole, alwaysSecret := r.Text, r.AlwaysSecret()
+	if r.Service != dynamicref.SSM && !alwaysSecret {
+		return nil, fmt.Errorf("%s: unknown dynamic reference service %q; expected secretsmanager, ssm or ssm-secure", whole, r.Service)
 	}
-	if reference == "" {
+	if r.Argument == "" {
 		return nil, fmt.Errorf("%s is missing a name", whole)
 	}
 	if alwaysSecret && e.preview {
 		return marked{stored: whole, hidden: true}, nil
 	}
-	key := e.region + "/" + inner
+	key := e.region + "/" + whole
 	known, ok := e.s.tokens.Load(key)
 	if !ok {
-		text, isSecret, err := e.fetchDynamic(service, reference)
+		text, isSecret, err := e.fetchDynamic(r.Service, r.Argument)
 		if err == nil && isSecret && e.preview {
 			return marked{stored: whole, hidden: true}, nil // planning does not fetch the secret's plaintext
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // A dynamic reference that identifies a secret by name, not by ARN, carries no region. If a
@@ -26,14 +27,14 @@ func (e *evaluation) receive(v any, region string, at *place) error {
 	r := e.s.resources[id]
 	resolvedAgain := section == "Outputs" || r != nil && (r.Type == "AWS::CloudFormation::Stack" ||
 		r.Type == "AWS::CloudFormation::CustomResource" || strings.HasPrefix(r.Type, "Custom::"))
-	for _, reference := range token.FindAllString(value.JSON(v), -1) {
-		if strings.Contains(reference, ":arn:") {
+	for _, reference := range dynamicref.Find(value.JSON(v)) {
+		if reference.ByARN() {
 			continue
 		}
 		if resolvedAgain {
-			return e.ambiguous(reference, region)
+			return e.ambiguous(reference.Text, region)
 		}
-		e.s.received.Store(received{id, reference}, region)
+		e.s.received.Store(received{id, reference.Text}, region)
 	}
 	return nil
 }
@@ -42,9 +43,9 @@ func (e *evaluation) receive(v any, region string, at *place) error {
 // reference that the resource received from a stack in another region. If passed on, the reference
 // could later be resolved in the wrong region.
 func (e *evaluation) checkForwarded(attribute any, logicalID string) error {
-	for _, reference := range token.FindAllString(value.JSON(attribute), -1) {
-		if region, ok := e.s.received.Load(received{logicalID, reference}); ok {
-			return e.ambiguous(reference, region.(string))
+	for _, reference := range dynamicref.Find(value.JSON(attribute)) {
+		if region, ok := e.s.received.Load(received{logicalID, reference.Text}); ok {
+			return e.ambiguous(reference.Text, region.(string))
 		}
 	}
 	return nil

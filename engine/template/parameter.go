@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // A parameter holds the value bound to one template parameter.
@@ -65,7 +66,7 @@ func (s *Scope) bind(ctx context.Context, params map[string]string, b binding, f
 				s.secrets.AddNoEcho(text)
 			}
 		}
-		if slices.ContainsFunc(texts, token.MatchString) {
+		if slices.ContainsFunc(texts, dynamicref.Contains) {
 			// The value contains a dynamic reference, which is how a parent stack passes a secret.
 			// Skip validation, because the actual value is not known until the reference is
 			// resolved.
@@ -110,7 +111,7 @@ func (t *Template) CheckParameters(given map[string]string, hide func(name strin
 	faults := &Faults{Template: t.Name}
 	for _, p := range t.Parameters {
 		text, ok := given[p.Name]
-		if !ok || token.MatchString(text) {
+		if !ok || dynamicref.Contains(text) {
 			continue
 		}
 		if _, err := p.parse(split(p.Type, text), listType(p.Type), p.NoEcho || hide(p.Name)); err != nil {

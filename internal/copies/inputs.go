@@ -6,12 +6,13 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 var (
 	// The CDK splits the ARN in a reference to a secret, so only its end may be in one string.
-	dynamicReference = regexp.MustCompile(`\{\{resolve:(ssm|ssm-secure|secretsmanager):([\w/+=.@-]+)[:}]|:(secret):([\w/+=.@-]+):SecretString:`)
-	literalARN       = regexp.MustCompile(`^arn:[\w-]+:[\w-]+:[\w-]*:(\d{12}):\S+[^:/]$`)
+	secretARNEnd = regexp.MustCompile(`:secret:([\w/+=.@-]+):SecretString:`)
+	literalARN   = regexp.MustCompile(`^arn:[\w-]+:[\w-]+:[\w-]*:(\d{12}):\S+[^:/]$`)
 	// Principals and layers of other accounts are normally meant for every account.
 	publicARN = regexp.MustCompile(`:root$|:layer:`)
 )
@@ -19,18 +20,26 @@ var (
 // inputs reports the values that r reads from outside the app.
 func (a *App) inputs(r resource, account string) (all []Obstacle) {
 	add := func(detail string) { all = append(all, r.obstacle(Input, detail)...) }
+	addNamed := func(kind, name string) {
+		if !a.declares(name) && !strings.HasPrefix(name, publicParameters) && !strings.HasPrefix(name, "/cdk/exports/") {
+			add(kind + name)
+		}
+	}
 	leaves("", r.Properties, func(member, text string) {
 		if member == "Fn::ImportValue" && !a.exported(text) {
 			add("export " + text)
 		}
-		for _, m := range dynamicReference.FindAllStringSubmatch(text, -1) {
-			switch service, name := m[1]+m[3], m[2]+m[4]; {
-			case name == "arn", a.declares(name), strings.HasPrefix(name, publicParameters), strings.HasPrefix(name, "/cdk/exports/"):
-			case strings.HasPrefix(service, "ssm"):
-				add("SSM parameter " + name)
+		for _, ref := range dynamicref.Find(text) {
+			switch {
+			case !ref.Literal(), ref.ByARN():
+			case ref.Service == dynamicref.SecretsManager:
+				addNamed("secret ", ref.Name)
 			default:
-				add("secret " + name)
+				addNamed("SSM parameter ", ref.Name)
 			}
+		}
+		for _, m := range secretARNEnd.FindAllStringSubmatch(text, -1) {
+			addNamed("secret ", m[1])
 		}
 		// An ARN in the stack's own account may be one that the CDK built from env.
 		if m := literalARN.FindStringSubmatch(text); m != nil && m[1] != account && m[1] != r.in.stack.AccountID && !publicARN.MatchString(text) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/app"
@@ -13,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/permission"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // addReferences adds the permissions to read the values that a template takes from outside its
@@ -42,8 +44,6 @@ func (b *policyBuilder) addReferences(t *app.Target) {
 	b.addParameterReads(t)
 }
 
-var dynamicParameter = regexp.MustCompile(`\{\{resolve:(ssm|ssm-secure):([^}]*)`)
-
 // addParameterReads allows a plan to read the plain SSM parameters that a template names.
 func (b *policyBuilder) addParameterReads(t *app.Target) {
 	var arns []string
@@ -60,14 +60,16 @@ func (b *policyBuilder) addParameterReads(t *app.Target) {
 		}
 	}
 	eachValue("", t.Template.Body, func(_ string, v any) bool {
-		references := dynamicParameter.FindAllStringSubmatch(b.text(t, v), -1)
-		for _, m := range references {
-			if m[1] == "ssm" {
-				add(m[2], m[0]+"}}")
+		references := slices.DeleteFunc(dynamicref.Find(b.text(t, v)), func(r dynamicref.Reference) bool {
+			return r.Service != dynamicref.SSM && r.Service != dynamicref.SSMSecure
+		})
+		for _, r := range references {
+			if r.Service == dynamicref.SSM {
+				add(r.Argument, r.Text)
 			} else {
 				// Do not allow reading a SecureString. If it uses the default KMS key,
 				// ssm:GetParameter alone is enough to decrypt it.
-				b.note("the policy omits ssm:GetParameter on secure parameter %s, so a plan reports its existence as not checked", m[2])
+				b.note("the policy omits ssm:GetParameter on secure parameter %s, so a plan reports its existence as not checked", r.Argument)
 			}
 		}
 		return len(references) < strings.Count(value.JSON(v), "{{resolve:ssm")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -13,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // emptyTemplate stands in for the app's template in commands that work from state alone. It is
@@ -53,8 +53,7 @@ func (c *Client) Resolve(ctx context.Context, stored any) (template.Resolved, er
 // *run.SkipError if a reference to a secret by name may have come from the output of a stack in
 // another region. In this stack's region, that name could resolve to a different secret.
 func (c *Client) ResolveForSend(ctx context.Context, properties *value.Object) (template.Resolved, error) {
-	named := slices.DeleteFunc(staterow.SecretReference.FindAllStringSubmatch(value.JSON(properties), -1),
-		func(m []string) bool { return strings.HasPrefix(m[2], "arn:") })
+	named := slices.DeleteFunc(staterow.SecretReferences(value.JSON(properties)), dynamicref.Reference.ByARN)
 	for _, read := range c.stack.Inventory.Header().OutputReads {
 		if len(named) == 0 || read.SourceRegion == c.stack.Target.Region {
 			continue
@@ -64,7 +63,7 @@ func (c *Client) ResolveForSend(ctx context.Context, properties *value.Object) (
 			return template.Resolved{}, err
 		}
 		if producer == nil || !producer.Outputs.Has(read.OutputName) || staterow.RefersToSecret(value.JSON(producer.Outputs.Value(read.OutputName))) {
-			return template.Resolved{}, &run.SkipError{Reason: fmt.Sprintf("%s specifies no region and may have come from stack %s in %s", named[0][0], read.SourceStack, read.SourceRegion)}
+			return template.Resolved{}, &run.SkipError{Reason: fmt.Sprintf("%s specifies no region and may have come from stack %s in %s", named[0].Text, read.SourceStack, read.SourceRegion)}
 		}
 	}
 	return c.Resolve(ctx, properties)

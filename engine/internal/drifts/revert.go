@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // revert updates the drifted resources to match state. If it does not complete, it writes the
@@ -123,8 +124,9 @@ func (c *comparison) revertStep(ctx context.Context, r *result.DriftedResource, 
 		return nil, err
 	}
 	accepted := drift.Accepted(row, r.Properties())
-	references := func(o *value.Object) []string { return staterow.SecretReference.FindAllString(value.JSON(o), -1) }
-	if !slices.Equal(references(accepted), references(row.Properties)) {
+	references := func(o *value.Object) []dynamicref.Reference { return staterow.SecretReferences(value.JSON(o)) }
+	same := func(a, b dynamicref.Reference) bool { return a.Text == b.Text }
+	if !slices.EqualFunc(references(accepted), references(row.Properties), same) {
 		return nil, errors.New("its baseline contains secret references that were not deployed and will not be resolved; revert it manually")
 	}
 	resolved, err := client.ResolveForSend(ctx, accepted)

@@ -3,16 +3,14 @@ package planner
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
-
-var ssmReference = regexp.MustCompile(`\{\{resolve:ssm:([\w./-]+)\}\}`)
 
 // externalCause explains a replacement that can happen without any change to the app, because a
 // property takes its value from an SSM parameter, such as the latest AMI ID. For the error message,
@@ -32,8 +30,10 @@ func (p *Plan) externalCause(c *plan.Change) (source, pin string) {
 
 // ssmParameterIn returns the name of an SSM parameter whose latest value an expression reads, or "".
 func (p *Plan) ssmParameterIn(expression any) string {
-	if match := ssmReference.FindStringSubmatch(value.JSON(expression)); match != nil {
-		return match[1]
+	for _, r := range dynamicref.Find(value.JSON(expression)) {
+		if r.Service == dynamicref.SSM && r.Literal() && len(r.Selectors) == 0 {
+			return r.Name
+		}
 	}
 	mentioned := graph.Mentioned(expression)
 	for _, parameter := range p.target.Template.Parameters {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // A Reference is a resource that must exist before another resource can be created or updated, such
@@ -69,11 +69,14 @@ func References(in provider.Stack, typ string, properties *value.Object) (all []
 		}
 	}
 	eachText(properties, func(text string) {
-		for _, m := range secretReference.FindAllStringSubmatch(text, -1) {
-			add(secretType, m[1], m[2])
-		}
-		for _, m := range parameterReference.FindAllStringSubmatch(text, -1) {
-			add(parameterType, m[1], m[2])
+		for _, r := range dynamicref.Find(text) {
+			switch {
+			case !r.Literal():
+			case r.Service == dynamicref.SecretsManager:
+				add(secretType, r.Name, r.Name[strings.LastIndex(r.Name, ":")+1:])
+			case !r.ByARN():
+				add(parameterType, r.Argument, r.Name)
+			}
 		}
 	})
 	for _, id := range texts(managedPolicies(typ, properties)) {
@@ -97,13 +100,6 @@ func References(in provider.Stack, typ string, properties *value.Object) (all []
 	}
 	return all
 }
-
-// These patterns match dynamic references, and capture the ID and Name of a [Reference]. A
-// reference that still contains an Fn::Sub placeholder does not match.
-var (
-	secretReference    = regexp.MustCompile(`\{\{resolve:secretsmanager:((?:arn:[\w-]+:secretsmanager:[\w-]+:\d+:secret:)?([\w/+=.@!-]+))(?::[^{}]*)?\}\}`)
-	parameterReference = regexp.MustCompile(`\{\{resolve:ssm(?:-secure)?:(([\w/.-]+)(?::\d+)?)\}\}`)
-)
 
 // eachText visits the strings in v, including those in Fn::Join, Fn::Sub and Fn::Base64. It skips
 // other unevaluated functions, such as Fn::If, because their arguments may not end up in the value.

@@ -183,13 +183,13 @@ func (s *scrubber) resolveStored(ctx context.Context, evaluator *planner.Evaluat
 	if err != nil {
 		return err
 	}
-	for _, m := range staterow.SecretReference.FindAllStringSubmatch(string(b), -1) {
-		text, isSecret, err := evaluator.Dynamic(ctx, m[1], m[2])
+	for _, r := range staterow.SecretReferences(string(b)) {
+		text, isSecret, err := evaluator.Dynamic(ctx, r.Service, r.Argument)
 		if err != nil {
-			return fmt.Errorf("find the secret of %s: %w", m[0], err)
+			return fmt.Errorf("find the secret of %s: %w", r.Text, err)
 		}
 		if isSecret {
-			s.secrets.Add(text, m[0])
+			s.secrets.Add(text, r.Text)
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // record removes the secrets from a state record and notes their locations.
@@ -232,7 +233,7 @@ func storedForm(recorded, clear, stored any) any {
 // are treated as wildcards. For example, "user:abc" matches "user:{{resolve:secretsmanager:db}}".
 func matchesAroundSecrets(text string, stored any) bool {
 	written, _ := stored.(string)
-	literals := staterow.SecretReference.Split(written, -1)
+	literals := dynamicref.Split(written)
 	if len(literals) < 2 || staterow.StandsForSecret(text) {
 		return false
 	}

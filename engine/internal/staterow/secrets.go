@@ -1,20 +1,22 @@
 package staterow
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
-// SecretReference matches a dynamic reference that may resolve to a secret.
-var SecretReference = regexp.MustCompile(`\{\{resolve:(secretsmanager|ssm-secure|ssm):([^}]+)\}\}`)
+// SecretReferences returns the dynamic references in text that may resolve to a secret.
+func SecretReferences(text string) []dynamicref.Reference {
+	return slices.DeleteFunc(dynamicref.Find(text), func(r dynamicref.Reference) bool { return !r.Valid() })
+}
 
-// RefersToSecret reports whether text contains a SecretReference.
-func RefersToSecret(text string) bool { return SecretReference.MatchString(text) }
+// RefersToSecret reports whether text contains a dynamic reference that may resolve to a secret.
+func RefersToSecret(text string) bool { return len(SecretReferences(text)) > 0 }
 
 // StandsForSecret reports whether text is the placeholder for a masked secret or contains a dynamic
 // reference.

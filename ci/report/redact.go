@@ -170,7 +170,7 @@ func (r *redactor) at(resourceType string, path []string, v any) any {
 // isSecretFlag reports whether an element of a command is a flag such as --password, whose value follows.
 func isSecretFlag(v any) bool {
 	flag, _ := v.(string)
-	return strings.HasPrefix(flag, "--") && !strings.ContainsAny(flag, "= ") && secretName(flag)
+	return strings.HasPrefix(flag, "--") && !strings.ContainsAny(flag, "= ") && secret.SensitiveName(flag)
 }
 
 // text replaces credentials within a string with numbered placeholders, so that a changed

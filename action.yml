@@ -86,6 +86,13 @@ inputs:
     description: 'Update resources in AWS to match state.'
     required: false
     default: 'false'
+  declared-only:
+    description: 'Revert only declared values and restorable settings, such as inbound rules.'
+    required: false
+    default: 'false'
+  drift-ignore:
+    description: 'Properties not to report, revert or accept, as `Type:Path`.'
+    required: false
   force:
     description: 'Override the command''s safety checks.'
     required: false
@@ -101,7 +108,7 @@ inputs:
     description: 'Logical IDs of resources to skip during the rollback.'
     required: false
   resource:
-    description: 'Resources to import, find or remove from state.'
+    description: 'Resources to import, find, revert, accept or remove from state.'
     required: false
   resource-mapping:
     description: 'JSON file that maps logical IDs to physical IDs.'

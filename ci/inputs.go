@@ -171,6 +171,8 @@ type Inputs struct {
 	FailOn           FailCondition
 	Accept           bool
 	Revert           bool
+	DeclaredOnly     bool
+	DriftIgnore      []string
 	Yes              bool
 	RemoveProtection bool
 	PurgeEvents      bool

@@ -36,7 +36,7 @@ func (i Input) list(entries []string, command Name) (items []string) {
 				for _, item := range lines(alarmSeparator.ReplaceAllString(flowSequence.ReplaceAllString(trailingComment.ReplaceAllString(line, ""), "$1"), "\n$1")) {
 					items = append(items, unquote(item))
 				}
-			case i.pairs && command != StateOrphan:
+			case i.pairs && command != StateOrphan && command != Drift:
 				if key, v, ok := cutPair(line); ok {
 					line = key + "=" + v
 				}

@@ -45,7 +45,7 @@ var commands = []Command{
 		examples:    []string{"--all"}},
 	{Name: Drift, MaxStacks: -1, Consent: "changes resources or their state",
 		Description:       "Detect differences between state and AWS. Exits with 1 if there is drift, and with 2 if a resource could not be checked. Stacks selected by name or with `all` come from state, unless `app` is set.",
-		examples:          []string{"--all", "Api --revert"},
+		examples:          []string{"--all", "Api --revert --declared-only"},
 		needsConfirmation: func(in *Inputs) bool { return (in.Accept || in.Revert) && !in.DryRun },
 		validate: func(in *Inputs) (string, string) {
 			if in.Accept && in.Revert {
@@ -53,6 +53,12 @@ var commands = []Command{
 			}
 			if in.DryRun && !in.Accept && !in.Revert {
 				return "dry-run", "requires accept or revert; drift alone changes nothing"
+			}
+			if in.DeclaredOnly && !in.Revert {
+				return "declared-only", "requires revert"
+			}
+			if len(in.Resources) > 0 && !in.Accept && !in.Revert {
+				return "resource", "requires accept or revert; drift alone checks whole stacks"
 			}
 			if len(in.RoleARNs) > 1 && len(in.Stacks) > 0 && in.App == "" {
 				return "role-arn", "several roles require app, which determines each stack's account"

@@ -2,7 +2,8 @@
 //
 // It recognizes policy documents in any property, policy attachments, security group rules and
 // network ACL entries. It compares statements individually, so reordering is not a change. It does
-// not evaluate policies: an added statement may grant access that a wildcard already granted. The
+// not evaluate policies: an added statement may grant access that a wildcard already granted. [Of]
+// returns whole rules, for approvals; [Effects] reduces them to what a reader needs. The
 // package is pure, and shows anything that it cannot interpret instead of omitting it.
 package exposure
 
@@ -43,14 +44,15 @@ type Rule struct {
 	// hiddenDetails holds details that are compared but not displayed, such as condition values and the
 	// resources that a policy is attached to.
 	hiddenDetails  string
-	allows         *allowance // nil unless the rule is a plain Allow statement
-	alreadyAllowed bool       // the added rule only narrows or regroups earlier statements
+	statement      *value.Object // nil unless the rule is a policy statement
+	allows         *allowance    // nil unless the rule is a plain Allow statement
+	alreadyAllowed bool          // the added rule only narrows or regroups earlier statements
 }
 
 // key returns a form of the rule for use as a map key. Rules that list the same principals,
 // actions, resources and conditions in a different order have the same key.
 func (r Rule) key() Rule {
-	r.Condition, r.allows = nil, nil
+	r.Condition, r.statement, r.allows = nil, nil, nil
 	for _, text := range []*string{&r.Who, &r.What, &r.On, &r.Conditions, &r.hiddenDetails} {
 		*text = strings.Join(slices.Sorted(strings.SplitSeq(*text, ", ")), ", ")
 	}
@@ -212,8 +214,10 @@ func roleAndAuthChanges(c *plan.Change) (out []Rule) {
 	return out
 }
 
-func difference(c *plan.Change) []Rule {
-	before, after := &value.Object{}, &value.Object{}
+// sides returns the properties that a resource has before and after a create, update or replacement,
+// without secrets. before is nil for a new resource.
+func sides(c *plan.Change) (before, after *value.Object) {
+	before, after = &value.Object{}, &value.Object{}
 	for name, v := range c.Desired.All() { // shallow copies suffice, because no value is modified
 		before.Set(name, v)
 		after.Set(name, v)
@@ -246,15 +250,28 @@ func difference(c *plan.Change) []Rule {
 			before.Object(publicAccess).Set(name, true)
 		}
 	}
-	is := rules(c, after)
+	if fresh {
+		return nil, after
+	}
+	return before, after
+}
+
+// rulesOfSides returns the rules of the properties that [sides] returned.
+func rulesOfSides(c *plan.Change, before, after *value.Object) (was, is []Rule) {
+	is = rules(c, after)
+	if before != nil {
+		return rules(c, before), is
+	}
 	// A new bucket has no existing access to take away, so its deny rules are not reported.
-	if fresh && c.Type == "AWS::S3::Bucket" {
+	if c.Type == "AWS::S3::Bucket" {
 		is = slices.DeleteFunc(is, func(r Rule) bool { return r.Deny })
 	}
-	var was []Rule
-	if !fresh {
-		was = rules(c, before)
-	}
+	return nil, is
+}
+
+func difference(c *plan.Change) []Rule {
+	before, after := sides(c)
+	was, is := rulesOfSides(c, before, after)
 	var out []Rule
 	add := func(rules, others []Rule, added bool) {
 		same, alike := map[Rule]bool{}, map[Rule]bool{}
@@ -351,7 +368,7 @@ func statements(identity string, document any) []Rule {
 		if !o.Has("Effect") {
 			continue
 		}
-		r := Rule{Kind: Permission, Deny: o.String("Effect") == "Deny"}
+		r := Rule{Kind: Permission, Deny: o.String("Effect") == "Deny", statement: o}
 		for operator, keys := range o.Object("Condition").All() {
 			for key, v := range object(keys).All() {
 				r.require(operator+" "+key, v)

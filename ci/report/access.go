@@ -1,0 +1,289 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/exposure"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// access is the IAM and network access that a run grants and takes away, most important first.
+type access struct {
+	groups    []accessGroup
+	described map[accessProperty]bool
+}
+
+// An accessGroup holds the lines that some principals have in common.
+type accessGroup struct {
+	principals []string
+	lines      []accessLine
+}
+
+// An accessLine is one gain or loss, with resources named by construct path.
+type accessLine struct {
+	weight     weight
+	deny       bool
+	what       string
+	on         string
+	insteadOf  string // the resources on which the principal had these actions before
+	policyOf   string // the resource that has the policy, unless on implies it
+	conditions string
+	// exactConditions tells lines apart whose conditions differ only in hidden values. It is never shown.
+	exactConditions string
+}
+
+// A weight orders access changes by how much attention they need.
+type weight int
+
+const (
+	gainsPublic weight = iota
+	gainsControl
+	gainsDeletes
+	gainsWrites
+	gainsReads
+	gainsRoutine // a service may assume a new role
+	keeps
+	loses
+)
+
+type accessProperty struct{ account, region, stack, logicalID, property string }
+
+// accessOf computes the access changes of an unredacted run.
+func accessOf(run *result.Run) access {
+	a := access{described: map[accessProperty]bool{}}
+	names := &accessNames{run: run}
+	var principals []string
+	lines := map[string][]accessLine{}
+	for _, s := range run.Stacks {
+		eachPlan(s.Plan, func(p *plan.Plan) {
+			for _, effects := range byChange(exposure.Effects(p)) {
+				a.describe(p, effects[0].Change)
+				for who, line := range names.in(p).lines(effects) {
+					if who += run.Apart(s); lines[who] == nil {
+						principals = append(principals, who)
+					}
+					lines[who] = append(lines[who], line)
+				}
+			}
+		})
+	}
+	position := map[string]int{}
+	for _, who := range principals {
+		own := mergeLines(lines[who])
+		key := fmt.Sprint(own)
+		if i, seen := position[key]; seen {
+			a.groups[i].principals = append(a.groups[i].principals, who)
+		} else {
+			position[key], a.groups = len(a.groups), append(a.groups, accessGroup{[]string{who}, own})
+		}
+	}
+	slices.SortStableFunc(a.groups, func(x, y accessGroup) int { return cmp.Compare(x.lines[0].weight, y.lines[0].weight) })
+	return a
+}
+
+func (a access) describe(p *plan.Plan, c *plan.Change) {
+	for _, property := range c.Properties {
+		if exposure.Describes(c, property) {
+			a.described[accessProperty{p.Account, p.Region, p.Stack, c.LogicalID, property.Path}] = true
+		}
+	}
+}
+
+// explains reports whether the access changes say all that changes in a property. p and c may be
+// redacted copies.
+func (a access) explains(p *plan.Plan, c *plan.Change, property string) bool {
+	return a.described[accessProperty{p.Account, p.Region, p.Stack, c.LogicalID, property}]
+}
+
+// gainers returns the principals that gain access, most important first.
+func (a access) gainers() (principals []string) {
+	for _, g := range a.groups {
+		if g.lines[0].weight < keeps {
+			principals = append(principals, g.principals...)
+		}
+	}
+	return principals
+}
+
+// byChange splits effects, which are in the order of their changes, into those of each change.
+func byChange(effects []exposure.Effect) (all [][]exposure.Effect) {
+	for i, e := range effects {
+		if i == 0 || e.Change != effects[i-1].Change {
+			all = append(all, nil)
+		}
+		all[len(all)-1] = append(all[len(all)-1], e)
+	}
+	return all
+}
+
+// maxRepeatedActions is the number of actions above which a grant that only follows a resource to its
+// successor counts them instead.
+const maxRepeatedActions = 2
+
+// lines yields the principal and the line for each effect of one change.
+func (n planNames) lines(effects []exposure.Effect) iter.Seq2[string, accessLine] {
+	return func(yield func(string, accessLine) bool) {
+		effects, previous := pairSuccessors(effects)
+		for i, e := range effects {
+			line, shown := n.line(e)
+			if before, moved := previous[i]; moved {
+				line.insteadOf = n.list(before)
+				actions := strings.Count(e.What, ", ") + 1
+				if actions > maxRepeatedActions && allUnknown(e.On) {
+					line.what = "the same " + amount.Of(actions, "action")
+				}
+			}
+			if shown && !yield(n.principal(e), line) {
+				return
+			}
+		}
+	}
+}
+
+// pairSuccessors removes each loss whose principal gains the same actions on other resources. previous
+// holds the resources of those losses, by the index of the gain in rest.
+func pairSuccessors(effects []exposure.Effect) (rest []exposure.Effect, previous map[int]string) {
+	type grant struct{ who, what, target, conditions string }
+	unpaired := map[grant]int{}
+	previous = map[int]string{}
+	for _, e := range effects { // gains come before losses
+		key := grant{e.Who, e.What, e.Target, exactConditions(e)}
+		switch i, found := unpaired[key]; {
+		case e.Deny || e.On == "":
+		case e.Broadens():
+			unpaired[key] = len(rest)
+		case !e.Added && found && rest[i].On != e.On:
+			previous[i] = e.On
+			delete(unpaired, key)
+			continue
+		}
+		rest = append(rest, e)
+	}
+	return rest, previous
+}
+
+// allUnknown reports whether each resource in a list is known only after the deploy.
+func allUnknown(resources string) bool {
+	return !slices.ContainsFunc(strings.Split(resources, ", "), func(r string) bool { return !strings.HasPrefix(r, "${") })
+}
+
+// line describes an effect. A rule that is deleted together with its target is not shown.
+func (n planNames) line(e exposure.Effect) (_ accessLine, shown bool) {
+	line := accessLine{weight: weightOf(e), deny: e.Deny, what: n.actions(e), on: n.list(e.On), exactConditions: exactConditions(e)}
+	if line.weight == loses && !e.Added {
+		if e.Change.Action == plan.Delete && n.deleted(cmp.Or(e.Target, e.On), anyResource) {
+			return line, false
+		}
+		if n.deleted(e.Who, isPrincipal) {
+			return accessLine{weight: loses, what: "all access (deleted)"}, true
+		}
+	}
+	switch target := n.name(e.Target, anyResource); {
+	case e.Who == "": // the principal names the target
+	case e.On == "":
+		line.on = target
+	case !n.allWithin(e.On, target):
+		line.policyOf = target
+	}
+	line.conditions = n.conditions(e.Condition)
+	return line, true
+}
+
+func exactConditions(e exposure.Effect) string {
+	if e.Condition.Len() == 0 {
+		return ""
+	}
+	return value.JSON(e.Condition)
+}
+
+// mergeLines sorts one principal's lines, and joins those that differ only in their resources.
+func mergeLines(lines []accessLine) (merged []accessLine) {
+	slices.SortStableFunc(lines, func(x, y accessLine) int { return cmp.Compare(x.weight, y.weight) })
+	seen, position := map[accessLine]bool{}, map[accessLine]int{}
+	for _, line := range lines {
+		if seen[line] {
+			continue
+		}
+		seen[line] = true
+		key := line
+		key.on = ""
+		listsResources := line.on != "" && !strings.HasPrefix(line.on, "all except ") && line.insteadOf == ""
+		if i, found := position[key]; found && listsResources {
+			merged[i].on += ", " + line.on
+			continue
+		}
+		if listsResources {
+			position[key] = len(merged)
+		}
+		merged = append(merged, line)
+	}
+	return merged
+}
+
+func weightOf(e exposure.Effect) weight {
+	switch {
+	case !e.Broadens() && e.Added && !e.Deny:
+		return keeps
+	case !e.Broadens():
+		return loses
+	case e.Public():
+		return gainsPublic
+	case e.Deny, strings.HasPrefix(e.What, "all except "):
+		return gainsControl
+	case strings.HasSuffix(e.What, "/service-role/AWSLambdaBasicExecutionRole"):
+		return gainsRoutine
+	case strings.HasPrefix(e.What, "all permissions of "):
+		return gainsControl
+	case e.What == "sts:AssumeRole" && e.Change.Action == plan.Create && strings.HasSuffix(e.Who, ".amazonaws.com"):
+		return gainsRoutine
+	}
+	heaviest := gainsReads
+	for action := range strings.SplitSeq(e.What, ", ") {
+		heaviest = min(heaviest, actionWeight(action))
+	}
+	return heaviest
+}
+
+// actionWeight judges an IAM action by its verb.
+func actionWeight(action string) weight {
+	service, name, _ := strings.Cut(action, ":")
+	startsWith := func(verbs ...string) bool {
+		return slices.ContainsFunc(verbs, func(verb string) bool { return strings.HasPrefix(name, verb) })
+	}
+	switch {
+	case startsWith("Get", "List", "Describe", "BatchGet", "Query", "Scan", "Receive", "ConditionCheck"):
+		return gainsReads
+	case action == "*", name == "*", service == "iam", service == "sts", strings.HasSuffix(name, "Policy"):
+		return gainsControl
+	case startsWith("Delete", "BatchDelete", "Terminate", "Purge", "Remove", "ScheduleKeyDeletion"):
+		return gainsDeletes
+	}
+	return gainsWrites
+}
+
+// actionList lists IAM actions with the weightiest first, and names each service once:
+// "s3:DeleteObject, GetObject; kms:Decrypt".
+func actionList(actions []string) string {
+	slices.SortStableFunc(actions, func(x, y string) int { return cmp.Compare(actionWeight(x), actionWeight(y)) })
+	var services []string
+	position := map[string]int{}
+	for _, action := range actions {
+		service, name, qualified := strings.Cut(action, ":")
+		if i, seen := position[service]; seen && qualified {
+			services[i] += ", " + name
+			continue
+		}
+		if qualified {
+			position[service] = len(services)
+		}
+		services = append(services, action)
+	}
+	return strings.Join(services, "; ")
+}

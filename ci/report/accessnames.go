@@ -1,0 +1,226 @@
+package report
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/org/cdkd-action/engine/exposure"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// accessNames finds the resources of a run by the references, physical IDs and ARNs that policies use.
+type accessNames struct {
+	run     *result.Run
+	byID    map[string][]namedResource // by physical ID; queues also by name
+	byPlace map[*plan.Plan]map[string]*plan.Change
+}
+
+type namedResource struct {
+	plan   *plan.Plan
+	change *plan.Change
+}
+
+func (r namedResource) name() string {
+	return cmp.Or(strings.TrimSuffix(r.change.Path, "/Resource"), r.plan.Stack+"/"+r.change.LogicalID)
+}
+
+// planNames resolves names as one plan's policies mean them.
+type planNames struct {
+	*accessNames
+	plan *plan.Plan
+}
+
+// in builds the index on first use, because most runs change no access.
+func (n *accessNames) in(p *plan.Plan) planNames {
+	if n.byID == nil {
+		n.byID, n.byPlace = map[string][]namedResource{}, map[*plan.Plan]map[string]*plan.Change{}
+		for _, s := range n.run.Stacks {
+			eachPlan(s.Plan, n.add)
+		}
+	}
+	return planNames{n, p}
+}
+
+func (n *accessNames) add(p *plan.Plan) {
+	n.byPlace[p] = map[string]*plan.Change{}
+	for _, c := range p.Changes {
+		n.byPlace[p][c.LogicalID] = c
+		// A resource policy has the physical ID of the resource that it protects.
+		if c.PhysicalID == "" || strings.HasSuffix(c.Type, "Policy") && c.Type != "AWS::IAM::ManagedPolicy" {
+			continue
+		}
+		n.byID[c.PhysicalID] = append(n.byID[c.PhysicalID], namedResource{p, c})
+		if i := strings.LastIndex(c.PhysicalID, "/"); i >= 0 && c.Type == "AWS::SQS::Queue" {
+			n.byID[c.PhysicalID[i+1:]] = append(n.byID[c.PhysicalID[i+1:]], namedResource{p, c})
+		}
+	}
+}
+
+func anyResource(*plan.Change) bool { return true }
+
+func isPrincipal(c *plan.Change) bool {
+	return slices.Contains([]string{"AWS::IAM::Role", "AWS::IAM::User", "AWS::IAM::Group", "AWS::EC2::SecurityGroup"}, c.Type)
+}
+
+var leadingReference = regexp.MustCompile(`^\$\{([A-Za-z0-9]+)(?:\.(?:Arn|GroupId))?\}`)
+
+// find returns the resource that text starts with, and the rest of the text, such as "/*". accept
+// limits the resources that a physical ID can mean.
+func (n planNames) find(text string, accept func(*plan.Change) bool) (_ namedResource, rest string, found bool) {
+	if m := leadingReference.FindStringSubmatch(text); m != nil {
+		c := n.byPlace[n.plan][m[1]]
+		return namedResource{n.plan, c}, text[len(m[0]):], c != nil
+	}
+	parsed, err := arn.Parse(text)
+	if err != nil {
+		r, found := n.only(text, func(r namedResource) bool {
+			isGlobal := strings.HasPrefix(r.change.Type, "AWS::IAM::")
+			return accept(r.change) && r.plan.Account == n.plan.Account && (isGlobal || r.plan.Region == n.plan.Region)
+		})
+		return r, "", found
+	}
+	// The resource is a prefix of the ARN that ends at a separator.
+	start := len(text) - len(parsed.Resource)
+	for end := len(text); end > start; end = strings.LastIndexAny(text[:end], "/:") {
+		if r, found := n.only(text[:end], func(r namedResource) bool { return accept(r.change) }); found {
+			return r, text[end:], true
+		}
+		kind, name := splitResource(parsed.Service, text[start:end])
+		if r, found := n.only(name, func(r namedResource) bool { return accept(r.change) && r.hasARN(parsed, kind) }); found {
+			return r, text[end:], true
+		}
+	}
+	return namedResource{}, "", false
+}
+
+// only returns the one resource that has a physical ID and passes the test.
+func (n planNames) only(id string, test func(namedResource) bool) (_ namedResource, found bool) {
+	matches := slices.DeleteFunc(slices.Clone(n.byID[id]), func(r namedResource) bool { return !test(r) })
+	if len(matches) != 1 {
+		return namedResource{}, false
+	}
+	return matches[0], true
+}
+
+// impliedKinds holds the kind of resource for the services whose ARNs state none.
+var impliedKinds = map[string]string{"s3": "bucket", "sqs": "queue", "execute-api": "api"}
+
+// splitResource splits the last field of an ARN, such as "table/orders".
+func splitResource(service, resource string) (kind, name string) {
+	if kind := impliedKinds[service]; kind != "" {
+		return kind, resource
+	}
+	i := strings.IndexAny(resource, "/:")
+	if i < 0 {
+		return "", ""
+	}
+	return strings.ReplaceAll(resource[:i], "-", ""), resource[i+1:]
+}
+
+// hasARN reports whether an ARN that has the resource's name also has its type, account and region. A
+// namesake elsewhere must keep its ARN, or a reader would mistake it for the app's own resource.
+func (r namedResource) hasARN(a arn.ARN, kind string) bool {
+	resourceType := strings.ToLower(r.change.Type)
+	service := cmp.Or(map[string]string{"execute-api": "apigateway", "cognito-idp": "cognito"}[a.Service], a.Service)
+	sameType := strings.HasPrefix(resourceType, "aws::"+service) && strings.HasSuffix(resourceType, kind)
+	sameAccount := a.AccountID == r.plan.Account || a.Service == "s3" && a.AccountID == ""
+	return sameType && sameAccount && (a.Region == "" || a.Region == r.plan.Region)
+}
+
+func (n planNames) deleted(text string, accept func(*plan.Change) bool) bool {
+	r, _, found := n.find(text, accept)
+	return found && r.change.Action == plan.Delete
+}
+
+const awsManagedPolicy = ":iam::aws:policy/"
+
+// name replaces the resource that text starts with by its construct path.
+func (n planNames) name(text string, accept func(*plan.Change) bool) string {
+	r, rest, found := n.find(text, accept)
+	switch {
+	case found && r.change.Action == plan.Replace && strings.HasPrefix(text, "${") && !isPrincipal(r.change):
+		return "the new " + r.name() + rest
+	case found:
+		return r.name() + rest
+	case strings.HasPrefix(text, "arn:") && strings.Contains(text, awsManagedPolicy):
+		return "AWS's " + text[strings.LastIndex(text, "/")+1:]
+	}
+	return text
+}
+
+// list names each resource of a rule's list.
+func (n planNames) list(text string) string {
+	members, negated := strings.CutPrefix(text, "all except ")
+	var names []string
+	for member := range strings.SplitSeq(members, ", ") {
+		names = append(names, n.name(member, anyResource))
+	}
+	if negated {
+		return "all except " + strings.Join(names, ", ")
+	}
+	return strings.Join(names, ", ")
+}
+
+// allWithin reports whether all resources of a list are target or its parts.
+func (n planNames) allWithin(resources, target string) bool {
+	return !slices.ContainsFunc(strings.Split(resources, ", "), func(resource string) bool {
+		return !strings.HasPrefix(n.name(resource, anyResource)+"/", target+"/")
+	})
+}
+
+func (n planNames) principal(e exposure.Effect) string {
+	switch e.Who {
+	case "":
+		return "holders of " + n.name(e.Target, anyResource)
+	case "*":
+		return "anyone (*)"
+	}
+	return n.name(e.Who, isPrincipal)
+}
+
+func (n planNames) actions(e exposure.Effect) string {
+	for _, prefix := range []string{"all permissions of ", "actions outside the boundary "} {
+		if policy, found := strings.CutPrefix(e.What, prefix); found {
+			return prefix + n.name(policy, anyResource)
+		}
+	}
+	if e.Kind == exposure.Network {
+		direction, traffic, _ := strings.Cut(e.What, " ")
+		if direction == "in" || direction == "out" {
+			return direction + "bound " + traffic
+		}
+	}
+	actions := strings.Split(e.What, ", ")
+	if slices.ContainsFunc(actions, func(action string) bool { return strings.Contains(action, " ") }) {
+		return e.What // a description, or the exceptions of NotAction
+	}
+	return actionList(actions)
+}
+
+// conditions formats a rule's conditions, with sensitive values hidden.
+func (n planNames) conditions(condition *value.Object) string {
+	var tests []string
+	for test, v := range condition.All() {
+		v = (&redactor{}).property("", test, v, false)
+		values, isList := v.([]any)
+		if !isList {
+			values = []any{v}
+		}
+		var texts []string
+		for _, one := range values {
+			text := unmark(plan.Readable(one))
+			if strings.HasPrefix(text, "arn:") || strings.HasPrefix(text, "${") {
+				text = n.name(text, anyResource)
+			}
+			texts = append(texts, text)
+		}
+		tests = append(tests, test+": "+strings.Join(texts, ", "))
+	}
+	return strings.Join(tests, "; ")
+}

@@ -99,6 +99,8 @@ type Run struct {
 	// PossibleMoves lists resources that the plans remove in one place and create in another,
 	// although the user may only have renamed or moved them.
 	PossibleMoves []plan.PossibleMove
+	// Mapping tells reports how the user can record PossibleMoves. The engine does not set it.
+	Mapping Mapping
 	// ShowValues lists the values that reports display although they are normally hidden as
 	// possible secrets. An entry looks like Handler:Environment.Variables.LOG_LEVEL; see ci/report.
 	ShowValues []string

@@ -1,0 +1,8 @@
+package result
+
+// A Mapping describes the mapping file of a run. The zero value means the default file, without entries.
+type Mapping struct {
+	File       string
+	HasEntries bool   // the file's "environments" list is not empty
+	Command    string // the command that adds the run's possible moves to the file
+}

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -42,6 +43,7 @@ type account struct {
 	behavior behavior
 	consent  bool // deploy and diff get --force-stateful-recreation
 	env      []string
+	comments []string // posted on a pull request
 
 	mu      sync.Mutex
 	changes []request
@@ -68,6 +70,7 @@ type cloudState struct {
 	CloudControl []cloudcontrol.Resource
 	Stacks       []url.Values    `json:",omitempty"` // requests that create and update CloudFormation stacks
 	Buckets      []bucketRequest `json:",omitempty"`
+	Comments     []string        `json:",omitempty"`
 }
 
 const cloudFile = "cloud.json"
@@ -212,7 +215,7 @@ var userAtHost = regexp.MustCompile(`("owner": ?")[^":]+`)
 func (a *account) save() []byte {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	cloud, err := json.MarshalIndent(cloudState{a.changes, a.CloudControl.Resources(), a.stacks, a.buckets}, "", "  ")
+	cloud, err := json.MarshalIndent(cloudState{a.changes, a.CloudControl.Resources(), a.stacks, a.buckets, a.comments}, "", "  ")
 	check(a.t, err)
 	archive := &txtar.Archive{Files: []txtar.File{{Name: cloudFile, Data: cloud}}}
 	for _, o := range a.S3.Objects(bucket) {
@@ -270,7 +273,7 @@ func (a *account) restore(archive []byte) {
 		_, _, err = a.CloudFormation.Answer(a.t.Context(), region, form)
 		check(a.t, err)
 	}
-	a.stacks = cloud.Stacks
+	a.stacks, a.comments = cloud.Stacks, cloud.Comments
 	for _, r := range cloud.CloudControl {
 		_, err := a.CloudControl.Put(r.Region, r.TypeName, r.Model)
 		check(a.t, err)
@@ -293,7 +296,7 @@ func (a *account) resources() (all []string) {
 		all = append(all, *p.Name+"="+*out.Parameter.Value)
 	}
 	for _, r := range a.CloudControl.Resources() {
-		all = append(all, fmt.Sprint(r.Model["Name"]))
+		all = append(all, fmt.Sprint(cmp.Or(r.Model["Name"], r.Model["TopicName"])))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

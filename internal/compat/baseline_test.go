@@ -22,9 +22,10 @@ const (
 	thirdRelease  release = "f6be3eb7"
 	fourthRelease release = "6740fd92"
 	fifthRelease  release = "3eaba9bd"
+	sixthRelease  release = "491a4102"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease}
 
 // A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
@@ -37,7 +38,7 @@ func (r release) behaviors() []behavior {
 		return []behavior{"", "2"}
 	case fourthRelease:
 		return []behavior{"3"}
-	case fifthRelease:
+	case fifthRelease, sixthRelease:
 		return []behavior{"4"}
 	}
 	return []behavior{""}

@@ -24,6 +24,9 @@ var deployed = map[string][]string{
 	"budget":                        {"App-Pointer=resource-1", "stack CREATE_COMPLETE"},
 	"budget --parameters Limit=200": {"App-Pointer=resource-1", "stack UPDATE_COMPLETE"},
 
+	"topic":                                {"alerts"},
+	"topic --parameters DisplayName=Pager": {"alerts"},
+
 	"shared --all --parameters Name=old": {"Web-Pointer=old", "old"},
 	"shared --all --parameters Name=new": {"Web-Pointer=new", "new"},
 }
@@ -133,6 +136,14 @@ var scenarios = []scenario{
 		// [backdated] changes.
 		a.runInterrupted("deploy --app v2", os.Kill, "renamed")
 	}, "create-tokens.json --", []continuation{revert, update, destroy, {"state destroy App --yes", ""}}},
+
+	{"via-cc-api", sixthRelease, func(a *account) {
+		a.wantExit(0, "deploy --app topic --via-cc-api AWS::SNS::Topic")
+	}, `"provisionedBy": "cc-api"`, []continuation{
+		{"deploy --app topic", "topic"},
+		{"deploy --app topic --parameters DisplayName=Pager", "topic --parameters DisplayName=Pager"},
+		destroy,
+	}},
 }
 
 func scenarioNamed(name string) scenario {
@@ -182,6 +193,16 @@ func (s scenario) forEachBucket(t *testing.T, test func(*account)) {
 	for _, b := range s.buckets(t) {
 		t.Run(b.name, func(t *testing.T) { test(b.open(t)) })
 	}
+}
+
+// forEachCorrectedBucket is forEachBucket for a test that the releases themselves fail. With
+// -record, it only writes the buckets.
+func (s scenario) forEachCorrectedBucket(t *testing.T, test func(*account)) {
+	if *record != "" {
+		s.buckets(t)
+		return
+	}
+	s.forEachBucket(t, test)
 }
 
 // TestStateFromEarlierReleasesStillWorks runs the current program's commands on state buckets that

@@ -18,15 +18,16 @@ func forBuckets(t *testing.T, name, marker string, write, test func(*account)) {
 
 // inWorkflow makes later commands run as if in a GitHub workflow for the given commit. The fake
 // repository has the commits c1, c2 and c3, in that order.
-func (a *account) inWorkflow(commit string) {
+func (a *account) inWorkflow(commit string) *githubtest.Server {
 	hub := githubtest.New()
 	a.t.Cleanup(hub.Close)
-	hub.Token("ghs_token", githubtest.User{Login: "github-actions[bot]"}, true)
+	hub.Token("ghs_token", githubtest.Actions, true)
 	hub.Push("main", "c1", "")
 	hub.Push("main", "c2", "c1")
 	hub.Push("main", "c3", "c2")
 	a.env = append(a.env, "GITHUB_API_URL="+hub.URL, "GITHUB_TOKEN=ghs_token", "GITHUB_REPOSITORY=acme/shop",
 		"GITHUB_REPOSITORY_ID=1", "GITHUB_REF=refs/heads/main", "GITHUB_SHA="+commit)
+	return hub
 }
 
 func TestCommitOlderThanTheDeployedCommitIsStillRefusedAfterUpgrade(t *testing.T) {

@@ -3,9 +3,11 @@ package compat
 import (
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
 )
 
 // appBucket is the name that the app "bucket" declares.
@@ -55,6 +57,25 @@ func TestNamedTableThatAnEarlierRollbackLeftKeepsItsItems(t *testing.T) {
 		check(a.t, err)
 		if out.Item == nil {
 			a.t.Error("the table lost its item")
+		}
+	})
+}
+
+// The release stored the parameter's properties in the retained list, with null for its value.
+func TestRetainedListWithPropertiesStillAllowsATakeBack(t *testing.T) {
+	scenario{name: "retained-properties", since: sixthRelease, marker: `"Value": null`, write: func(a *account) {
+		a.wantExit(0, "deploy --app placeholder")
+		a.wantExit(0, "destroy --app placeholder --yes")
+	}}.forEachBucket(t, func(a *account) {
+		a.consent = false
+		a.wantExit(0, "deploy --app placeholder --parameters Description=Changed")
+		a.wantExit(0, "diff --app placeholder --fail")
+		a.wantResources("token=REPLACE_ME")
+
+		out, err := ssm.NewFromConfig(a.Config()).DescribeParameters(a.t.Context(), &ssm.DescribeParametersInput{})
+		check(a.t, err)
+		if got := aws.ToString(out.Parameters[0].Description); got != "Changed" {
+			a.t.Errorf("got description %q, want Changed", got)
 		}
 	})
 }

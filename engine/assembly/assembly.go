@@ -10,7 +10,6 @@ package assembly
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/amount"
@@ -97,19 +96,6 @@ func (a *Assembly) CheckContext() error {
 		return nil
 	}
 	return &MissingError{Dir: a.Dir, Missing: a.Missing}
-}
-
-// MissingFor returns the missing lookups that can affect the given stacks. The CDK lists a lookup in
-// the manifests of all Stages that contain it, so a stack in a Stage is affected only by those of its
-// Stages. Any other stack is affected by all of them.
-func (a *Assembly) MissingFor(stacks []*Stack) (missing []Missing) {
-	for _, m := range a.Missing {
-		affected := func(s *Stack) bool { return s.Dir == a.Dir || slices.Contains(s.missingInStage, m.Key) }
-		if len(stacks) == 0 || slices.ContainsFunc(stacks, affected) {
-			missing = append(missing, m)
-		}
-	}
-	return missing
 }
 
 // Stack returns the stack with the given name that can be deployed to the region and account, or

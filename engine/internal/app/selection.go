@@ -26,6 +26,8 @@ type Selection struct {
 
 	OmittedParameters OmittedParameters
 	Features          StackFeatures
+
+	deploying bool // see Deploying
 }
 
 // StackFeatures turns on optional behaviors that make a deploy act more like CloudFormation. The
@@ -146,8 +148,8 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 	if err != nil {
 		return nil, err
 	}
-	if missing := a.MissingFor(selected); missing != nil {
-		return nil, &assembly.MissingError{Dir: a.Dir, Missing: missing}
+	if err := checkLookups(env, a, selected, s.deploying); err != nil {
+		return nil, err
 	}
 	if err := CheckStackNames(env, selected, parameters); err != nil {
 		return nil, err

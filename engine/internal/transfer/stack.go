@@ -28,7 +28,7 @@ import (
 // must match.
 func selectStacks(ctx context.Context, env *run.Env, s app.Selection, parameters map[string]string, noMacros bool) (*app.Stacks, error) {
 	s.Exclusively = true
-	stacks, err := app.Open(ctx, env, s, parameters)
+	stacks, err := app.Open(ctx, env, app.Deploying(s), parameters)
 	if err != nil {
 		return nil, err
 	}

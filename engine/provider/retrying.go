@@ -104,6 +104,7 @@ func (w *retrying) do(ctx context.Context, p retry.Policy, r *Request, op func(c
 		p.NewRole = func() bool { return r.Resent || w.NewRole(r.LogicalID) }
 	}
 	t := w.task(r)
+	ctx = retry.WithClassifier(ctx, p.Classifier)
 	return retry.Do(retry.InSteps(ctx, t), p, t, op)
 }
 

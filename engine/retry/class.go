@@ -13,6 +13,7 @@
 package retry
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -82,6 +83,19 @@ type Classifier struct {
 	// resource depends on. If so, an unlisted error of a create or update that mentions a role is
 	// retried as IAM propagation.
 	NewRole func() bool
+}
+
+type classifierKey struct{}
+
+// WithClassifier returns a context that tells an operation how its caller classifies errors.
+func WithClassifier(ctx context.Context, c Classifier) context.Context {
+	return context.WithValue(ctx, classifierKey{}, c)
+}
+
+// ClassifierOf returns the classifier that [WithClassifier] set, or the zero value.
+func ClassifierOf(ctx context.Context) Classifier {
+	c, _ := ctx.Value(classifierKey{}).(Classifier)
+	return c
 }
 
 // Of returns the class of an error. Throttling takes precedence, then server errors, then the first

@@ -96,27 +96,28 @@ func (u *update) apply(ctx context.Context) error {
 }
 
 // correct resends a patch that failed with err, if the live model may be the cause. It first removes
-// the values that the error names. Failing that, it tries once with the declared values.
+// the values that the error names. Failing that, it tries once without what the service added.
 func (u *update) correct(ctx context.Context, err error) error {
-	for reason := invalidReason(err); reason != ""; reason = invalidReason(err) {
-		// Ignore a failed read. It only means that no live values are found to remove.
-		live, _ := read(ctx, u.r, Identifier(u.r))
-		added := u.rejectedAdditions(live, reason)
-		if added != nil || u.lacksCreateOnly(reason) {
-			if handled, err := u.sendDirectly(ctx); handled {
-				return err
-			}
-		}
-		if !u.diff.omitEmptied(reason) && added == nil {
-			return u.retryAsDeclared(ctx, live, err)
-		}
-		for _, path := range added {
-			notice(u.r, fmt.Sprintf("%s (%s): retrying without %s, which AWS rejects and the template does not declare", u.r.LogicalID, u.r.Type, strings.Join(path, ".")))
-			u.corrections = append(u.corrections, value.NewObject("op", "remove", "path", pointer(path)))
-		}
-		err = u.send(ctx)
+	reason := invalidReason(err)
+	if reason == "" {
+		return err
 	}
-	return err
+	// Ignore a failed read. It only means that no live values are found to remove.
+	live, _ := read(ctx, u.r, Identifier(u.r))
+	added := u.rejectedAdditions(live, reason)
+	if added != nil || u.lacksCreateOnly(reason) {
+		if handled, err := u.sendDirectly(ctx); handled {
+			return err
+		}
+	}
+	if !u.diff.omitEmptied(reason) && added == nil {
+		return u.retryWithoutAdditions(ctx, live, err)
+	}
+	for _, path := range added {
+		notice(u.r, fmt.Sprintf("%s (%s): retrying without %s, which AWS rejects and the template does not declare", u.r.LogicalID, u.r.Type, strings.Join(path, ".")))
+		u.corrections = append(u.corrections, value.NewObject("op", "remove", "path", pointer(path)))
+	}
+	return afterRejection(err, u.correct(ctx, u.send(ctx)))
 }
 
 func (u *update) send(ctx context.Context) (err error) {

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/aws-sdk-go-v2/service/sso"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
@@ -21,23 +22,38 @@ var ErrNoMFACode = errors.New("the profile needs an MFA code")
 
 // withRemedies returns the credentials of cfg, which fail with an [awserror.SourceError] if the
 // user can fix their source.
-func (l Loader) withRemedies(cfg aws.Config) aws.CredentialsProviderFunc {
+func (l Loader) withRemedies(cfg aws.Config) aws.CredentialsProvider {
+	cache, ok := cfg.Credentials.(*aws.CredentialsCache)
+	if !ok {
+		return cfg.Credentials
+	}
 	var profile config.SharedConfig
 	for _, source := range cfg.ConfigSources {
 		if shared, ok := source.(config.SharedConfig); ok {
 			profile = shared
 		}
 	}
-	return func(ctx context.Context) (aws.Credentials, error) {
-		credentials, err := cfg.Credentials.Retrieve(ctx)
-		if err == nil || ctx.Err() != nil {
-			return credentials, err
-		}
-		if problem, remedy := l.diagnose(&profile, err); remedy != "" {
-			err = &awserror.SourceError{Problem: problem, Next: remedy, Err: err}
-		}
+	return &remediedCredentials{cache, l, profile}
+}
+
+// remediedCredentials embeds the cache, because the SDK looks for its optional methods. It calls
+// InvalidateCredentials, for example, when AWS rejects a key as expired.
+type remediedCredentials struct {
+	*aws.CredentialsCache
+	loader  Loader
+	profile config.SharedConfig
+}
+
+// Retrieve implements aws.CredentialsProvider.
+func (c *remediedCredentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
+	credentials, err := c.CredentialsCache.Retrieve(ctx)
+	if err == nil || ctx.Err() != nil {
 		return credentials, err
 	}
+	if problem, remedy := c.loader.diagnose(&c.profile, err); remedy != "" {
+		err = &awserror.SourceError{Problem: problem, Next: remedy, Err: err}
+	}
+	return credentials, err
 }
 
 // diagnose returns no remedy for a failure that is not the source's, such as a network error.
@@ -64,6 +80,9 @@ func (l Loader) diagnose(profile *config.SharedConfig, err error) (problem, reme
 			remedy = "rerun the command with a new MFA code; if that fails, " + remedy
 		}
 		return "STS denied the role: " + refusal.ErrorMessage(), remedy
+	case refused && service == sso.ServiceID && refusal.ErrorCode() == "ForbiddenException":
+		return fmt.Sprintf("SSO denied role %s in account %s: %s", origin.SSORoleName, origin.SSOAccountID, refusal.ErrorMessage()),
+			"check sso_account_id and sso_role_name of profile " + origin.Profile + ", and that the role is assigned to you"
 	case errors.As(err, new(*processcreds.ProviderError)):
 		return err.Error(), "fix the credential_process of profile " + origin.Profile
 	case origin.SSOAccountID != "":

@@ -43,7 +43,7 @@ func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) 
 	if cfg.Region == "" {
 		cfg.Region = "us-east-1" // selects the STS endpoint
 	}
-	var role aws.CredentialsProvider
+	var role, interactive aws.CredentialsProvider
 	if s.hasIDToken() {
 		token := &idToken{ctx: ctx, s: s, roleARN: roleARN}
 		role = token.withClaimsInErrors(stscreds.NewWebIdentityRoleProvider(sts.NewFromConfig(*cfg), roleARN, token,
@@ -56,8 +56,13 @@ func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) 
 		if s.offersIDToken() {
 			role = explainingPrecedence(role, s.credentialVariables())
 		}
+		if !s.surface.InStep() {
+			interactive = cfg.Credentials
+		}
 	}
-	cfg.Credentials = newSession(roleARN, role)
+	assumed := newSession(roleARN, role)
+	assumed.interactive = interactive
+	cfg.Credentials = assumed
 }
 
 const (
@@ -73,6 +78,8 @@ const (
 type session struct {
 	role  string
 	cache *aws.CredentialsCache
+	// interactive, if set, provides the credentials that assume the role, and may prompt for them.
+	interactive aws.CredentialsProvider
 
 	mu   sync.Mutex
 	last aws.Credentials
@@ -81,14 +88,33 @@ type session struct {
 }
 
 func newSession(roleARN string, role aws.CredentialsProvider) *session {
+	s := &session{role: roleARN}
 	// The SDK's cache shares one renewal among all callers and ignores their deadlines. Give the
 	// renewal its own timeout, so that it cannot hang forever.
 	limited := aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), renewLimit)
+		ctx = context.WithoutCancel(ctx)
+		if s.interactive != nil { // the time that the user takes does not count
+			if _, err := s.interactive.Retrieve(ctx); err != nil {
+				return aws.Credentials{}, err
+			}
+		}
+		ctx, cancel := context.WithTimeout(ctx, renewLimit)
 		defer cancel()
 		return role.Retrieve(ctx)
 	})
-	return &session{role: roleARN, cache: aws.NewCredentialsCache(limited, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = renewAhead })}
+	s.cache = aws.NewCredentialsCache(limited, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = renewAhead })
+	return s
+}
+
+// InvalidateCredentials makes the next request renew the session. The SDK calls it when AWS rejects
+// a key as expired, which it does early if this machine's clock is slow.
+func (s *session) InvalidateCredentials(rejected aws.Credentials) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if rejected.AccessKeyID == s.last.AccessKeyID && time.Since(s.got) > renewPause {
+		s.got, s.next = time.Now(), time.Time{}
+		s.cache.Invalidate()
+	}
 }
 
 // Retrieve implements aws.CredentialsProvider.

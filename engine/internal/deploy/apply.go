@@ -105,13 +105,16 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 
 	var err error
 	if dirty {
+		confirmed := d.confirmOutputReads(ctx)
 		// Wait for the background reads that record resources' properties for drift detection, but
 		// only if no other stack is waiting for this one.
 		if d.parent == nil && !s.session.selected.HasDependents(s.target) {
 			d.baselines.Drain()
 		}
 		d.baselines.Record()
-		err = cp.SaveFinal()
+		if err = confirmed(); err == nil {
+			err = cp.SaveFinal()
+		}
 	}
 	switch {
 	case err == nil:

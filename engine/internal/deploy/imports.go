@@ -16,8 +16,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A WithdrawnError reports that an export was removed or changed while another stack
-// started to import it.
+// A WithdrawnError reports that an export or output was removed or changed while another stack
+// started to use it.
 type WithdrawnError struct {
 	Stack, Region string // the importing stack
 	Producer      string
@@ -26,6 +26,8 @@ type WithdrawnError struct {
 	// Crossing means that both stacks are changing their exports at the same time. The importing
 	// stack fails instead of waiting for the producer, which may be waiting for it in turn.
 	Crossing bool
+	// Output means that Export names an output, which the stack reads with Fn::GetStackOutput.
+	Output bool
 }
 
 func (e *WithdrawnError) Error() string {
@@ -35,6 +37,11 @@ func (e *WithdrawnError) Error() string {
 		what = "has since changed its value"
 	case e.Crossing:
 		what = "is removing or changing it while this stack also changes exports"
+	case e.Output:
+		what = "no longer has it"
+	}
+	if e.Output {
+		return fmt.Sprintf("stack %s in %s starts to read output %s of stack %s, which %s", e.Stack, e.Region, e.Export, e.Producer, what)
 	}
 	return fmt.Sprintf("stack %s in %s adds an import of %s from stack %s, which %s", e.Stack, e.Region, e.Export, e.Producer, what)
 }
@@ -46,6 +53,8 @@ func (e *WithdrawnError) Remedy() string {
 		return "deploy again to use the new value"
 	case e.Crossing:
 		return "deploy the stacks one at a time"
+	case e.Output:
+		return "deploy stack " + e.Producer + " with that output first, or remove the reference"
 	}
 	return "deploy the exporting stack first, or remove the import"
 }

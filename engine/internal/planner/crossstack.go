@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -164,7 +165,7 @@ func (ev *Evaluator) recordRead(account string, ref template.StackOutput, v any)
 	}
 	ev.mu.Lock()
 	defer ev.mu.Unlock()
-	ev.outputReads = run.AppendUnique(ev.outputReads, read)
+	ev.outputUses[read] = outputUse{ref, v}
 }
 
 // readStack reads the outputs of a stack in this account from its state. Without state it asks
@@ -217,7 +218,7 @@ func (ev *Evaluator) ImportedValue(i state.Import) any {
 func (ev *Evaluator) OutputReads() []state.OutputRead {
 	ev.mu.Lock()
 	defer ev.mu.Unlock()
-	return slices.SortedFunc(slices.Values(ev.outputReads), func(a, b state.OutputRead) int {
+	return slices.SortedFunc(maps.Keys(ev.outputUses), func(a, b state.OutputRead) int {
 		return cmp.Or(cmp.Compare(a.SourceAccount, b.SourceAccount), cmp.Compare(a.SourceStack, b.SourceStack), cmp.Compare(a.SourceRegion, b.SourceRegion), cmp.Compare(a.OutputName, b.OutputName))
 	})
 }

@@ -43,12 +43,12 @@ type Evaluator struct {
 	parent   *Evaluator // the parent stack's evaluator; nil for a top-level stack
 	sources  *sources   // only those of the top-level evaluator are used
 
-	mu          sync.Mutex
-	imports     []state.Import
-	imported    map[state.Import]any
-	outputReads []state.OutputRead
-	values      []state.ValueRead // values read from other stacks and SSM; kept by the top-level evaluator
-	parameters  map[string]string // SSM parameters by name
+	mu         sync.Mutex
+	imports    []state.Import
+	imported   map[state.Import]any
+	outputUses map[state.OutputRead]outputUse
+	values     []state.ValueRead // values read from other stacks and SSM; kept by the top-level evaluator
+	parameters map[string]string // SSM parameters by name
 }
 
 func newEvaluator(client *cloud.Client, executor *step.Executor, options Options) *Evaluator {
@@ -56,7 +56,8 @@ func newEvaluator(client *cloud.Client, executor *step.Executor, options Options
 	return &Evaluator{
 		Resolver: stack.Run.Env.Resolver(stack.Target.Region),
 		target:   stack.Target, stack: stack, cloud: client, executor: executor, stacks: options.Stacks, upstream: options.Upstream,
-		imported: map[state.Import]any{}, parameters: map[string]string{}, sources: &sources{reads: map[sourceKey]*sourceRead{}},
+		imported: map[state.Import]any{}, outputUses: map[state.OutputRead]outputUse{},
+		parameters: map[string]string{}, sources: &sources{reads: map[sourceKey]*sourceRead{}},
 	}
 }
 

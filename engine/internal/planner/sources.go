@@ -26,7 +26,7 @@ type sourceKey struct{ stack, region, roleARN string }
 
 // A source holds the values of another stack. One of its fields is set.
 type source struct {
-	record         *state.Record       // only the stack's name, region and outputs
+	record         *state.Record       // only the stack's name, region, outputs and CleanupAwaits
 	cloudFormation *reference.Resolver // has the values cached
 }
 
@@ -38,7 +38,7 @@ type sourceRead struct {
 }
 
 func stateSource(r *state.Record) source {
-	return source{record: &state.Record{StackName: r.StackName, Region: r.Region, Outputs: r.Outputs}}
+	return source{record: &state.Record{StackName: r.StackName, Region: r.Region, Outputs: r.Outputs, CleanupAwaits: r.CleanupAwaits}}
 }
 
 // cloudFormationSource returns the source behind r, given the error of its first lookup. If only

@@ -1,0 +1,75 @@
+package commands_test
+
+import (
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+func TestNewReaderNeverKeepsAnOutputThatAnotherRunWithdrew(t *testing.T) {
+	t.Parallel()
+	newReaderDuringAnotherRun(t)
+}
+
+func TestNewReaderNeverKeepsAWithdrawnOutputInVersion1(t *testing.T) {
+	t.Parallel()
+	enginetest.UseVersion1(t)
+	newReaderDuringAnotherRun(t)
+}
+
+func newReaderDuringAnotherRun(t *testing.T) {
+	topic := func(name, output string) string {
+		return `"T": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "` + name + `"}}}, "Outputs": {"` + output + `": {"Value": {"Ref": "T"}}`
+	}
+	const reader = `"Slow": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Delete"},
+		"User": {"Type": "AWS::SSM::Parameter", "DependsOn": "Slow", "Properties": {"Type": "String", "Name": "/user", "Value": ` + readURL + `}}`
+	for place, web := range map[string]enginetest.Stacks{
+		"top-level": {"Web": reader},
+		"nested":    {"Web": enginetest.NestedStack("N", "Web~N.json"), "Web~N": reader},
+	} {
+		for change, c := range map[string]struct{ data, want string }{
+			"replaced":  {topic("new", "Url"), "has since changed its value"},
+			"removed":   {topic("new", "Other"), "no longer has it"},
+			"unrelated": {`"U": {"Type": "AWS::SNS::Topic"}, ` + topic("old", "Url"), ""},
+		} {
+			t.Run(place+" "+change, func(t *testing.T) {
+				t.Parallel()
+				v := enginetest.NewMultiStack(t)
+				wantRun(t, v.Deploy(enginetest.Stacks{"Data": topic("old", "Url")}), result.Success)
+				v.Write(web)
+				opt := enginetest.DeployAll(t, v.Dir)
+				opt.Selection.Selection = assembly.Selection{Patterns: []string{"Web"}}
+
+				otherRun := sync.OnceFunc(func() { v.Deploy(enginetest.Stacks{"Data": c.data}) })
+				config := enginetest.ConfigOn(t, v.AWS)
+				config.AWS.HTTPClient = smithyhttp.ClientDoFunc(func(r *http.Request) (*http.Response, error) {
+					if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateQueue") {
+						otherRun()
+					}
+					return http.DefaultClient.Do(r)
+				})
+				run, _ := engine.New(config).Deploy(t.Context(), opt)
+				if failed := run.Outcome != result.Success; failed != (c.want != "") || !strings.Contains(messagesOf(run), c.want) {
+					t.Fatalf("got %s: %s; want %q", run.Outcome, messagesOf(run), c.want)
+				}
+				if change != "replaced" {
+					return
+				}
+				wantRun(t, v.Deploy(web), result.Success) // the remedy
+				got := enginetest.Must(ssm.NewFromConfig(v.AWS.Config()).GetParameter(t.Context(), &ssm.GetParameterInput{Name: new("/user")}))
+				if !strings.HasSuffix(*got.Parameter.Value, ":new") {
+					t.Errorf("the reader uses %s, want the new topic", *got.Parameter.Value)
+				}
+			})
+		}
+	}
+}

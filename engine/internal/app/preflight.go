@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider/cfnstack"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // CheckTypes rejects resource types that no provider can manage.
@@ -103,6 +105,24 @@ func (a *AccountStacks) DescribeTypes(ctx context.Context, router *provider.Rout
 	}
 	wg.Wait()
 	return described
+}
+
+// DescribeStored adds to router the types whose deployed properties only the registry knows. The
+// template may no longer have such a property, and its removal may replace the resource.
+func DescribeStored(ctx context.Context, env *run.Env, router *provider.Router, record *state.Record) {
+	for _, id := range record.LogicalIDs() {
+		row := record.Row(id)
+		_, asked := router.Described[row.ResourceType]
+		if asked || row.ProvisionedBy != state.ByCloudControl || router.Driver(row.ResourceType) == nil {
+			continue
+		}
+		if router.NeedsRegistry(provider.Want{Type: row.ResourceType, Properties: row.Properties}) {
+			// Other stacks share the map.
+			described := map[string]provider.Description{row.ResourceType: describeType(ctx, env, record.Region, row.ResourceType)}
+			maps.Copy(described, router.Described)
+			router.Described = described
+		}
+	}
 }
 
 // describeType reads a type's schema from the CloudFormation registry. If the schema of an AWS::

@@ -1,12 +1,11 @@
 package planner
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/attribute"
+	"github.com/org/cdkd-action/engine/internal/lint"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
@@ -15,19 +14,7 @@ import (
 // Limitations returns a warning for each resource and output that works only if CloudFormation
 // deploys it. Unless all is set, it covers only those that the plan changes.
 func (p *Plan) Limitations(all bool) (warnings []string) {
-	written := map[string]bool{}
-	for _, c := range p.Plan.Changes {
-		written[c.LogicalID] = c.Action != plan.NoChange && !c.MetadataOnly()
-	}
-	readers := findStackReaders(p.target, p.input.Desired)
-	for _, r := range p.input.Desired {
-		if !all && !written[r.LogicalID] {
-			continue
-		}
-		if text := cmp.Or(stackDependency(p.target.Name, r.Type, r.Written), readers.dependency(r), cleanerDependency(p.target, r)); text != "" {
-			warnings = append(warnings, fmt.Sprintf("%s (%s) needs a CloudFormation stack: %s", r.LogicalID, r.Type, text))
-		}
-	}
+	warnings = p.linted().StackDependencies(all)
 	// A nested stack's secret outputs need no warning, because they are still passed to its parent.
 	if p.target.Parent != nil {
 		return warnings
@@ -38,6 +25,14 @@ func (p *Plan) Limitations(all bool) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+func (p *Plan) linted() lint.Stack {
+	s := lint.Stack{Desired: p.Desired, Target: p.target, Resources: p.input.Desired, Record: p.compared}
+	for _, nested := range p.nested {
+		s.Nested = append(s.Nested, nested.linted())
+	}
+	return s
 }
 
 // WithheldOutput returns the warning for an output that contains a secret.

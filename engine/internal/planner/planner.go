@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/lint"
 	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/repair"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -114,7 +115,7 @@ func (pl *Planner) Plan(ctx context.Context, record *state.Record) (*Plan, error
 	}
 	p.refuseUnmappedMoves()
 	if pl.stack.Target.Features.RejectHelperScripts {
-		if err := checkHelperScripts(ctx, p.Desired); err != nil {
+		if err := lint.CheckHelperScripts(ctx, p.Desired); err != nil {
 			return nil, err
 		}
 	}
@@ -132,7 +133,7 @@ func (pl *Planner) report(p *Plan) {
 	for _, text := range p.notices {
 		pl.stack.Report.Notice("%s", text)
 	}
-	for _, text := range slices.Concat(p.warnings, p.dataLossWarnings, ignoredPolicies(p.Desired, p.target.Features), missingTags(p), p.staleVersions(), p.stillServedMethodWarnings(), p.Limitations(false)) {
+	for _, text := range slices.Concat(p.warnings, p.dataLossWarnings, p.linted().Warnings(), p.staleVersions(), p.Limitations(false)) {
 		pl.stack.Report.Warn("%s", text)
 	}
 }
@@ -162,6 +163,7 @@ func (pl *Planner) Compare(ctx context.Context, record *state.Record) (*Plan, er
 	if err := pl.cloud.Identify(ctx, record); err != nil {
 		return nil, err
 	}
+	app.DescribeStored(ctx, pl.stack.Run.Env, pl.cloud.Router(), record)
 	p := pl.newPlan(&app.Desired{Uncertain: pl.uncertainProperties(record)}, record)
 	if err := pl.bind(ctx, p); err != nil {
 		return nil, err

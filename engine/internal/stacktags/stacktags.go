@@ -11,6 +11,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/remote"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -89,4 +90,14 @@ func listItem(shape *schema.Property, key, text string) *value.Object {
 		}
 	}
 	return nil
+}
+
+// Schema returns the schema that says how to tag a type. It extends lookup to the types of
+// nested stacks that CloudFormation deploys, because such a stack passes its tags on to its
+// resources.
+func Schema(typ string, lookup func(string) (*schema.Type, bool)) (*schema.Type, bool) {
+	if typ == remote.Application {
+		return &schema.Type{TagProperty: "Tags", Properties: map[string]*schema.Property{"Tags": {Type: "object"}}}, true
+	}
+	return lookup(remote.DeclaredType(typ))
 }

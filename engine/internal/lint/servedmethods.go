@@ -1,4 +1,4 @@
-package planner
+package lint
 
 import (
 	"fmt"
@@ -8,17 +8,17 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// stillServedMethodWarnings warns of deleted API Gateway methods whose REST API is in another
+// stillServedMethods warns of deleted API Gateway methods whose REST API is in another
 // stack. The API's stages keep serving such a method until the API is deployed again. If the other
 // stack deploys the API in this run at all, it does so before the method is deleted.
-func (p *Plan) stillServedMethodWarnings() (warnings []string) {
-	for _, c := range p.Plan.Changes {
-		row := p.compared.Row(c.LogicalID)
+func (s Stack) stillServedMethods() (warnings []string) {
+	for _, c := range s.Plan.Changes {
+		row := s.Record.Row(c.LogicalID)
 		if c.Type != restype.RestMethod || c.Action != plan.Delete || row == nil {
 			continue
 		}
 		api := row.Properties.String("RestApiId")
-		if !slices.ContainsFunc(p.Plan.Changes, func(other *plan.Change) bool {
+		if !slices.ContainsFunc(s.Plan.Changes, func(other *plan.Change) bool {
 			return other.PhysicalID == api || other.Type == restype.RestDeployment && other.Action == plan.Create && other.Desired.String("RestApiId") == api
 		}) {
 			warnings = append(warnings, fmt.Sprintf("%s (%s): the stages of REST API %s keep serving this method until the API is deployed again. "+

@@ -1,4 +1,4 @@
-package planner
+package lint
 
 import (
 	"fmt"
@@ -43,7 +43,7 @@ func ignoredPolicies(d *app.Desired, features app.StackFeatures) (warnings []str
 		warn := func(attribute, member, text string) {
 			warnings = append(warnings, fmt.Sprintf("%s (%s): %s in its %s is not applied: %s", c.LogicalID, c.Type, member, attribute, text))
 		}
-		created := c.Action == plan.Create || mayReplace(c)
+		created := c.Action == plan.Create || c.Action == plan.Replace || c.Action == plan.MayReplace
 		if r.Metadata.Has(initMetadata) && (created || c.Action == plan.Update) {
 			warnings = append(warnings, fmt.Sprintf("%s (%s): AWS::CloudFormation::Init is not supported: cfn-init needs a CloudFormation stack, so it will install nothing. Move the setup to user data", c.LogicalID, c.Type))
 		}

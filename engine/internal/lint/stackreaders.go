@@ -1,4 +1,4 @@
-package planner
+package lint
 
 import (
 	"path"
@@ -40,11 +40,22 @@ func findStackReaders(t *app.Target, resources []plan.Resource) stackReaders {
 
 var describeStack = []string{"cloudformation:DescribeStacks", "cloudformation:DescribeStackResource", "cloudformation:DescribeStackResources", "cloudformation:ListStackResources"}
 
+// An AwsCustomResource has its SDK calls as JSON text.
+var (
+	describeAction     = regexp.MustCompile(`(?i)"action"\s*:\s*"(DescribeStack(s|Resources?)|ListStackResources)(Command)?"`)
+	stackNameParameter = regexp.MustCompile(`"StackName"\s*:\s*"([^"]+)"`)
+)
+
+func isDescribeCall(v any) bool {
+	text := plan.Readable(v)
+	return describeAction.MatchString(text) && strings.Contains(strings.ToLower(text), "cloudformation")
+}
+
 // dependency is like [stackDependency]. It covers a policy that names a stack of the app, and a
 // handler that may describe every stack and is given the name of one.
 func (s stackReaders) dependency(r plan.Resource) string {
 	var given *value.Object
-	if restype.IsCustom(r.Type) && s.mayDescribe(r, 2) {
+	if restype.IsCustom(r.Type) && (s.mayDescribe(r, 2) || containsValue(r.Written, isDescribeCall)) {
 		given = r.Written
 	} else if r.Type == "AWS::Lambda::Function" && s.mayDescribe(r, 0) {
 		given = r.Written.Object("Environment")
@@ -57,7 +68,8 @@ func (s stackReaders) dependency(r plan.Resource) string {
 	for _, stack := range s.target.AppStacks {
 		isName := func(v any) bool {
 			text := withStackName(v, s.target.Name)
-			return text == stack || strings.Contains(text, `"StackName":"`+stack+`"`) // AwsCustomResource passes JSON text
+			named := stackNameParameter.FindStringSubmatch(text)
+			return text == stack || named != nil && named[1] == stack
 		}
 		if given != nil && containsValue(given, isName) || strings.Contains(arns, ":stack/"+stack+"/") {
 			return "it lets code describe stack " + stack + ", which fails unless CloudFormation manages that stack. " +

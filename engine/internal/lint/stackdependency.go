@@ -1,4 +1,4 @@
-package planner
+package lint
 
 import (
 	"regexp"
@@ -59,7 +59,7 @@ func isSelfMutation(v any) bool {
 }
 
 // grantsStackAccess reports whether v is an IAM statement that allows CloudFormation actions on the
-// stack. It ignores the statement for cfn-signal, which checkHelperScripts covers.
+// stack. It ignores the statement for cfn-signal, which CheckHelperScripts covers.
 func grantsStackAccess(v any, stack string) bool {
 	statement, _ := v.(*value.Object)
 	actions := value.JSON(statement.Value("Action"))

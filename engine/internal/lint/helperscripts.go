@@ -1,4 +1,4 @@
-package planner
+package lint
 
 import (
 	"cmp"
@@ -17,9 +17,9 @@ import (
 // initMetadata is the metadata key that cfn-init reads.
 const initMetadata = "AWS::CloudFormation::Init"
 
-// checkHelperScripts fails a plan that launches EC2 instances which rely on cfn-init or cfn-signal.
+// CheckHelperScripts fails a plan that launches EC2 instances which rely on cfn-init or cfn-signal.
 // Both scripts need the stack to exist in CloudFormation, and it does not.
-func checkHelperScripts(ctx context.Context, d *app.Desired) error {
+func CheckHelperScripts(ctx context.Context, d *app.Desired) error {
 	var users []string
 	for _, c := range d.Plan.Changes {
 		if r := d.Scope.Resource(c.LogicalID); r != nil {

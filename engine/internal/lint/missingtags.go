@@ -1,0 +1,82 @@
+package lint
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/stacktags"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/internal/advice"
+)
+
+// cdkHelper matches the logical IDs of the CDK's own helper resources, which Tags.of
+// does not reach.
+var cdkHelper = regexp.MustCompile(`CustomResourceProvider(Role|Handler)[0-9A-F]{8}$`)
+
+// missingTags warns of resources, including those of nested stacks, that lack stack
+// tags which CloudFormation would add.
+func (s Stack) missingTags() (warnings []string) {
+	missing := map[string]bool{}
+	resources := s.untaggedResources(run.SortedKeys(s.Target.Tags), "", missing)
+	if len(resources) == 0 {
+		return nil
+	}
+	const limit = 3
+	if n := len(resources); n > limit {
+		resources = append(resources[:limit-1], fmt.Sprintf("%d more", n-limit+1))
+	}
+	if n := len(resources); n > 1 {
+		resources = append(resources[:n-2], resources[n-2]+" and "+resources[n-1])
+	}
+	compat := "set " + advice.CDKDefaults + ", or "
+	if s.Target.Features.ApplyTags {
+		compat = ""
+	}
+	n := len(missing)
+	return []string{fmt.Sprintf("stack %s %s %s not applied to %s; %sadd %s with Tags.of(stack).add()",
+		amount.Form(n, "tag", "tags"), strings.Join(run.SortedKeys(missing), ", "), amount.Form(n, "is", "are"),
+		strings.Join(resources, ", "), compat, amount.Form(n, "it", "them"))}
+}
+
+// untaggedResources returns the resources that lack one of keys, and adds those keys to missing.
+func (s Stack) untaggedResources(keys []string, path string, missing map[string]bool) (resources []string) {
+	for _, r := range s.Resources {
+		typ, known := stacktags.Schema(r.Type, schema.Lookup)
+		if !known || typ.TagProperty == "" {
+			continue
+		}
+		tags, complete := tagKeys(r.Properties.Value(typ.TagProperty))
+		if !complete || cdkHelper.MatchString(r.LogicalID) {
+			continue
+		}
+		// The resources in a nested stack should also have that stack's own tags.
+		if r.Type == restype.NestedStack {
+			if i := slices.IndexFunc(s.Nested, func(n Stack) bool { return n.Target.ParentLogicalID == r.LogicalID }); i >= 0 {
+				resources = append(resources, s.Nested[i].untaggedResources(slices.Concat(keys, tags), path+r.LogicalID+"/", missing)...)
+			}
+			continue
+		}
+		absent := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(tags, key) })
+		for _, key := range absent {
+			missing[key] = true
+		}
+		if len(absent) > 0 {
+			resources = append(resources, path+r.LogicalID)
+		}
+	}
+	return resources
+}
+
+// tagKeys returns the keys of tags, and whether all of them are resolved.
+func tagKeys(tags any) (keys []string, complete bool) {
+	all := provider.TagMap(tags)
+	list, isList := tags.([]any)
+	return run.SortedKeys(all), !plan.Intrinsic(tags) && (!isList || len(all) == len(list))
+}

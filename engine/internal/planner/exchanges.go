@@ -211,7 +211,7 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 					continue
 				}
 				for _, l := range err.to {
-					if !move.ForcesReplacement(row, r.Plans[l.Stack].Plan.Change(l.LogicalID)) {
+					if !move.ForcesReplacement(row, r.Plans[l.Stack].Plan.Change(l.LogicalID), owner.Schema) {
 						err.movable = append(err.movable, l)
 					}
 				}

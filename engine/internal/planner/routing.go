@@ -3,6 +3,7 @@ package planner
 import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -34,6 +35,9 @@ func (pl *Planner) route(p *Plan, resources []plan.Resource) error {
 	}
 	return nil
 }
+
+// Schema returns a type's schema, including what the run has read from the registry.
+func (p *Plan) Schema(typ string) (*schema.Type, bool) { return p.cloud.Router().Schema(typ) }
 
 func (pl *Planner) routeChange(r *plan.Resource, properties *value.Object, row *state.Resource) (plan.Route, error) {
 	decision, err := pl.cloud.Router().Route(pl.want(r, properties, row))

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/exposure"
@@ -18,15 +19,15 @@ import (
 // immutable returns those of the differing properties that no update can change. live holds the
 // resource's properties in AWS.
 func (i *importer) immutable(row *state.Resource, live *value.Object, differs []string) []string {
-	current, router := state.NewRecord("", ""), i.client.Router()
-	current.Set("R", staterow.New(row.ResourceType, row.PhysicalID, live))
-	p, err := plan.Compute(plan.Input{Current: current, Schema: router.Schema, Desired: []plan.Resource{{LogicalID: "R", Type: row.ResourceType, Properties: row.Properties}}})
+	router := i.client.Router()
+	want := plan.Resource{LogicalID: "R", Type: row.ResourceType, Properties: row.Properties}
+	update, err := staterow.Compare(plan.Input{Schema: router.Schema}, staterow.New(row.ResourceType, row.PhysicalID, live), want)
 	if err != nil {
 		return nil
 	}
 	var names []string
 	fixed := restype.Unchangeable(router, row.ResourceType, row.Properties)
-	for _, change := range p.Changes[0].Properties {
+	for _, change := range update.Properties {
 		if slices.Contains(differs, change.Path) && (change.Replaces || slices.Contains(fixed, change.Path)) {
 			names = append(names, change.Path)
 		}
@@ -46,7 +47,7 @@ func (i *importer) hasPublicPolicy(ctx context.Context, logicalID string, row *s
 			policy.Properties.Set(host, []any{row.PhysicalID})
 		}
 		read, err := i.client.Read(ctx, logicalID, policy)
-		if provider.AccessDenied(err) {
+		if err != nil && !errors.Is(err, provider.ErrNotFound) && ctx.Err() == nil {
 			i.stack.Report.WarnOnce("read "+policy.ResourceType, "could not check whether imported %s resources have a public policy: %v", row.ResourceType, err)
 		}
 		found = append(found, &plan.Change{Type: policy.ResourceType, Action: plan.Create, Desired: read})

@@ -39,13 +39,29 @@ var createBucketInput = provider.Bind[s3.CreateBucketInput](
 			config.LocationConstraint = types.BucketLocationConstraint(r.Stack.Region)
 		}
 		if r.OwnerTag != "" {
-			config.Tags = append([]types.Tag{ownerTag(r.OwnerTag)}, bucketTagSet(provider.TagMap(r.Properties.Value("Tags")))...)
+			config.Tags = []types.Tag{ownerTag(r.OwnerTag)}
 		}
+		config.Tags = append(config.Tags, bucketTagSet(provider.TagMap(r.Properties.Value("Tags")))...)
 		if config.LocationConstraint != "" || config.Tags != nil {
 			in.CreateBucketConfiguration = config
 		}
 		return nil
 	}))
+
+// createBucket sends the template's tags with the create, where a policy may require them. A role
+// without s3:TagResource may not, and putBucketTags then sets them.
+func createBucket(ctx context.Context, r *provider.Request) error {
+	_, err := provider.Invoke(ctx, r, S3Client, (*s3.Client).CreateBucket, createBucketInput)
+	if !provider.AccessDenied(err) || r.OwnerTag != "" || len(r.Properties.List("Tags")) == 0 {
+		return err
+	}
+	untagged := *r
+	untagged.Properties = provider.Without(r.Properties, []string{"Tags"})
+	if _, again := provider.Invoke(ctx, &untagged, S3Client, (*s3.Client).CreateBucket, createBucketInput); !provider.AccessDenied(again) {
+		return again
+	}
+	return err
+}
 
 // ownerTag returns the tag that marks a bucket as the result of one particular create. CreateBucket
 // sets it together with the template's tags. A bucket that already existed is tagged by
@@ -83,7 +99,7 @@ func bucket() provider.Resource {
 		// BucketAlreadyOwnedByYou elsewhere.
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			name := text(r.Properties, "BucketName")
-			_, err := provider.Invoke(ctx, r, S3Client, (*s3.Client).CreateBucket, createBucketInput)
+			err := createBucket(ctx, r)
 			if provider.HasCode(err, "BucketAlreadyOwnedByYou") {
 				tags, _ := bucketTags(ctx, r, name)
 				if !mayReuse(ctx, r, &provider.Holder{PhysicalID: name, Tags: tags}) {

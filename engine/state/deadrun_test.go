@@ -160,7 +160,7 @@ func TestOperationsWithUnknownOutcomeAreListed(t *testing.T) {
 	got, err := k.Unsettled(t.Context())
 	want := []Unsettled{
 		{"Gone", "AWS::SNS::Topic", OpDelete, "arn", StageAccepted, time.UnixMilli(9)},
-		{"Killed", "AWS::SQS::Queue", OpCreate, "", StageSent, time.UnixMilli(6)},
+		{"Killed", "AWS::SQS::Queue", OpCreate, "", StagePlanned, time.UnixMilli(6)},
 		{"Sealed", "AWS::Logs::LogGroup", OpCreate, "", StageSent, time.UnixMilli(8)},
 	}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {

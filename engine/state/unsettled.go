@@ -13,9 +13,14 @@ type Unsettled struct {
 	LogicalID, Type string
 	ChangeType      string // OpCreate, OpUpdate or OpDelete
 	PhysicalID      string // "" when none is known
-	Stage           string // StageSent, StageAccepted or StageSettling
+	Stage           string // StagePlanned, StageSent, StageAccepted or StageSettling
 	Since           time.Time
 }
+
+// StagePlanned is the stage of a create that only the create-token ledger lists. The ledger is written
+// with the plan, so the create may have been sent, or may still have waited for a dependency. This
+// stage is never stored.
+const StagePlanned = "planned"
 
 // Unsettled returns a stack's pending operations, and the creates in its create-token ledger whose
 // resource is not in state. It is for a stack that no run is changing, and writes nothing.
@@ -47,7 +52,7 @@ func (k *Stack) Unsettled(ctx context.Context) ([]Unsettled, error) {
 	for id, e := range ledger.sent {
 		known := slices.ContainsFunc(open, func(u Unsettled) bool { return u.LogicalID == id && u.ChangeType == OpCreate })
 		if !known && !e.done(record.Row(id)) {
-			open = append(open, Unsettled{LogicalID: id, Type: e.Type(), ChangeType: OpCreate, Stage: StageSent, Since: time.UnixMilli(e.FirstSentAt)})
+			open = append(open, Unsettled{LogicalID: id, Type: e.Type(), ChangeType: OpCreate, Stage: StagePlanned, Since: time.UnixMilli(e.FirstSentAt)})
 		}
 	}
 	slices.SortStableFunc(open, func(a, b Unsettled) int { return strings.Compare(a.LogicalID, b.LogicalID) })

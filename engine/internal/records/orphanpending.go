@@ -97,7 +97,7 @@ func describePending(place *state.Stack, p *state.Pending, sent map[string]state
 	}
 	for _, id := range slices.Sorted(maps.Keys(only)) {
 		if checkpoint.Selects(ids, id) {
-			texts = append(texts, fmt.Sprintf("%s (%s): create sent at %s, no response", id, only[id].Type(), time.UnixMilli(only[id].FirstSentAt).UTC().Format(time.RFC3339)))
+			texts = append(texts, fmt.Sprintf("%s (%s): create planned at %s, may have been sent", id, only[id].Type(), time.UnixMilli(only[id].FirstSentAt).UTC().Format(time.RFC3339)))
 		}
 	}
 	return texts, nil

@@ -200,7 +200,7 @@ func (r *Router) route(w Want, newer []string) (Decision, error) {
 	case w.ViaCloudControl:
 		d.Route.Requested = true
 		if driver.res.FinalSnapshot {
-			d.Warnings = append(d.Warnings, fmt.Sprintf("%s (%s): Cloud Control takes no final snapshot; with a Snapshot policy, deleting or replacing it will need a manual one and skip-final-snapshot", w.LogicalID, w.Type))
+			d.Warnings = append(d.Warnings, fmt.Sprintf("%s (%s): %s", w.LogicalID, w.Type, snapshotWarning(w.Type)))
 		}
 		return r.toCloud(w, d, unhandled, typ)
 	case len(unhandled) > 0 && driver.res.SDKOnly != "":
@@ -211,6 +211,17 @@ func (r *Router) route(w Want, newer []string) (Decision, error) {
 		return r.toCloud(w, d, unhandled, typ)
 	}
 	return d.bySDK(driver), nil
+}
+
+// snapshotWarning says what becomes of a type's final snapshot. Cloud Control cannot pass a policy to a
+// handler, and that of a DB instance then takes a snapshot whenever it can:
+// https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds/pull/550
+func snapshotWarning(typeName string) string {
+	if typeName == "AWS::RDS::DBInstance" {
+		return "unless it is a replica or cluster member, Cloud Control takes a final snapshot whatever its policy, which is billed until you delete it; " +
+			"with a Snapshot policy, deleting or replacing it will need skip-final-snapshot"
+	}
+	return "Cloud Control takes no final snapshot; with a Snapshot policy, deleting or replacing it will need a manual one and skip-final-snapshot"
 }
 
 // Recorded returns the provider that deletes, reads and rolls back a resource in state.

@@ -19,12 +19,9 @@ func (r *Reporter) providerFaultRemedy(c *plan.Change, err error) string {
 	if i < 0 || c.Gone() || c.Route.ProvisionedBy != state.BySDK || r.env.Page(err) != guide.AWSRefused {
 		return ""
 	}
-	bypass := "deploy with `--via-cc-api " + c.LogicalID + "`"
-	switch {
-	case types[i].SDKOnly != "":
+	bypass := "deploy with `--via-cc-api " + r.stack.Name + ":" + c.LogicalID + "`"
+	if types[i].SDKOnly != "" {
 		bypass = provider.ManualChangeAdvice(r.stack.Name, c.LogicalID, "")
-	case r.parent != nil:
-		bypass = "deploy with `--via-cc-api " + r.stack.Name + ":" + c.LogicalID + "`"
 	}
 	return "check the properties. If `cdk deploy` accepts them, rerun with `--verbose` and report the log (" + bugForm + "). Then " + bypass
 }

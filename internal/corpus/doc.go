@@ -2,5 +2,5 @@
 //
 // Every assembly is planned. Those that the emulators support are also deployed and destroyed in a
 // sandbox that validates requests strictly. The exceptions are listed with their reasons in
-// lists_test.go; docs/corpus.md has the counts and the commands.
+// lists_test.go; docs/contributing/corpus.md has the counts and the commands.
 package corpus

@@ -15,15 +15,15 @@ import (
 	"github.com/org/cdkd-action/internal/outside"
 )
 
-var update = flag.Bool("update", false, "write docs/corpus.md from the lists, and what was counted of the way from CloudFormation and back")
+var update = flag.Bool("update", false, "write docs/contributing/corpus.md from the lists, and what was counted of the way from CloudFormation and back")
 
 // assemblies is the size of the whole corpus.
 const assemblies = 578
 
-// docs/corpus.md is generated from the lists of exceptions in lists_test.go, and must be up to
+// docs/contributing/corpus.md is generated from the lists of exceptions in lists_test.go, and must be up to
 // date.
 func TestCorpusPageIsUpToDate(t *testing.T) {
-	path := filepath.Join("..", "..", "docs", "corpus.md")
+	path := filepath.Join("..", "..", "docs", "contributing", "corpus.md")
 	want := page(t)
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
@@ -35,7 +35,7 @@ func TestCorpusPageIsUpToDate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, string(got)); diff != "" {
-		t.Errorf("docs/corpus.md differs from the lists; write it with go test ./internal/corpus -run TestCorpusPageIsUpToDate -update (-want +got):\n%s", diff)
+		t.Errorf("docs/contributing/corpus.md differs from the lists; write it with go test ./internal/corpus -run TestCorpusPageIsUpToDate -update (-want +got):\n%s", diff)
 	}
 	if outside.WholeCorpus() {
 		if n := len(entries(t)); n != assemblies {

@@ -4,5 +4,5 @@
 // fault. It runs through the real engine, providers and SDK retries on the virtual clock of
 // testing/synctest. The invariants are checked against the account after every request.
 //
-// The package contains only tests. See docs/simulation.md.
+// The package contains only tests. See docs/contributing/simulation.md.
 package sim

@@ -13,7 +13,7 @@ import (
 )
 
 // A check identifies a kind of violation. It begins with the number of the violated invariant in
-// docs/simulation.md.
+// docs/contributing/simulation.md.
 type check string
 
 const (

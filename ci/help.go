@@ -19,9 +19,22 @@ const (
 	helpColumn = 32
 )
 
-// help prints a command's description, examples, subcommands and grouped flags.
+// helpAll is the flag that makes the help list every command or flag.
+const helpAll = "help-all"
+
+// addHelpAll adds the flag to a command and its subcommands.
+func addHelpAll(c *cobra.Command) {
+	flags := c.Flags()
+	flags.BoolFunc(helpAll, "Show all commands and flags", func(v string) error { return flags.Set("help", v) })
+	for _, sub := range c.Commands() {
+		addHelpAll(sub)
+	}
+}
+
+// help prints a command's description and examples, and its common or all subcommands and flags.
 func (p Program) help(c *cobra.Command, _ []string) {
 	w := helpWriter{c.OutOrStdout(), p.helpWidth()}
+	all := c.Flags().Changed(helpAll)
 	if c.Long != "" {
 		w.wrap("", c.Long)
 	} else {
@@ -33,7 +46,11 @@ func (p Program) help(c *cobra.Command, _ []string) {
 	}
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(w, "  %s COMMAND [flags]\n", c.CommandPath())
-		w.subcommands(c)
+		if all || c.HasParent() {
+			w.subcommands(c)
+		} else {
+			w.commonSubcommands(c)
+		}
 	}
 	if len(c.Aliases) > 0 {
 		fmt.Fprintf(w, "\nAlias: %s\n", c.Aliases[0])
@@ -41,11 +58,19 @@ func (p Program) help(c *cobra.Command, _ []string) {
 	if c.Example != "" {
 		fmt.Fprint(w, "\nExamples:\n", c.Example)
 	}
-	w.flags(c.Flags())
-	if !c.HasParent() {
-		fmt.Fprintf(w, "\nShell completion: %s completion bash|zsh|fish\n", c.Name())
+	omitted := w.flags(c.Flags(), all)
+	fmt.Fprintln(w)
+	if omitted > 0 {
+		fmt.Fprintf(w, "%d more flags: %s --%s\n", omitted, c.CommandPath(), helpAll)
 	}
-	fmt.Fprintf(w, "\nReference: %s\n", referenceURL)
+	if !c.HasParent() {
+		if !all {
+			fmt.Fprintf(w, "All commands: %s --%s\n", c.Name(), helpAll)
+		}
+		fmt.Fprintf(w, "Help on a command: %s COMMAND --help\n", c.Name())
+		fmt.Fprintf(w, "Shell completion: %s completion bash|zsh|fish\n", c.Name())
+	}
+	fmt.Fprintf(w, "Reference: %s\n", referenceURL)
 }
 
 func (p Program) helpWidth() int {
@@ -102,21 +127,61 @@ func (w helpWriter) subcommands(parent *cobra.Command) {
 	}
 }
 
-func (w helpWriter) flags(flags *pflag.FlagSet) {
+// commonCommands are in the order in which a new user needs them.
+var commonCommands = []Name{Demo, Init, Diff, Deploy, Refactor, Drift, Rollback, Destroy, Doctor}
+
+func (w helpWriter) commonSubcommands(root *cobra.Command) {
+	fmt.Fprintln(w, "\nCommon commands:")
+	for _, name := range commonCommands {
+		if sub, _, _ := root.Find([]string{string(name)}); sub != root {
+			w.entry(string(name), sub.Short)
+		}
+	}
+}
+
+// commonFlags are the flags that the short help shows, for each command that has them.
+var commonFlags = []string{
+	"all", "exclusively", "app", "context", "parameters", "behavior-version", "dry-run", "yes", "fail-on", "rollback", "require-approval",
+	"region", "profile", "outputs-file", "long", "json", "verbose",
+}
+
+// isCommon reports whether the short help shows a flag. It also shows those that exist for a command
+// other than deploy and diff, such as drift's --revert.
+func isCommon(f *pflag.Flag) bool {
+	c, isInput := f.Value.(*collector)
+	specific := isInput && c.in.Section == "Command" && !c.in.Of(Deploy) && !c.in.Of(Diff)
+	return specific || slices.Contains(commonFlags, f.Name)
+}
+
+// maxUnabridgedFlags is the number of flags up to which the short help lists them all.
+const maxUnabridgedFlags = 16
+
+// flags prints the common flags in one list, or all flags by section. It returns the number omitted.
+func (w helpWriter) flags(flags *pflag.FlagSet, all bool) (omitted int) {
+	var visible []*pflag.Flag
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && (all || f.Name != "help" && f.Name != helpAll) {
+			visible = append(visible, f)
+		}
+	})
 	var titles []string
 	sections := map[string][]*pflag.Flag{}
-	flags.VisitAll(func(f *pflag.Flag) {
-		if f.Hidden {
-			return
+	for _, f := range visible {
+		title := "Flags"
+		switch {
+		case all:
+			title = sectionOf(f) + " flags"
+		case len(visible) > maxUnabridgedFlags && !isCommon(f):
+			omitted++
+			continue
 		}
-		title := sectionOf(f)
 		if sections[title] == nil {
 			titles = append(titles, title)
 		}
 		sections[title] = append(sections[title], f)
-	})
+	}
 	for _, title := range titles {
-		fmt.Fprintf(w, "\n%s flags:\n", title)
+		fmt.Fprintf(w, "\n%s:\n", title)
 		for _, f := range sections[title] {
 			name := "    --" + f.Name
 			if f.Shorthand != "" {
@@ -132,6 +197,7 @@ func (w helpWriter) flags(flags *pflag.FlagSet) {
 			w.entry(name, usage)
 		}
 	}
+	return omitted
 }
 
 func (w helpWriter) entry(name, text string) {

@@ -1,13 +1,16 @@
 package ci
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
 func TestHelpLinesDoNotExceedTerminalWidth(t *testing.T) {
 	for _, c := range commands {
-		_, out, err := start(t, []string{"COLUMNS=80"}, strings.Fields(string(c.Name)+" --help")...)
+		_, out, err := start(t, []string{"COLUMNS=80"}, strings.Fields(string(c.Name)+" --help-all")...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,8 +37,48 @@ func TestHelpExamplesParse(t *testing.T) {
 }
 
 func TestEveryCommandIsListedInAHelpGroup(t *testing.T) {
-	_, out, err := start(t, nil, "--help")
+	_, out, err := start(t, nil, "--help-all")
 	if err != nil || !strings.Contains(out, "\nRepair:\n  rollback ") || strings.Contains(out, "\nOther:") {
 		t.Errorf("want every command in one of helpGroups, got %v:\n%s", err, out)
+	}
+}
+
+func TestShortHelpListsFewFlagsAndSaysWhereTheRestAre(t *testing.T) {
+	flagLine := regexp.MustCompile(`(?m)^  (?:-\w,|   ) --(?:\[no-\])?([a-z-]+)`)
+	for _, c := range commands {
+		output := func(args string) string {
+			_, out, err := start(t, nil, strings.Fields(args)...)
+			if err != nil {
+				t.Fatalf("%s: %v", args, err)
+			}
+			return out
+		}
+		short, full := output(string(c.Name)+" --help"), output(string(c.Name)+" --help-all")
+		shown, all := len(flagLine.FindAllString(short, -1)), len(flagLine.FindAllString(full, -1))
+		if shown > 22 || c.Name == Deploy && shown > 16 {
+			t.Errorf("%s: the short help lists %d flags", c.Name, shown)
+		}
+		const helpFlags = 2
+		if rest := all - helpFlags - shown; rest > 0 && !strings.Contains(short, fmt.Sprintf("%d more flags: cdkd-action %s --help-all\n", rest, c.Name)) {
+			t.Errorf("%s: want a pointer to the other %d flags:\n%s", c.Name, rest, short)
+		}
+		_, completions, _ := start(t, nil, strings.Fields("__complete "+string(c.Name)+" --")...)
+		for _, in := range table {
+			if in.ActionOnly || !in.Of(c.Name) {
+				continue
+			}
+			listed := slices.ContainsFunc(flagLine.FindAllStringSubmatch(full, -1), func(m []string) bool { return m[1] == in.Name })
+			if completes := strings.Contains(completions, "--"+in.Name+"\t"); !listed || !completes {
+				t.Errorf("%s --%s: listed is %t, completes is %t", c.Name, in.Name, listed, completes)
+			}
+		}
+	}
+}
+
+func TestShortHelpNamesOnlyExistingFlags(t *testing.T) {
+	for _, name := range commonFlags {
+		if name != "profile" && !slices.Contains(inputNames(), name) {
+			t.Errorf("%s is no input", name)
+		}
 	}
 }

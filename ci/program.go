@@ -66,6 +66,7 @@ func (p Program) Command() *cobra.Command {
 		Args:   p.noArguments,
 		RunE:   func(c *cobra.Command, _ []string) error { return p.action(c.Context()) },
 	})
+	addHelpAll(root)
 	return root
 }
 

@@ -57,6 +57,10 @@ inputs:
   override-file:
     description: 'Mapping file of renamed and moved resources.'
     required: false
+  write:
+    description: 'Add detected moves to the mapping file instead of applying it.'
+    required: false
+    default: 'false'
   tags:
     description: 'Tags for every taggable resource, as `key=value`.'
     required: false
@@ -108,7 +112,7 @@ inputs:
     description: 'Logical IDs of resources to skip during the rollback.'
     required: false
   resource:
-    description: 'Resources to import, find, revert, accept or remove from state.'
+    description: 'Resources to import, find, map, revert, accept or remove from state.'
     required: false
   resource-mapping:
     description: 'JSON file that maps logical IDs to physical IDs.'

@@ -166,6 +166,7 @@ type Inputs struct {
 	Resources        []string // for import: LogicalId=physical-id
 	Pending          []string
 	OverrideFile     string
+	Write            bool
 	DryRun           bool
 	Fail             bool
 	FailOn           FailCondition

@@ -93,9 +93,25 @@ var commands = []Command{
 		examples:          []string{"Shop/Orders --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: Refactor, MaxStacks: -1, Consent: "moves resources in state",
-		Description:       "Rename or move resources in state. Applies the mapping file without deploying, and recovers interrupted moves.",
-		examples:          []string{"--dry-run", "--override-file moves.json --yes"},
-		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && !in.Force }},
+		Description:       "Keep renamed or moved resources. With `write`, records them in the mapping file. Otherwise applies that file to state without deploying, and recovers interrupted moves.",
+		examples:          []string{"--write", "--write --resource Shop.Orders=Data.Sales", "--override-file moves.json --yes"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && !in.Force && !in.Write },
+		validate: func(in *Inputs) (string, string) {
+			sources := map[string]bool{}
+			for _, entry := range in.Resources {
+				switch from, to, _ := strings.Cut(entry, "="); {
+				case !in.Write:
+					return "resource", "requires write"
+				case !strings.Contains(from, ".") || !strings.Contains(to, "."):
+					return "resource", "expected Stack.OldID=Stack.NewID, got " + quoteValue(entry)
+				case sources[from]:
+					return "resource", "duplicate source " + quoteValue(from)
+				default:
+					sources[from] = true
+				}
+			}
+			return "", ""
+		}},
 	{Name: Import, MaxStacks: -1, Consent: "adds resources to the stack's state",
 		Description:       "Import existing resources into a stack. The resources are not changed.",
 		examples:          []string{"Api --resource Uploads=my-bucket", "'Dev/*' --migrate-from-cloudformation --dry-run"},

@@ -95,13 +95,13 @@ func (u *user) release(c commit, routine bool) bool {
 		u.remove(u.addedWith[edit]...)
 		delete(u.addedWith, edit)
 	}
-	assembly := u.env.app.assembly(dev, c.edits)
+	assembly, comment := u.env.app.assembly(dev, c.edits), filepath.Join(u.dir, "plan.md")
 	for attempt := 1; ; attempt++ {
-		output, code := u.run(assembly, "diff")
+		output, code := u.run(assembly, "diff", "--plan-file", comment)
 		if routine {
 			u.wantQuiet(output)
 		}
-		amended := u.follow(c, output, code != 0)
+		amended := u.follow(c, output+mappingEdits(comment), code != 0)
 		if !amended && code == 0 {
 			break
 		} else if !amended || attempt == 8 {
@@ -124,12 +124,21 @@ func (u *user) release(c commit, routine bool) bool {
 	return code == 0
 }
 
+var jsonBlock = regexp.MustCompile("(?s)```json\n.*?```")
+
+// mappingEdits returns the edits of the mapping file that a plan's comment gives, and removes the comment.
+func mappingEdits(comment string) string {
+	defer os.Remove(comment)
+	text, _ := os.ReadFile(comment) // a diff that rejects its inputs writes none
+	return "\n" + strings.Join(jsonBlock.FindAllString(string(text), -1), "\n")
+}
+
 const location = `[\w~-]+\.\w+`
 
 var (
 	moveAdvice    = regexp.MustCompile(`(?m)^ +"(` + location + `)": "(` + location + `)",?$`)
 	removeAdvice  = regexp.MustCompile(`cannot move (` + location + `) to .*\n.*remove (?:the entry|it)|list matches (` + location + `), which the app still|entry for (` + location + `) is ignored`)
-	deleteAdvice  = regexp.MustCompile(`(?m)^ +"(` + location + `)",?$`)
+	deleteAdvice  = regexp.MustCompile(`"delete": \[([^\]]*)\]`)
 	forceAdvice   = regexp.MustCompile(`(` + location + `): .*list the resource in force-stateful-recreation`)
 	commandAdvice = regexp.MustCompile("cdkd-action (import [^`;\n]+)")
 	destroyAdvice = regexp.MustCompile(`state destroy '?([\w-]+)`)
@@ -168,9 +177,11 @@ func (u *user) follow(c commit, output string, refused bool) bool {
 		return false
 	}
 	consents := len(u.consented)
-	for _, m := range deleteAdvice.FindAllStringSubmatch(output, -1) {
-		u.deletions, u.consented = append(u.deletions, m[1]), append(u.consented, m[1])
-		added(m[1])
+	if m := deleteAdvice.FindStringSubmatch(output); m != nil {
+		for _, entry := range regexp.MustCompile(location).FindAllString(m[1], -1) {
+			u.deletions, u.consented = append(u.deletions, entry), append(u.consented, entry)
+			added(entry)
+		}
 	}
 	for _, m := range forceAdvice.FindAllStringSubmatch(output, -1) {
 		u.forced, u.consented = append(u.forced, m[1]), append(u.consented, m[1])
@@ -203,7 +214,7 @@ func (u *user) remove(keys ...string) {
 // wantQuiet fails the test if the output reports a renamed resource or contains a warning. It
 // allows only warnings that suggest an import command or the removal of a mapping file entry.
 func (u *user) wantQuiet(output string) {
-	if strings.Contains(output, "renamed or moved") {
+	if strings.Contains(output, "renamed or moved") || strings.Contains(output, "refactor --write") {
 		u.t.Error("the commit renames nothing, but got mapping advice")
 	}
 	for _, line := range warning.FindAllString(output, -1) {

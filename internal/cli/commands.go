@@ -71,7 +71,8 @@ func (s *step) deploy(ctx context.Context) error {
 	s.environment = s.beginEnvironment()
 	baselines := s.in.CaptureObservedState && s.project.Settings.Value("captureObservedState") != false
 	run, _ := s.engine.Deploy(ctx, engine.DeployOptions{
-		ConfirmDeletion: s.confirmDeletion(ctx), StopAllOnRefusal: s.defaults().StopAllOnRefusal, FailOnRefusal: s.defaults().FailOnRefusal,
+		OfferMoves: s.offerMoves(ctx), ConfirmDeletion: s.confirmDeletion(ctx),
+		StopAllOnRefusal: s.defaults().StopAllOnRefusal, FailOnRefusal: s.defaults().FailOnRefusal,
 		Revision: s.revision(ctx), Approve: s.approval(ctx), Moves: mapping,
 		Selection: sel, Parameters: s.in.Parameters, Router: router, Replacements: s.replacements(),
 		SkipFinalSnapshot: s.in.SkipFinalSnapshot, Baselines: baselines, UniqueNames: s.in.CDKCompat,
@@ -217,6 +218,7 @@ func (s *step) finish(run *result.Run) error { return s.reportToGitHub(run, s.re
 func (s *step) reportLocally(run *result.Run) ci.Ending {
 	end := ci.End(run, s.in)
 	run.ShowValues, run.AppWarnings, run.Synthesis = s.in.ShowValues, s.appWarnings, s.synthesis
+	run.Mapping = s.mappingAdvice()
 	s.logUnreported(run)
 	s.surface.Locate(run)
 	s.check(s.surface.SetRun(run, end))

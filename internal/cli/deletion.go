@@ -24,6 +24,7 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 		if report.PlannedCounts(preview)[plan.Retain] > 0 {
 			note = " Retained stores only leave the app."
 		}
+		preview.Mapping = s.mappingAdvice()
 		if !s.in.JSON {
 			s.surface.Print(report.Text(preview))
 		}

@@ -1,40 +1,17 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// moves reads the file that maps old logical IDs to new ones for moved resources. A missing file is
-// an error only if the user named it.
-func (s *step) moves() (mapping engine.Moves, _ error) {
-	name := cmp.Or(s.in.OverrideFile, report.MappingFile)
-	body, err := os.ReadFile(s.path(name))
-	if s.in.OverrideFile == "" && errors.Is(err, fs.ErrNotExist) {
-		return mapping, nil
-	}
-	if err == nil {
-		mapping, err = engine.ParseMoves(body)
-	}
-	if err != nil {
-		return mapping, &engine.InputError{
-			What: fmt.Sprintf("read mapping file %s: %v", name, err), Page: guide.MoveRejected,
-			Next: `provide a file of the form {"environments": [{"resources": {"Stack.OldID": "Stack.NewID"}}]}`,
-		}
-	}
-	return mapping, nil
-}
-
 func (s *step) refactor(ctx context.Context) error {
+	if s.in.Write {
+		return s.writeMoves(ctx)
+	}
 	mapping, err := s.moves()
 	if err != nil {
 		return s.refuse(err)
@@ -54,12 +31,18 @@ func (s *step) refactor(ctx context.Context) error {
 	}
 	run, err := s.engine.Refactor(ctx, opt)
 	if err == nil && (opt.DryRun || !run.Changed()) {
-		diff, _ := s.engine.Diff(ctx, engine.DiffOptions{
-			Selection: sel, Parameters: opt.Parameters, Moves: mapping, NoMacros: opt.NoMacros, GiveUpExports: true, StackConcurrency: 1,
-		})
+		diff := s.detectMoves(ctx, sel, mapping)
 		if run.PossibleMoves = diff.PossibleMoves; diff.Outcome.ExitCode() != 0 {
 			s.log.Warn().Msg("could not look for unmapped moves in all stacks; run diff to see why")
 		}
 	}
 	return s.finish(run)
+}
+
+// detectMoves plans the stacks only to find the moves that the mapping lacks.
+func (s *step) detectMoves(ctx context.Context, sel engine.Selection, mapping engine.Moves) *result.Run {
+	diff, _ := s.engine.Diff(ctx, engine.DiffOptions{
+		Selection: sel, Parameters: s.in.Parameters, Moves: mapping, NoMacros: !s.in.ExpandMacros, GiveUpExports: true, StackConcurrency: 1,
+	})
+	return diff
 }

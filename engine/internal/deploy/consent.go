@@ -10,18 +10,40 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
+// askAboutRemovals offers to keep the resources that seem to have moved, and then asks about the data
+// stores that still leave the app. It runs before any stack is locked, because the user may take
+// long to answer.
+func askAboutRemovals(ctx context.Context, stacks *app.Stacks, opt DeployOptions) error {
+	if opt.ConfirmDeletion == nil || !opt.ProtectData {
+		return nil
+	}
+	for {
+		preview := &result.Run{Command: "deploy", DryRun: true}
+		proposals := previewAll(ctx, stacks, opt, forRefusals, preview)
+		var moves *Moves
+		var err error
+		if opt.OfferMoves != nil && len(preview.PossibleMoves) > 0 {
+			moves, err = opt.OfferMoves(preview)
+		}
+		if err != nil {
+			return err
+		}
+		if moves == nil {
+			askToDelete(stacks, opt, preview, proposals)
+			return nil
+		}
+		if err := moves.load(ctx, stacks); err != nil {
+			return err
+		}
+	}
+}
+
 // askToDelete asks the user whether to delete the data stores that were removed from the app. It
-// does not ask if a plan is also refused for another reason. It runs before any stack is locked,
-// because the user may take long to answer.
+// does not ask if a plan is also refused for another reason.
 //
 // A yes applies only to the data stores that were listed. After a no, the plans are refused as
 // usual.
-func askToDelete(ctx context.Context, stacks *app.Stacks, opt DeployOptions) {
-	if opt.ConfirmDeletion == nil || !opt.ProtectData {
-		return
-	}
-	preview := &result.Run{Command: "deploy", DryRun: true}
-	proposals := previewAll(ctx, stacks, opt, forRefusals, preview)
+func askToDelete(stacks *app.Stacks, opt DeployOptions, preview *result.Run, proposals map[string]*proposal) {
 	var all []plan.Location
 	consent := map[*app.Target][]string{}
 	for _, t := range stacks.Targets() {

@@ -67,6 +67,10 @@ type DeployOptions struct {
 	// Approve, if set, receives the plans of all stacks before any is locked or changed.
 	// Its error, an *ApprovalError or a *PlanChangedError, ends the run.
 	Approve func(preview *result.Run) error
+	// OfferMoves, if set, receives the plans before ConfirmDeletion does, if they have possible
+	// moves. If it adds entries to the mapping file, it returns the file's new content, and the
+	// stacks are planned again. Its error ends the run.
+	OfferMoves func(preview *result.Run) (*Moves, error)
 	// ConfirmDeletion, if set, is asked whether to delete the data stores that were removed from
 	// the app and that ProtectData would otherwise refuse to delete.
 	ConfirmDeletion func(preview *result.Run, stores []plan.Location) bool
@@ -116,7 +120,9 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 		// RefuseExchanges refuses to swap a data store for a new, empty one. The two may be in
 		// different stacks, so a refusal has to stop all stacks.
 		opt.StopAllOnRefusal = opt.StopAllOnRefusal || opt.RefuseExchanges
-		askToDelete(ctx, stacks, opt)
+		if err := askAboutRemovals(ctx, stacks, opt); err != nil {
+			return err
+		}
 		gate := newGate(stacks, opt)
 		approved, err := approve(ctx, stacks, opt, gate, res)
 		if err != nil {

@@ -1,0 +1,159 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
+)
+
+// A mappingFile is the content of the file that maps old logical IDs to new ones.
+type mappingFile struct {
+	name  string
+	body  []byte // nil if the file does not exist
+	moves engine.Moves
+}
+
+// A mappingEntry has locations of the form Stack.LogicalID.
+type mappingEntry struct{ from, to string }
+
+// readMapping reads the mapping file. A missing file is an error only if the user named it as an input.
+func (s *step) readMapping() (mappingFile, error) {
+	f := mappingFile{name: cmp.Or(s.in.OverrideFile, report.MappingFile)}
+	var err error
+	f.body, err = os.ReadFile(s.path(f.name))
+	if optional := s.in.OverrideFile == "" || s.in.Write; optional && errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	}
+	if err == nil {
+		f.moves, err = engine.ParseMoves(f.body)
+	}
+	if err != nil {
+		return f, &engine.InputError{
+			What: fmt.Sprintf("read mapping file %s: %v", f.name, err), Page: guide.MoveRejected,
+			Next: `provide a file of the form {"environments": [{"resources": {"Stack.OldID": "Stack.NewID"}}]}`,
+		}
+	}
+	return f, nil
+}
+
+func (s *step) moves() (engine.Moves, error) {
+	f, err := s.readMapping()
+	return f.moves, err
+}
+
+func (s *step) writeMapping(f mappingFile) error {
+	if err := s.write(s.path(f.name), f.body); err != nil {
+		return &engine.InputError{What: fmt.Sprintf("write mapping file %s: %v", f.name, err), Next: "set override-file to a writable file"}
+	}
+	return nil
+}
+
+// mappingAdvice describes the mapping file, and the command that records this run's possible moves in it.
+func (s *step) mappingAdvice() result.Mapping {
+	if !slices.Contains([]ci.Name{ci.Deploy, ci.Diff, ci.Check, ci.Refactor}, s.in.Command) {
+		return result.Mapping{}
+	}
+	f, _ := s.readMapping() // the command has already read it
+	args := append(slices.Clone(s.in.Stacks), "--write")
+	if s.in.Exclusively {
+		args = append(args, "--exclusively")
+	}
+	if s.in.OverrideFile != "" {
+		args = append(args, "--override-file", s.in.OverrideFile)
+	}
+	return result.Mapping{
+		File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: s.engine.Aim(advice.Command("refactor", args...)),
+	}
+}
+
+const byteOrderMark = "\ufeff"
+
+func (f mappingFile) document() *value.Object {
+	if document, err := value.ParseObject(bytes.TrimPrefix(f.body, []byte(byteOrderMark))); err == nil {
+		return document
+	}
+	return value.NewObject()
+}
+
+// with returns the file with more entries, which apply in every account and region. An entry takes the
+// place of one with the same source; replaced lists those. All other content keeps its order.
+func (f mappingFile) with(entries []mappingEntry) (_ mappingFile, replaced []mappingEntry, err error) {
+	document := f.document()
+	var environments []*value.Object
+	for _, v := range document.List("environments") {
+		environments = append(environments, v.(*value.Object)) // ParseMoves has checked the type
+	}
+	shared := slices.IndexFunc(environments, func(e *value.Object) bool { return !isLimited(e) })
+	if shared < 0 {
+		shared, environments = len(environments), append(environments, value.NewObject())
+		document.Set("environments", append(document.List("environments"), environments[shared]))
+	}
+	if !environments[shared].Has("resources") {
+		environments[shared].Set("resources", value.NewObject())
+	}
+	for _, entry := range entries {
+		placed := false
+		for _, e := range environments {
+			switch to := e.Object("resources").String(entry.from); {
+			case to == "":
+			case !isLimited(e):
+				e.Object("resources").Set(entry.from, entry.to)
+				placed = true
+				if to != entry.to {
+					replaced = append(replaced, mappingEntry{entry.from, to})
+				}
+			case to != entry.to:
+				return f, nil, &engine.InputError{
+					What: fmt.Sprintf("cannot map %s to %s: %s maps it to %s for one account or region", entry.from, entry.to, f.name, to),
+					Next: "correct or remove that entry", Page: guide.MoveRejected,
+				}
+			}
+		}
+		if !placed {
+			environments[shared].Object("resources").Set(entry.from, entry.to)
+		}
+	}
+	if f.body, err = formatLike(f.body, document); err != nil {
+		return f, nil, err
+	}
+	if f.moves, err = engine.ParseMoves(f.body); err != nil {
+		return f, nil, &engine.InputError{What: err.Error(), Next: "write each resource as Stack.OldLogicalID=Stack.NewLogicalID", Page: guide.MoveRejected}
+	}
+	return f, replaced, nil
+}
+
+func isLimited(environment *value.Object) bool {
+	return environment.String("account") != "" || environment.String("region") != ""
+}
+
+var firstIndent = regexp.MustCompile(`\n([ \t]+)"`)
+
+// formatLike formats a document with the indentation and line ends of the original text.
+func formatLike(original []byte, document *value.Object) ([]byte, error) {
+	indent := "  "
+	if m := firstIndent.FindSubmatch(original); m != nil {
+		indent = string(m[1])
+	}
+	var b bytes.Buffer
+	if err := json.Indent(&b, []byte(value.JSON(document)+"\n"), "", indent); err != nil {
+		return nil, err
+	}
+	if bytes.Contains(original, []byte("\r\n")) {
+		return bytes.ReplaceAll(b.Bytes(), []byte("\n"), []byte("\r\n")), nil
+	}
+	return b.Bytes(), nil
+}

@@ -1,0 +1,195 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// A moveChooser decides which possible moves to record. It considers each source once, so a loop that
+// plans again after each choice ends.
+type moveChooser struct {
+	*step
+	file       string
+	askAlways  bool // also ask about the moves that are not guesses
+	considered map[string]bool
+}
+
+func (c moveChooser) choose(ctx context.Context, run *result.Run) (entries []mappingEntry) {
+	var certain, guesses []plan.PossibleMove
+	for _, m := range run.PossibleMoves {
+		if m.Ambiguous() || c.considered[m.From[0].String()] {
+			continue
+		}
+		if c.considered[m.From[0].String()] = true; m.Guess {
+			guesses = append(guesses, m)
+		} else {
+			certain = append(certain, m)
+		}
+	}
+	record := func(moves ...plan.PossibleMove) {
+		for _, m := range moves {
+			entries = append(entries, mappingEntry{m.From[0].String(), m.To[0].String()})
+		}
+	}
+	question := fmt.Sprintf("Keep %s, and record that in %s?", amount.Form(len(certain), "it", "them"), c.file)
+	if certain != nil && (!c.askAlways || c.confirm(ctx, report.MovesText(run, certain)+question, true)) {
+		record(certain...)
+	}
+	for _, m := range guesses {
+		question := report.MovesText(run, []plan.PossibleMove{m}) + "If it is the same resource, keep it and record that in " + c.file + "?"
+		if !c.in.Yes && c.confirm(ctx, question, false) {
+			record(m)
+		}
+	}
+	return entries
+}
+
+// offerMoves returns the prompt to keep the resources that seem renamed or moved, or nil if there is no
+// prompt. --yes suppresses the prompt but records nothing.
+func (s *step) offerMoves(ctx context.Context) func(*result.Run) (*engine.Moves, error) {
+	if !s.surface.Interactive() || s.in.Yes {
+		return nil
+	}
+	considered := map[string]bool{}
+	return func(preview *result.Run) (*engine.Moves, error) {
+		entries := moveChooser{s, s.mappingAdvice().File, true, considered}.choose(ctx, preview)
+		if entries == nil {
+			return nil, nil
+		}
+		file, err := s.readMapping()
+		if err != nil {
+			return nil, err
+		}
+		file, replaced, err := file.with(entries)
+		if err == nil {
+			err = s.writeMapping(file)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !s.in.JSON {
+			s.surface.Print(recordedText("Added", s.path(file.name), entries, replaced) + "Commit the file, so that other environments keep these resources too.")
+		}
+		return &file.moves, nil
+	}
+}
+
+// writeMoves adds the moves that the user named and those that plans detect to the mapping file. It
+// only reads AWS, and writes the file only if a plan accepts the result.
+func (s *step) writeMoves(ctx context.Context) error {
+	file, err := s.readMapping()
+	if err != nil {
+		return s.refuse(err)
+	}
+	sel, err := s.selectionAndState(ctx)
+	if err != nil {
+		return s.refuse(err)
+	}
+	chooser := moveChooser{s, s.path(file.name), false, map[string]bool{}}
+	var named []mappingEntry
+	for _, pair := range s.in.Resources {
+		from, to, _ := strings.Cut(pair, "=")
+		named, chooser.considered[from] = append(named, mappingEntry{from, to}), true
+	}
+	var added, replaced []mappingEntry
+	var diff *result.Run
+	// An entry can reveal further moves, such as those of a renamed stack.
+	for entries := named; diff == nil || entries != nil; entries = chooser.choose(ctx, diff) {
+		var displaced []mappingEntry
+		if file, displaced, err = file.with(entries); err != nil {
+			return s.refuse(err)
+		}
+		added, replaced = append(added, entries...), append(replaced, displaced...)
+		diff = s.detectMoves(ctx, sel, file.moves)
+	}
+	if err := checkRecorded(diff, named); err != nil {
+		return s.refuse(err)
+	}
+	if diff.Outcome.ExitCode() != 0 {
+		s.log.Warn().Msgf("%s was not changed, because the plan failed", file.name)
+		return s.finish(diff)
+	}
+	if s.window.Interrupted() {
+		return s.refuse(context.Canceled)
+	}
+	if added != nil && !s.in.DryRun {
+		if err := s.writeMapping(file); err != nil {
+			return s.refuse(err)
+		}
+	}
+	s.done(added != nil)
+	diff.Mapping = s.mappingAdvice()
+	return s.show(recordedJSON(diff, added), s.writtenText(diff, added, replaced))
+}
+
+// checkRecorded fails if a plan succeeded without one of the moves that the user named.
+func checkRecorded(diff *result.Run, named []mappingEntry) error {
+	for _, entry := range named {
+		moves := slices.ContainsFunc(diff.Stacks, func(s *result.Stack) bool {
+			return s.Plan != nil && slices.ContainsFunc(s.Plan.Moves, func(m plan.Move) bool { return m.From.String() == entry.from })
+		})
+		if !moves && diff.Outcome.ExitCode() == 0 {
+			return &engine.InputError{
+				What: fmt.Sprintf("resource: %s=%s would move nothing, so the mapping file was not changed", entry.from, entry.to),
+				Next: "check both locations against the output of diff, and select their stacks", Page: guide.MoveRejected,
+			}
+		}
+	}
+	return nil
+}
+
+func (s *step) writtenText(diff *result.Run, added, replaced []mappingEntry) string {
+	file, left := diff.Mapping.File, report.MoveAdvice(diff)
+	switch {
+	case added == nil && len(diff.PossibleMoves) == 0:
+		return "Found no renamed or moved resources to add to " + file + "."
+	case added == nil:
+		return left + "\nAdded nothing to " + file + "."
+	case left != "":
+		left += "\n"
+	}
+	if s.in.DryRun {
+		return left + recordedText("Would add", file, added, replaced)
+	}
+	return left + recordedText("Added", file, added, replaced) + "Nothing has changed in AWS. Commit the file; the next deploy keeps these resources."
+}
+
+func recordedText(verb, file string, added, replaced []mappingEntry) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s %d %s to %s:\n", verb, len(added), amount.Form(len(added), "entry", "entries"), file)
+	for _, entry := range added {
+		fmt.Fprintf(&b, "  %s -> %s", entry.from, entry.to)
+		if i := slices.IndexFunc(replaced, func(old mappingEntry) bool { return old.from == entry.from }); i >= 0 {
+			fmt.Fprintf(&b, " (was %s)", replaced[i].to)
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}
+
+func recordedJSON(diff *result.Run, added []mappingEntry) *value.Object {
+	entries, unconfirmed := value.NewObject(), []any{}
+	for _, entry := range added {
+		entries.Set(entry.from, entry.to)
+	}
+	texts := func(locations []plan.Location) (all []any) {
+		for _, l := range locations {
+			all = append(all, l.String())
+		}
+		return all
+	}
+	for _, m := range diff.PossibleMoves {
+		unconfirmed = append(unconfirmed, value.NewObject("from", texts(m.From), "to", texts(m.To), "resourceType", m.Type))
+	}
+	return value.NewObject("file", diff.Mapping.File, "added", entries, "unconfirmed", unconfirmed)
+}

@@ -3,8 +3,10 @@ package assembly
 import (
 	"cmp"
 	"regexp"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/byname"
 )
 
 // A ReferenceKind is the way in which one stack depends on another.
@@ -17,13 +19,16 @@ const (
 	// OutputRead is a Fn::GetStackOutput. The producer is deployed first if both stacks are
 	// selected, but selecting the consumer does not select the producer.
 	OutputRead
+	// NameRead reads an SSM parameter or a secret that the producer declares under a literal name in
+	// the same environment. It orders stacks like OutputRead, unless that would close a cycle.
+	NameRead
 )
 
 // A Reference is a dependency of a stack, or of its nested stacks, on another stack.
 type Reference struct {
 	Consumer, Producer *Stack
 	Kind               ReferenceKind
-	Name               string // the name of the export or output
+	Name               string // the name of the export, output, parameter or secret
 
 	throughRole bool
 }
@@ -31,7 +36,7 @@ type Reference struct {
 // References returns the references between the assembly's stacks. It ignores export and stack
 // names that are computed by intrinsic functions. If several stacks export the same name, the
 // producer is the stack in the consumer's account and region or, failing that, the first in the
-// assembly.
+// assembly. References of the kind NameRead come last.
 func (a *Assembly) References() (all []Reference) {
 	byID, exporters := map[string]*Stack{}, map[string][]*Stack{}
 	for _, s := range a.Stacks {
@@ -63,6 +68,41 @@ func (a *Assembly) References() (all []Reference) {
 				add(Reference{Producer: a.outputSource(s, args), Kind: OutputRead, Name: args.String("OutputName"), throughRole: args.Has("RoleArn")})
 			})
 		}
+	}
+	return append(all, a.nameReads()...)
+}
+
+// selects reports whether selecting the consumer also selects the producer.
+func (r Reference) selects() bool { return r.Kind == Dependency || r.Kind == Import }
+
+// mayCloseCycle reports whether a cycle drops the reference from the order instead of being an
+// error. The CDK lets two deployed stacks read each other's parameters and secrets or, through an
+// IAM role in another account, each other's outputs.
+func (r Reference) mayCloseCycle() bool { return r.throughRole || r.Kind == NameRead }
+
+func (a *Assembly) nameReads() (all []Reference) {
+	stacks := make([]byname.Stack, len(a.Stacks))
+	for i, s := range a.Stacks {
+		linked := byname.Stack{ID: s.ArtifactID, Account: s.AccountID, Region: s.Region}
+		for t := range s.templates() {
+			for _, r := range t.Resources {
+				linked.Resources = append(linked.Resources, byname.Resource{Type: r.Type, Properties: r.Properties})
+				linked.Values = append(linked.Values, r.Properties)
+			}
+			for _, o := range t.Outputs {
+				linked.Values = append(linked.Values, o.Value)
+			}
+			for _, p := range t.Parameters {
+				if strings.HasPrefix(p.Type, "AWS::SSM::Parameter::") {
+					linked.Parameters = append(linked.Parameters, p.Default)
+				}
+				linked.Values = append(linked.Values, p.Default)
+			}
+		}
+		stacks[i] = linked
+	}
+	for _, l := range byname.Links(stacks) {
+		all = append(all, Reference{Consumer: a.Stacks[l.Reader], Producer: a.Stacks[l.Writer], Kind: NameRead, Name: l.Name})
 	}
 	return all
 }

@@ -57,7 +57,7 @@ func (a *Assembly) Select(sel Selection) ([]*Stack, error) {
 		for grown := true; grown; {
 			grown = false
 			for _, r := range references {
-				if chosen[r.Consumer.ID] && r.Kind != OutputRead && !chosen[r.Producer.ID] {
+				if chosen[r.Consumer.ID] && r.selects() && !chosen[r.Producer.ID] {
 					chosen[r.Producer.ID], grown = true, true
 				}
 			}
@@ -121,18 +121,15 @@ func (a *Assembly) Order(stacks []*Stack) (map[string][]string, error) {
 	references := slices.DeleteFunc(a.References(), func(r Reference) bool { return !in[r.Consumer.ID] || !in[r.Producer.ID] })
 	after := graph.Edges{}
 	for _, r := range references {
-		if !r.throughRole {
+		if !r.mayCloseCycle() {
 			after.Add(r.Consumer.ID, r.Producer.ID)
 		}
 	}
 	if _, err := sorted(stacks, after); err != nil {
 		return nil, err
 	}
-	// The CDK lets two deployed stacks in different accounts read each other's outputs through an
-	// IAM role. Such a cycle is not an error, so a read through a role affects the order only if it
-	// does not close a cycle.
 	for _, r := range references {
-		if r.throughRole && !after.Reaches(r.Producer.ID, r.Consumer.ID) {
+		if r.mayCloseCycle() && !after.Reaches(r.Producer.ID, r.Consumer.ID) {
 			after.Add(r.Consumer.ID, r.Producer.ID)
 		}
 	}

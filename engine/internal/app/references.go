@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
@@ -48,9 +47,16 @@ func ReferencesOfConsumers(ctx context.Context, env *run.Env, want func(consumer
 }
 
 func queryReferences(ctx context.Context, env *run.Env, want func(refgraph.Stack) bool, producers func(state.Ref) bool) (g refgraph.Graph, _ error) {
+	err := visitStates(ctx, env, want, producers, func(s refgraph.Stack, record *state.Record) {
+		g = append(g, refgraph.FromState(s, record)...)
+	})
+	return g, err
+}
+
+func visitStates(ctx context.Context, env *run.Env, want func(refgraph.Stack) bool, producers func(state.Ref) bool, visit func(refgraph.Stack, *state.Record)) error {
 	store, err := env.Store(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	// Region is empty for state in the older layout, whose S3 key has no region.
 	node := func(r state.Ref) refgraph.Stack {
@@ -58,9 +64,9 @@ func queryReferences(ctx context.Context, env *run.Env, want func(refgraph.Stack
 	}
 	all, err := store.QueryReferrers(ctx, state.Query{Stacks: func(r state.Ref) bool { return want(node(r)) }, Producers: producers, Shared: true})
 	for _, s := range all {
-		g = append(g, refgraph.FromState(node(s.Ref), s.Record)...)
+		visit(node(s.Ref), s.Record)
 	}
-	return g, err
+	return err
 }
 
 // ReferencesTo finds the references to producer and its nested stacks in the state of every account
@@ -80,46 +86,4 @@ func ReferencesTo(ctx context.Context, env *run.Env, producer refgraph.Stack) (g
 		}
 	}
 	return g, nil
-}
-
-// RecordedReferences reads the references of the stacks and their nested stacks from state. If
-// access to a state bucket is denied, it only warns.
-func (s *Stacks) RecordedReferences(ctx context.Context) (refgraph.Graph, error) {
-	nodes := s.Nodes()
-	var recorded refgraph.Graph
-	for _, a := range s.accounts {
-		g, err := RecordedReferences(ctx, a.Env, func(consumer refgraph.Stack) bool {
-			return slices.ContainsFunc(nodes, func(n refgraph.Stack) bool { return n.Contains(consumer) })
-		})
-		if run.Is[*state.AccessError](err) {
-			a.Env.Observe(run.Event{Kind: run.Warning, Text: fmt.Sprintf("could not read the references between the stacks: %v", err)})
-		} else if err != nil {
-			return nil, fmt.Errorf("read the references between the stacks: %w", err)
-		}
-		recorded = append(recorded, g...)
-	}
-	return recorded, nil
-}
-
-// OrderAsDeployed orders the stacks by the references in their state as well as those in the
-// assembly, because the app may have changed since the stacks were deployed. If the references form
-// a cycle, imports in state take precedence, then output reads in state, and then the assembly.
-func (s *Stacks) OrderAsDeployed(ctx context.Context) error {
-	if len(s.targets) < 2 {
-		return nil
-	}
-	nodes := s.Nodes()
-	recorded, err := s.RecordedReferences(ctx)
-	if err != nil {
-		return err
-	}
-	var keys []string
-	for _, t := range s.targets {
-		keys = append(keys, t.Key())
-	}
-	s.prerequisites = slices.Concat(recorded.OfKind(assembly.Import), recorded.OfKind(assembly.OutputRead), s.DeclaredReferences()).Order(nodes, keys)
-	for _, a := range s.accounts {
-		a.prerequisites = s.prerequisites
-	}
-	return nil
 }

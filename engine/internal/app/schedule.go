@@ -42,10 +42,6 @@ var (
 // Run processes up to limit stacks at a time and adds their results to res in
 // assembly order.
 func (s *Stacks) Run(schedule Schedule, limit int, res *result.Run, work Work) {
-	after := s.prerequisites
-	if schedule == DestroyOrder {
-		after = after.Reverse()
-	}
 	results := make([]*result.Stack, len(s.targets))
 	var tasks []graph.Task
 	var workers routine.Group
@@ -75,10 +71,17 @@ func (s *Stacks) Run(schedule Schedule, limit int, res *result.Run, work Work) {
 		}})
 	}
 	var outcomes map[string]graph.Outcome
+	var after graph.Edges
 	for again := true; again; {
+		if after = s.prerequisites; schedule == DestroyOrder {
+			after = after.Reverse()
+		}
 		outcomes = graph.Run(context.Background(), tasks, after, graph.Options{Limit: limit, KeepGoing: true, Stop: s.env.Config.Window.Draining()})
 		workers.Wait()
 		again = slices.ContainsFunc(s.targets, func(t *Target) bool { return errors.Is(outcomes[t.Key()].Err, errPostponed) })
+		if again {
+			s.applyReversals()
+		}
 	}
 	for i, t := range s.targets {
 		if results[i] == nil {

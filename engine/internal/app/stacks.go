@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/move"
+	"github.com/org/cdkd-action/engine/internal/refgraph"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
@@ -26,6 +27,9 @@ type Stacks struct {
 	accounts      []*AccountStacks
 	// references holds the references between all stacks of the assembly, selected or not.
 	references []assembly.Reference
+
+	mu       sync.Mutex
+	reversed refgraph.Graph // see [AccountStacks.Reverse]
 }
 
 // AccountStacks are the selected stacks of one account. Each account has its own credentials and
@@ -36,12 +40,12 @@ type AccountStacks struct {
 	Targets    []*Target
 	Unselected []*Target // the app's other stacks, of any account
 
-	account       string    // the account ID; set by LoadMoves
-	inApp         []*Target // all top-level stacks, of any account
-	prerequisites graph.Edges
-	described     map[string]map[string]provider.Description // results of DescribeType, by region and type
-	moves         map[string]*move.Snapshot                  // set by LoadMoves, by region
-	storages      sync.Map                                   // the *state.AssetStorage of each region that PrefetchStorage read
+	account   string    // the account ID; set by LoadMoves
+	inApp     []*Target // all top-level stacks, of any account
+	all       *Stacks
+	described map[string]map[string]provider.Description // results of DescribeType, by region and type
+	moves     map[string]*move.Snapshot                  // set by LoadMoves, by region
+	storages  sync.Map                                   // the *state.AssetStorage of each region that PrefetchStorage read
 }
 
 func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.Edges) *Stacks {
@@ -49,7 +53,7 @@ func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.
 	for _, t := range targets {
 		a := s.AccountOf(t)
 		if a == nil {
-			a = &AccountStacks{Env: env.In(t.Account), Unselected: unselected, inApp: slices.Concat(targets, unselected), prerequisites: prerequisites}
+			a = &AccountStacks{Env: env.In(t.Account), Unselected: unselected, inApp: slices.Concat(targets, unselected), all: s}
 			s.accounts = append(s.accounts, a)
 		}
 		a.Targets = append(a.Targets, t)
@@ -95,7 +99,7 @@ func (a *AccountStacks) HasDependents(t *Target) bool {
 	if a == nil {
 		return false
 	}
-	for _, keys := range a.prerequisites {
+	for _, keys := range a.all.prerequisites {
 		if slices.Contains(keys, t.Key()) {
 			return true
 		}
@@ -109,9 +113,9 @@ func (a *AccountStacks) Prerequisites(t *Target) []string {
 	if a == nil {
 		return nil
 	}
-	keys := slices.Clone(a.prerequisites[t.Key()])
+	keys := slices.Clone(a.all.prerequisites[t.Key()])
 	for i := 0; i < len(keys); i++ {
-		keys = run.AppendUnique(keys, a.prerequisites[keys[i]]...)
+		keys = run.AppendUnique(keys, a.all.prerequisites[keys[i]]...)
 	}
 	return keys
 }

@@ -143,6 +143,7 @@ func (g exportGuard) checkPlanned(ctx context.Context, mayDefer bool) error {
 		return err
 	}
 	if inUse != nil {
+		importers := slices.Clone(inUse.Consumers)
 		if mayDefer {
 			inUse.narrow(slices.DeleteFunc(inUse.Consumers, g.dropsImportFirst))
 		}
@@ -151,6 +152,11 @@ func (g exportGuard) checkPlanned(ctx context.Context, mayDefer bool) error {
 				return err
 			}
 		} else if !g.plan.Stack().Run.Options.DryRun {
+			for _, c := range importers {
+				if t, dependent := g.importer(c); dependent {
+					g.selected.Reverse(t, g.plan.Stack().Target)
+				}
+			}
 			return run.ErrDeferred
 		}
 	}
@@ -312,11 +318,11 @@ func (g exportGuard) deployedLater(c state.Consumer) bool {
 }
 
 // dropsImportFirst reports whether deploying the importing stack c first may free the exports. That
-// requires that c is selected, does not depend on this stack, and has no unconditional import of
-// the exports in its new template.
+// requires that c is selected, needs nothing from this deploy of the stack, and has no unconditional
+// import of the exports in its new template.
 func (g exportGuard) dropsImportFirst(c state.Consumer) bool {
 	t, dependent := g.importer(c)
-	if t == nil || dependent {
+	if t == nil || dependent && !g.mayGoFirst(t) {
 		return false
 	}
 	declared := t.InApp()
@@ -326,6 +332,13 @@ func (g exportGuard) dropsImportFirst(c state.Consumer) bool {
 		}
 	}
 	return !slices.ContainsFunc(importsOf(declared.Template), func(name string) bool { return slices.Contains(c.Exports, name) })
+}
+
+// mayGoFirst reports whether t follows this stack only for parameters or secrets that the plan
+// leaves as they are.
+func (g exportGuard) mayGoFirst(t *app.Target) bool {
+	own := g.plan.Stack().Target
+	return g.selected.FollowsOnlyByName(t, own) && len(rewritten(g.plan.Plan, g.selected.NameReaders(own))) == 0
 }
 
 // importsOf returns the names that a template imports unconditionally.

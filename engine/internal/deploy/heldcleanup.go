@@ -60,12 +60,17 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 	}
 }
 
-// mayHaveReadOldOutputs reports whether a consumer stack may have read this stack's outputs before
-// this run changed them. That can happen if the consumer refers to this stack, but the assembly
-// declares no dependency that deploys the consumer later.
+// mayHaveReadOldOutputs reports whether a consumer stack may have read this stack's outputs or
+// parameters before this run changed them. That can happen if the consumer refers to this stack, but
+// is not deployed after it.
 func (d *deployer) mayHaveReadOldOutputs(ctx context.Context, t *app.Target, consumer refgraph.Stack) bool {
 	s, account := d.stack, d.job.session.stacks.AccountOf(t)
-	if len(d.plan.Plan.Outputs) == 0 || slices.Contains(account.Prerequisites(t), s.target.Key()) {
+	switch {
+	case slices.Contains(account.Prerequisites(t), s.target.Key()):
+		return false
+	case d.rewritesNameReadBy(consumer):
+		return true
+	case len(d.plan.Plan.Outputs) == 0:
 		return false
 	}
 	references, err := app.RecordedReferences(ctx, account.Env, consumer.Contains)

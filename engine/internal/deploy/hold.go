@@ -95,7 +95,7 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 		needs := closure(uses, leaving, func(a, b *converge.Leaving) bool { return a.DependsOn(b) || b.DependsOn(a) })
 		holdForAll := s.target.Features.HoldForAllConsumers
 		switch {
-		case inRun && (len(uses) > 0 || listed || d.readsOldOutput(ctx, c)), !holdForAll && listed && len(uses) > 0:
+		case inRun && (len(uses) > 0 || listed || d.readsOldOutput(ctx, c) || d.passesNewValueTo(c.Stack)), !holdForAll && listed && len(uses) > 0:
 			h.awaited, needs = append(h.awaited, c.Stack), leaving
 		case len(deletesAmong(needs)) == 0:
 			continue
@@ -168,6 +168,21 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 		})
 	}
 	return len(reads) > 0
+}
+
+// rewritesNameReadBy reports whether this deploy writes a parameter or secret that a consumer
+// reads by name.
+func (d *deployer) rewritesNameReadBy(consumer refgraph.Stack) bool {
+	reads := rewritten(d.plan.Plan, d.job.session.selected.NameReaders(d.stack.target))
+	return slices.ContainsFunc(reads, func(r refgraph.Reference) bool { return r.Consumer == consumer })
+}
+
+// passesNewValueTo is like rewritesNameReadBy, for a consumer that this run deploys later.
+func (d *deployer) passesNewValueTo(consumer refgraph.Stack) bool {
+	s, selected := d.stack, d.job.session.selected
+	return d.rewritesNameReadBy(consumer) && slices.ContainsFunc(selected.Targets, func(t *app.Target) bool {
+		return t.Node(s.env) == consumer && slices.Contains(selected.Prerequisites(t), s.target.Key())
+	})
 }
 
 // withoutConflicts stops postponing the delete of each old resource whose name another stack needs

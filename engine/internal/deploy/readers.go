@@ -54,6 +54,15 @@ func (s *stack) warnOfReaders(ctx context.Context, p *planner.Plan) {
 	}
 }
 
+// rewritten returns the reads by name to which the writer's plan gives a new value.
+func rewritten(p *plan.Plan, reads refgraph.Graph) refgraph.Graph {
+	return reads.Where(func(r refgraph.Reference) bool {
+		return slices.ContainsFunc(p.AllChanges(), func(c *plan.Change) bool {
+			return planner.SendsNamedValue(c) && c.Desired.String("Name") == r.Name
+		})
+	})
+}
+
 // hasResources reports whether the referring stack may have resources. It has none if all were
 // moved to other stacks.
 func hasResources(r refgraph.Reference) bool { return r.State == nil || len(r.State.Resources) > 0 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -15,6 +16,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/byname"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // upstream holds, in a dry run, the plans of the stacks that would be deployed before this one.
@@ -49,8 +52,8 @@ func (u upstream) newExport(account, region, name string) *plan.OutputChange {
 func (u upstream) parameterChange(account, region, name string) *plan.Change {
 	for _, p := range u {
 		for _, c := range p.Changes {
-			if c.Type == restype.SSMParameter && p.Account == account && p.Region == region && c.Action != plan.NoChange && !c.Gone() &&
-				strings.TrimPrefix(cmp.Or(c.Desired.String("Name"), c.PhysicalID), "/") == strings.TrimPrefix(name, "/") {
+			writes := c.Type == restype.SSMParameter && p.Account == account && p.Region == region && SendsNamedValue(c)
+			if writes && byname.NamesParameter(name, cmp.Or(c.Desired.String("Name"), c.PhysicalID), account, region) {
 				return c
 			}
 		}
@@ -59,6 +62,15 @@ func (u upstream) parameterChange(account, region, name string) *plan.Change {
 		}
 	}
 	return nil
+}
+
+// SendsNamedValue reports whether a change may send the value of an SSM parameter or a secret. A
+// change of only its tags or policies leaves a value that was set outside the app.
+func SendsNamedValue(c *plan.Change) bool {
+	if c.Type != byname.Parameter && c.Type != byname.Secret || c.Action == plan.NoChange || c.Gone() {
+		return false
+	}
+	return c.Action != plan.Update || slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path != "Tags" })
 }
 
 // mayAffect reports whether an expression may read an output or export of a stack that is deployed
@@ -92,12 +104,14 @@ func (ev *Evaluator) UpstreamChange(stack, region, name string) *plan.OutputChan
 // Foreseen implements template.StoreWorld.
 func (ev *Evaluator) Foreseen(name string) (text string, written bool, err error) {
 	c := ev.upstream.parameterChange(ev.cloud.Account(), ev.target.Region, name)
-	if c == nil {
+	// A version or label, as in name:3, selects a value that an update leaves as it is.
+	pinned := len(dynamicref.New(dynamicref.SSM, name).Selectors) > 0
+	if c == nil || pinned && c.Action == plan.Update {
 		return "", false, nil
 	}
 	text, known := value.Text(c.Desired.Value("Value"))
 	provisional := slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == "Value" && Provisional(p) })
-	if !known || provisional || staterow.HasSecret(text) {
+	if !known || provisional || pinned || staterow.HasSecret(text) {
 		return "", true, template.ErrUnknown
 	}
 	return text, true, nil
@@ -106,13 +120,26 @@ func (ev *Evaluator) Foreseen(name string) (text string, written bool, err error
 // SSMParameters implements template.World.
 func (ev *Evaluator) SSMParameters(ctx context.Context, names []string) (map[string]string, error) {
 	values, err := ev.Resolver.SSMParameters(ctx, names)
+	if err != nil {
+		return nil, ev.withWriters(err, names)
+	}
 	for name := range values {
 		ev.record(state.ValueRead{Parameter: name})
 	}
 	ev.mu.Lock()
 	defer ev.mu.Unlock()
 	maps.Copy(ev.parameters, values)
-	return values, err
+	return values, nil
+}
+
+// withWriters adds to an error from reading SSM parameters which stacks outside the run declare them.
+func (ev *Evaluator) withWriters(err error, names []string) error {
+	for _, r := range ev.stacks.UnselectedWriters(ev.target) {
+		if slices.ContainsFunc(names, func(name string) bool { return byname.NamesParameter(name, r.Name, "", "") }) {
+			err = fmt.Errorf("%w; stack %s declares %s, and is not in this run", err, r.Producer.Name, r.Name)
+		}
+	}
+	return err
 }
 
 func (ev *Evaluator) parametersRead() map[string]string {

@@ -1,16 +1,18 @@
-// Package refgraph is the graph of references between stacks: imports, output reads and declared
-// dependencies. The assembly gives the references that a deploy will create, and state gives those
-// in effect. The package does no I/O.
+// Package refgraph is the graph of references between stacks: imports, output reads, reads of
+// parameters and secrets by name, and declared dependencies. The assembly gives the references that
+// a deploy will create, and state gives those in effect. The package does no I/O.
 package refgraph
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/byname"
 )
 
 // A Stack identifies a top-level or nested stack.
@@ -40,7 +42,7 @@ func (s Stack) Describe(account string) string {
 type Reference struct {
 	Consumer, Producer Stack
 	Kind               assembly.ReferenceKind
-	Name               string        // the name of the export or output
+	Name               string        // the name of the export, output, parameter or secret
 	State              *state.Record // the consumer's state; nil for a reference from the assembly
 }
 
@@ -70,6 +72,34 @@ func FromState(consumer Stack, record *state.Record) (g Graph) {
 	return g
 }
 
+// NameReads returns the reads of parameters and secrets by name between the stacks whose state is
+// given. The references connect top-level stacks, and have no State.
+func NameReads(records map[Stack]*state.Record) (g Graph) {
+	var tops []Stack
+	var linked []byname.Stack
+	byName := func(a, b Stack) int { return cmp.Compare(a.Describe(""), b.Describe("")) }
+	for _, s := range slices.SortedFunc(maps.Keys(records), byName) {
+		i := slices.Index(tops, s.Top())
+		if i < 0 {
+			i, tops = len(tops), append(tops, s.Top())
+			linked = append(linked, byname.Stack{ID: s.Top().Name, Account: s.Account, Region: s.Region})
+		}
+		l, record := &linked[i], records[s]
+		for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
+			row := record.Resources[id]
+			l.Resources = append(l.Resources, byname.Resource{Type: row.ResourceType, Properties: row.Properties})
+			l.Values = append(l.Values, row.Properties)
+		}
+		for _, v := range record.ValuesRead {
+			l.Parameters = append(l.Parameters, v.Parameter)
+		}
+	}
+	for _, l := range byname.Links(linked) {
+		g = append(g, Reference{Consumer: tops[l.Reader], Producer: tops[l.Writer], Kind: assembly.NameRead, Name: l.Name})
+	}
+	return g
+}
+
 // Where returns the references that match.
 func (g Graph) Where(match func(Reference) bool) Graph {
 	return slices.DeleteFunc(slices.Clone(g), func(r Reference) bool { return !match(r) })
@@ -78,6 +108,11 @@ func (g Graph) Where(match func(Reference) bool) Graph {
 // OfKind returns the references of one kind.
 func (g Graph) OfKind(kind assembly.ReferenceKind) Graph {
 	return g.Where(func(r Reference) bool { return r.Kind == kind })
+}
+
+// Except returns the references of all other kinds.
+func (g Graph) Except(kind assembly.ReferenceKind) Graph {
+	return g.Where(func(r Reference) bool { return r.Kind != kind })
 }
 
 // Into returns the references from other stacks to s and its nested stacks.

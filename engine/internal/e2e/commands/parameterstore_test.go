@@ -85,7 +85,12 @@ func TestLaterStackReadsUpdatedSSMParameter(t *testing.T) {
 	}
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{"B": parameter("/b", "one")})
 	enginetest.WantOutcomes(t, cloud, opt, result.Success)
-	enginetest.WriteApp(t, opt.Assembly, map[string]string{"A": parameter("/a", "{{resolve:ssm:/b}}"), "B": parameter("/b", "two"), "C": parameter("/c", "{{resolve:ssm:/b}}")})
+	enginetest.WriteApp(t, opt.Assembly, map[string]string{
+		// A's read does not order it after B, because B also reads A's parameter.
+		"A": parameter("/a", "{{resolve:ssm:/b}}"),
+		"B": parameter("/b", "two") + `, "Q": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "{{resolve:ssm:/a}}"}}`,
+		"C": parameter("/c", "{{resolve:ssm:/b}}"),
+	})
 	enginetest.WantOutcomes(t, cloud, opt, result.Success, result.Success, result.Success)
 	if got := getSSMParameter(t, cloud, "/a") + " " + getSSMParameter(t, cloud, "/c"); got != "one two" {
 		t.Errorf("parameters /a and /c have the values %s; want one two", got)

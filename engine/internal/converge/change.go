@@ -106,6 +106,9 @@ func (g *Template) applyChange(ctx context.Context, c *plan.Change) error {
 	if err := g.awaitAssets(ctx, c, resolved); err != nil {
 		return g.report.Fail(c, "", err)
 	}
+	if err := l.executor.AwaitFunctions(ctx, c, resolved.Clear.(*value.Object)); err != nil {
+		return g.report.Fail(c, "", err)
+	}
 	defer l.prover.Claims.Serialize(c.Type, row, resolved.Stored.(*value.Object))()
 	occupancy, err := l.prover.CheckSlots(ctx, c, resolved.Clear.(*value.Object))
 	if err != nil {

@@ -150,11 +150,36 @@ func (s *Surface) SetRun(run *result.Run, end Ending) error {
 	return errors.Join(errs...)
 }
 
-// SetStack writes the outputs of one stack, as soon as they are known.
+// WithholdOutputs removes the stack's outputs that masking would alter, and returns their names. The
+// engine withholds those that are built from a secret, but any other may happen to contain one too.
+func (s *Surface) WithholdOutputs(st *result.Stack) (names []string) {
+	for name, v := range st.Outputs.All() {
+		if s.wouldMask(v) {
+			names = append(names, name)
+		}
+	}
+	st.Outputs = st.Outputs.Clone()
+	for _, name := range names {
+		st.Outputs.Delete(name)
+	}
+	return names
+}
+
+func (s *Surface) wouldMask(v any) bool {
+	text, _ := value.Text(v)
+	encoded := value.JSON(v)
+	return s.Redact(text) != text || s.Redact(encoded) != encoded
+}
+
+// SetStack writes the outputs of one stack, as soon as they are known. It omits those that
+// [Surface.WithholdOutputs] removes.
 func (s *Surface) SetStack(names *OutputNames, st *result.Stack) error {
 	var errs []error
 	for output, name := range names.Of(StackID{st.Name, st.Region, st.Account}, st.Outputs.Keys()) {
 		v := st.Outputs.Value(output)
+		if s.wouldMask(v) {
+			continue
+		}
 		text, ok := value.Text(v)
 		if !ok {
 			text = value.JSON(v)

@@ -20,6 +20,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // Masked replaces a secret's plaintext.
@@ -46,8 +48,7 @@ type Set struct {
 
 type origin struct {
 	expression string // the dynamic reference that produced the secret; Masked if there is none, or several
-	noEcho     bool
-	whole      bool // mask a string that equals the secret even if it is shorter than minSubstring
+	whole      bool   // mask a string that equals the secret even if it is shorter than minSubstring
 }
 
 // NewSet returns a Set that calls announce once for each plaintext before it is used, so that a CI
@@ -56,14 +57,18 @@ func NewSet(announce func(plaintext string)) *Set {
 	return &Set{announce: announce}
 }
 
-// Add remembers that expression was resolved to plaintext.
+// Add remembers that expression was resolved to plaintext. It ignores an ordinary word, such as a
+// database's user name, which is redacted only at the path of its expression.
 func (s *Set) Add(plaintext, expression string) {
+	if found := dynamicref.Find(expression); len(found) == 1 && found[0].IsOrdinary(plaintext) {
+		return
+	}
 	s.add(plaintext, origin{expression: expression, whole: true})
 }
 
 // AddNoEcho adds the value of a NoEcho parameter or of a custom resource's NoEcho response.
 func (s *Set) AddNoEcho(plaintext string) {
-	s.add(plaintext, origin{expression: Masked, noEcho: true})
+	s.add(plaintext, origin{expression: Masked})
 }
 
 // AddDerived adds a value that was computed from a secret, such as its base64 form or a substring.
@@ -82,7 +87,6 @@ func (s *Set) add(plaintext string, o origin) {
 		if old.expression != o.expression {
 			o.expression = Masked
 		}
-		o.noEcho = o.noEcho || old.noEcho
 		o.whole = o.whole || old.whole
 	}
 	if s.known == nil {
@@ -167,7 +171,8 @@ func (s *Set) replacers() (masks, inserts *strings.Replacer, noEcho []string) {
 		o := s.known[text]
 		for _, spelling := range spellings(text) {
 			mask = append(mask, spelling, Masked)
-			if o.noEcho {
+			// A mask inside a stored string would later be mistaken for literal text.
+			if o.expression == Masked {
 				s.noEcho = append(s.noEcho, spelling)
 			} else {
 				insert = append(insert, spelling, o.expression)

@@ -93,7 +93,7 @@ func (e *evaluation) token(r dynamicref.Reference) (any, error) {
 	if e.preview {
 		return marked{stored: whole, hidden: true}, nil
 	}
-	return marked{clear: t.text, stored: whole}, nil
+	return marked{clear: t.text, stored: whole, ordinary: r.IsOrdinary(t.text)}, nil
 }
 
 type resolvedToken struct {

@@ -27,6 +27,7 @@ type (
 		clear, stored string
 		noEcho        bool // the secret has no dynamic reference, so state masks the whole string
 		hidden        bool // clear is incomplete, because secrets are not fetched while planning
+		ordinary      bool // its only secrets are ordinary words, such as a user name
 	}
 )
 
@@ -146,12 +147,10 @@ func (s *Scope) derive(result string, from *marked) any {
 	if from == nil {
 		return result
 	}
-	if from.noEcho {
-		s.secrets.AddNoEcho(result)
-	} else {
+	if !from.ordinary {
 		s.secrets.AddDerived(result)
 	}
-	return marked{clear: result, stored: secret.Masked, noEcho: from.noEcho}
+	return marked{clear: result, stored: secret.Masked, noEcho: from.noEcho, ordinary: from.ordinary}
 }
 
 // maxTextBytes limits strings, which nested functions can grow exponentially. No property accepts
@@ -197,12 +196,12 @@ func (e *evaluation) concat(parts []any) (any, error) {
 }
 
 func joinPieces(pieces []any) any {
-	var all marked
+	all := marked{ordinary: true}
 	hasSecret, masked := false, false
 	for _, piece := range pieces {
 		m, ok := piece.(marked)
 		if !ok {
-			m = marked{clear: piece.(string), stored: piece.(string)}
+			m = marked{clear: piece.(string), stored: piece.(string), ordinary: true}
 		}
 		hasSecret = hasSecret || ok
 		masked = masked || ok && m.stored == secret.Masked
@@ -210,6 +209,7 @@ func joinPieces(pieces []any) any {
 		all.stored += m.stored
 		all.noEcho = all.noEcho || m.noEcho
 		all.hidden = all.hidden || m.hidden
+		all.ordinary = all.ordinary && m.ordinary
 	}
 	if !hasSecret {
 		return all.clear

@@ -23,8 +23,23 @@ func (s *step) checkOutputsFile() error {
 	return &engine.InputError{What: fmt.Sprintf("outputs-file: cannot create a file at %q", s.in.OutputsFile), Next: "use a file path such as outputs.json"}
 }
 
-// writeOutputsFile writes the outputs of the deployed stacks in cdk's format.
+// withholdOutputs removes, with a warning, the outputs that contain any secret of the finished run.
+func (s *step) withholdOutputs(run *result.Run) {
+	for _, st := range run.Stacks {
+		for _, name := range s.surface.WithholdOutputs(st) {
+			text := "output " + name + " is withheld, because it contains the value of a secret or of a NoEcho parameter. " +
+				"Change the output or, if the match is a coincidence, the secret"
+			warning := engine.Event{Kind: engine.Warning, Stack: st.Name, Region: st.Region, Account: st.Account, Text: text}
+			st.Warnings = append(st.Warnings, text)
+			s.warn(warning, s.logLine(warning, text))
+		}
+	}
+}
+
+// writeOutputsFile writes the outputs of the deployed stacks in cdk's format, after withholding those
+// with secrets from it and from all reports.
 func (s *step) writeOutputsFile(run *result.Run) error {
+	s.withholdOutputs(run)
 	if s.in.OutputsFile == "" || run.DryRun {
 		return nil
 	}
@@ -39,7 +54,7 @@ func (s *step) writeOutputsFile(run *result.Run) error {
 	}
 	body, err := value.MarshalIndent(outputs)
 	if err == nil {
-		err = s.write(s.path(s.in.OutputsFile), []byte(s.surface.Redact(string(body))+"\n"))
+		err = s.write(s.path(s.in.OutputsFile), append(body, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("write outputs-file: %w", err)

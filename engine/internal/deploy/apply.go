@@ -95,7 +95,7 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 		return d.fail(ctx, err)
 	}
 	d.passSecretOutputs(ctx)
-	d.warnOfWithheldOutputs()
+	d.deliverOutputs(ctx)
 	reordered := d.updateDependencies(changed)
 	cp.Inventory.Apply(FinalReferences(d.plan.Evaluator()), inventory.CleanupHeld{For: d.hold.stored()})
 	reread := d.recordValuesRead(!d.keepsOldInstances())

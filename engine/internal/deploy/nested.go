@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/provider"
@@ -57,7 +58,11 @@ func (n *nestedProvider) deploy(ctx context.Context, r *provider.Request) (attri
 	if n.deployer == nil || n.parent.target.Nested[r.LogicalID] == nil {
 		return nil, fmt.Errorf("the assembly has no template for nested stack %s: the resource lacks the metadata aws:asset:path, which the CDK writes", r.LogicalID)
 	}
-	t, err := n.deployer.plan.NestedTarget(r.LogicalID, r.Properties, r.Masked, r.Previous)
+	stored, err := n.deployer.plan.StoredProperties(ctx, r.LogicalID)
+	if err != nil {
+		return nil, err
+	}
+	t, err := n.deployer.plan.NestedTarget(r.LogicalID, planner.PassReferences(r.Properties, stored), r.Masked, r.Previous)
 	if err != nil {
 		return nil, err
 	}

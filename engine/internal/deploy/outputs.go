@@ -109,21 +109,26 @@ func (d *deployer) passSecretOutputs(ctx context.Context) {
 	}
 }
 
-// warnOfWithheldOutputs warns of each output that is withheld because it now contains a secret. It
-// covers the cases that the plan could not foresee, such as a secret returned by a custom resource.
-func (d *deployer) warnOfWithheldOutputs() {
+// deliverOutputs puts a top-level stack's outputs into its result. Each is intact, or is withheld
+// with a warning.
+func (d *deployer) deliverOutputs(ctx context.Context) {
 	if d.parent != nil {
 		return
 	}
-	before, stored := d.plan.Compared(), d.stack.checkpoint.Inventory.Header().Outputs
+	report, outputs := d.stack.report, d.stack.checkpoint.Inventory.Header().Outputs
+	public := &value.Object{}
 	for _, o := range d.plan.Scope.Outputs() {
-		if !staterow.HasSecret(stored.Value(o.Name)) || before != nil && staterow.HasSecret(before.Outputs.Value(o.Name)) {
+		stored, ok := outputs.Get(o.Name)
+		if !ok {
 			continue
 		}
-		if warning := planner.WithheldOutput(o.Name); !slices.Contains(d.stack.report.Snapshot().Warnings, warning) {
-			d.stack.report.Warn("%s", warning)
+		if v := d.plan.RecoverOutput(ctx, stored); !staterow.HasSecret(v) {
+			public.Set(o.Name, v)
+		} else if warning := planner.WithheldOutput(o.Name); !slices.Contains(report.Snapshot().Warnings, warning) {
+			report.Warn("%s", warning)
 		}
 	}
+	report.Edit(func(res *result.Stack) { res.Outputs = public })
 }
 
 // addedReferences records new references to other stacks. The old ones stay because an

@@ -1,11 +1,13 @@
 package planner
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
@@ -81,6 +83,25 @@ func (p *Plan) unknownParameters(c *plan.Change) (parameters []string) {
 		}
 	}
 	return parameters
+}
+
+// StoredProperties evaluates a resource's properties in the form that state stores.
+func (p *Plan) StoredProperties(ctx context.Context, logicalID string) (any, error) {
+	resolved, err := p.Scope.ResolvedProperties(withMasks(ctx, masksAllowed), logicalID)
+	return resolved.Stored, err
+}
+
+// PassReferences returns the properties of a nested stack, with the stored form of each parameter
+// that has dynamic references. The nested stack resolves them itself, and so keeps them in its state.
+func PassReferences(properties *value.Object, stored any) *value.Object {
+	form, _ := stored.(*value.Object)
+	parameters := properties.Object("Parameters").Clone()
+	for name, v := range form.Object("Parameters").All() {
+		if parameters.Has(name) && staterow.HasSecret(v) && !staterow.Masked(v) {
+			parameters.Set(name, v)
+		}
+	}
+	return value.NewObject("Parameters", parameters)
 }
 
 // ChildParameters is like [NestedParameters], but keeps secrets out of the nested stack's state. A

@@ -56,7 +56,8 @@ func (x *Executor) finalRow(d Definition, previous *state.Resource, created prov
 	for _, path := range masked {
 		row.NoEchoLeaves = append(row.NoEchoLeaves, RecordedPath(path))
 	}
-	row.Attributes = maskEchoes(x.cloud.Redact(created.Attributes), d.Resolved)
+	row.Attributes = maskEchoes(x.cloud.Redact(withReferences(created.Attributes, d.Resolved)), d.Resolved)
+	keepStoredWords(row, previous)
 	staterow.MaskAttributes(row, created.NoEcho)
 
 	x.mu.Lock()

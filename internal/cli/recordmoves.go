@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rs/zerolog"
+
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
@@ -87,6 +89,10 @@ func (s *step) offerMoves(ctx context.Context) func(*result.Run) (*engine.Moves,
 // writeMoves adds the moves that the user named and those that plans detect to the mapping file. It
 // only reads AWS, and writes the file only if a plan accepts the result.
 func (s *step) writeMoves(ctx context.Context) error {
+	if !s.in.Verbose {
+		// The first plan warns of the very deletions that this command prevents.
+		s.log = s.log.Level(zerolog.ErrorLevel)
+	}
 	file, err := s.readMapping()
 	if err != nil {
 		return s.refuse(err)
@@ -116,7 +122,7 @@ func (s *step) writeMoves(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	if diff.Outcome.ExitCode() != 0 {
-		s.log.Warn().Msgf("%s was not changed, because the plan failed", file.name)
+		s.log.Error().Msgf("%s was not changed, because the plan failed", file.name)
 		return s.finish(diff)
 	}
 	if s.window.Interrupted() {

@@ -42,7 +42,8 @@ func (s *step) refactor(ctx context.Context) error {
 // detectMoves plans the stacks only to find the moves that the mapping lacks.
 func (s *step) detectMoves(ctx context.Context, sel engine.Selection, mapping engine.Moves) *result.Run {
 	diff, _ := s.engine.Diff(ctx, engine.DiffOptions{
-		Selection: sel, Parameters: s.in.Parameters, Moves: mapping, NoMacros: !s.in.ExpandMacros, GiveUpExports: true, StackConcurrency: 1,
+		Selection: sel, Parameters: s.in.Parameters, Moves: mapping, Replacements: s.replacements(),
+		NoMacros: !s.in.ExpandMacros, GiveUpExports: true, StackConcurrency: 1,
 	})
 	return diff
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A Kind groups the obstacles that have the same fix.
@@ -28,6 +29,7 @@ const (
 	Trigger               // it starts work in every copy
 	Custom                // a custom resource whose effects are unknown
 	Input                 // a value that must exist in the copy's account
+	Logging               // an API stage needs API Gateway's logging role; Detail is its region, if known
 	Parameter             // a template parameter without a default
 	Lookup                // a context lookup
 	AppWide               // a setting of the other stacks that does not reach a Stage
@@ -104,20 +106,25 @@ func (a *App) Has(typ string) bool {
 	return slices.ContainsFunc(a.resources, func(r resource) bool { return r.Type == typ })
 }
 
-// Obstacles returns the obstacles to copies in an account, sorted by kind. cached has the keys of
+// Obstacles returns the obstacles to copies in an account, sorted by kind. cached is the content of
 // cdk.context.json.
-func (a *App) Obstacles(account string, cached []string) []Obstacle {
-	all := slices.Concat(a.references(), a.placements(account), a.lookups(account, cached), a.appWide(), a.kept())
+func (a *App) Obstacles(account string, cached *value.Object) []Obstacle {
+	all := slices.Concat(a.references(), a.placements(account), a.lookups(account, cached.Keys()), a.appWide(), a.kept())
+	provided := a.providedNames(account, cached)
 	for _, r := range a.resources {
 		effect := a.effect(r)
-		// A name does not matter if its resource must be left out.
+		// Names do not matter if their resource must be left out.
 		if effect == nil || effect[0].Kind == Trigger {
-			all = append(all, a.collision(r)...)
+			collision := a.collision(r)
+			all = append(all, collision...)
+			if collision == nil || collision[0].Kind == Name {
+				all = append(all, a.imports(r, provided)...)
+			}
 		}
 		if setting := protection(r.Properties); setting != "" {
 			all = append(all, r.obstacle(Protected, setting)...)
 		}
-		all = slices.Concat(all, effect, a.inputs(r, account))
+		all = slices.Concat(all, effect, a.inputs(r, account), r.logging())
 	}
 	for _, s := range a.scopes {
 		all = slices.Concat(all, a.exports(s), a.parameters(s))

@@ -64,7 +64,9 @@ func TestOnlyValuesThatCopiesShareAreObstacles(t *testing.T) {
 		{"Events::Rule", `"EventPattern": {"source": ["a"]}, "EventBusName": %s`, Trigger},
 	} {
 		for _, v := range []string{`"shop-20260101"`, `"orders-1a2b3c4d"`, `{"Ref": "P"}`, `{"Fn::Sub": "a-${AWS::AccountId}"}`} {
-			wantKinds(t, tt.typ+v, obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))), tt.want)
+			// A rule's event bus is also listed as an import, because the rule may stay.
+			isBus := func(o Obstacle) bool { return o.Kind == Input && strings.HasPrefix(o.Detail, "EventBusName ") }
+			wantKinds(t, tt.typ+v, slices.DeleteFunc(obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))), isBus), tt.want)
 		}
 		for _, v := range []string{
 			`{"Ref": "Own"}`, `{"Fn::GetAtt": ["Own", "TopicName"]}`, `{"Fn::Sub": "${AWS::StackName}-a"}`, `"Shop-a"`, `"Truncated1A2B3C4D"`, `"shopgroup1a2b3c4d"`,

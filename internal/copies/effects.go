@@ -35,6 +35,7 @@ var targets = map[string]struct {
 	"Custom::CrossAccountZoneDelegation":      {Singleton, "DelegatedZoneName"},
 	"Custom::DeleteExistingRecordSet":         {Singleton, "RecordName"},
 
+	"AWS::EC2::VPCEndpoint":           {Outside, "VpcId"},
 	"AWS::Lambda::EventSourceMapping": {Outside, "EventSourceArn"},
 	"AWS::Pipes::Pipe":                {Outside, "Source"},
 	"AWS::SNS::Subscription":          {Outside, "TopicArn"},
@@ -61,6 +62,8 @@ func (a *App) effect(r resource) []Obstacle {
 		return r.obstacle(Singleton, r.Type)
 	case r.Type == "AWS::SNS::Subscription" && a.shared(r, "Endpoint"):
 		return r.obstacle(Outside, r.describe("Protocol")) // a webhook's URL is a secret
+	case r.Type == "AWS::CloudFront::Distribution" && a.shared(r, target.property):
+		return r.obstacle(Singleton, r.describe(target.property)+"; leave out only its domain names and certificate")
 	case hasTarget && a.shared(r, target.property) && !a.inOwnZone(r):
 		return r.obstacle(target.kind, r.describe(target.property))
 	case hasTarget, slices.Contains(contained, r.Type):

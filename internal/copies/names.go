@@ -78,7 +78,9 @@ func (a *App) collision(r resource) []Obstacle {
 	}
 	name, _ := r.at(key[i]).(string)
 	o := Obstacle{Kind: Name, Path: r.path, Detail: r.describe(key[i]), Repeats: a.repeats(name, r.path)}
-	if shape, known := schema.Lookup(r.Type); known && slices.Contains(shape.Required, key[i]) {
+	// AWS WAF sends logs only to destinations whose names have this prefix.
+	needsPrefix := strings.HasPrefix(name, "aws-waf-logs-")
+	if shape, known := schema.Lookup(r.Type); needsPrefix || known && slices.Contains(shape.Required, key[i]) {
 		o.Detail += " (required)"
 	}
 	return []Obstacle{o}

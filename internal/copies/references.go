@@ -2,7 +2,6 @@ package copies
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
 )
@@ -49,5 +48,5 @@ func (a *App) references() (all []Obstacle) {
 
 // fromProduction reports whether an Input is already listed as a Reference.
 func (a *App) fromProduction(input Obstacle) bool {
-	return slices.ContainsFunc(a.productionNames, func(name string) bool { return strings.HasSuffix(input.Detail, " "+name) })
+	return slices.ContainsFunc(a.productionNames, func(name string) bool { return endsWithName(lastPart(input.Detail, " "), name) })
 }

@@ -38,16 +38,33 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 24 # EDIT: the version that you use
           package-manager-cache: false
-      - uses: actions/cache@v5
+        id: node
+      # Restoring node_modules is faster than npm ci. It is saved before any script has run.
+      - uses: actions/cache/restore@v5
         with:
-          key: cdkd-packages-${{ hashFiles('package-lock.json') }}
-          path: |
-            ~/.npm
+          path: "node_modules"
+          key: cdkd-modules-${{ runner.os }}-${{ runner.arch }}-${{ steps.node.outputs.node-version }}-${{ hashFiles('package-lock.json', 'package.json', '.npmrc') }}
+        id: modules
       - name: Install dependencies
+        if: steps.modules.outputs.cache-hit != 'true'
         run: |
-          npm ci
+          npm ci --ignore-scripts
+      - uses: actions/cache/save@v5
+        if: steps.modules.outputs.cache-hit != 'true'
+        with:
+          path: "node_modules"
+          key: ${{ steps.modules.outputs.cache-primary-key }}
+      - name: Run install scripts
+        run: |
+          set -o pipefail
+          # As in npm ci, the packages' scripts run first. It also takes over if one of them fails.
+          if ! jq -r '.packages | del(.[""]) | map_values(select(.hasInstallScript)) | "./" + keys[]' package-lock.json | xargs -r npm rebuild; then
+            npm ci
+          elif grep -Eq '"((pre|post)?(install|prepare)|prepublish|workspaces)" *:|"file:' package.json; then
+            npm install --no-save --no-audit # runs the project's own scripts
+          fi
       # EDIT: steps that build what the app deploys, such as a site or a binary.
       # EDIT: the app's context. Append --context KEY=VALUE to cdk synth.
       # Commit cdk.context.json if the app uses lookups. tar keeps file modes and links.
@@ -121,3 +138,33 @@ jobs:
           environment: preview-{pr}
           role-arn: arn:aws:iam::123456789012:role/cdkd-acme-shop-preview
           state-bucket: cdkd-state-123456789012
+
+  # A pull request's first push finds only the default branch's cache. No package code runs here.
+  cache:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24 # EDIT: the version that you use
+          package-manager-cache: false
+        id: node
+      - uses: actions/cache/restore@v5
+        with:
+          path: "node_modules"
+          key: cdkd-modules-${{ runner.os }}-${{ runner.arch }}-${{ steps.node.outputs.node-version }}-${{ hashFiles('package-lock.json', 'package.json', '.npmrc') }}
+          lookup-only: true
+        id: modules
+      - name: Install dependencies
+        if: steps.modules.outputs.cache-hit != 'true'
+        run: |
+          npm ci --ignore-scripts
+      - uses: actions/cache/save@v5
+        if: steps.modules.outputs.cache-hit != 'true'
+        with:
+          path: "node_modules"
+          key: ${{ steps.modules.outputs.cache-primary-key }}

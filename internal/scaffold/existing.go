@@ -44,6 +44,12 @@ func (p project) startingPoint() string {
 	return "Found no other workflow that runs the CDK; start from what you run before cdk deploy."
 }
 
+// existsWithout reports whether the file of a template exists and lacks text. init never changes it.
+func (p project) existsWithout(name, text string) bool {
+	existing, err := fs.ReadFile(os.DirFS(p.Root), p.file(name))
+	return err == nil && !strings.Contains(string(existing), text)
+}
+
 // callsSynth is false if an earlier release wrote the deploy workflow, with synth steps of its own.
 func (p project) callsSynth(root *os.Root) bool {
 	text, err := root.ReadFile(p.file("deploy"))

@@ -21,10 +21,13 @@ func (p project) fix(kind copies.Kind) string {
 		copies.Placement: "Stacks that the workflow would refuse. In previews only, pass no stack name or account.",
 		copies.Singleton: "Resources that exist once for an account, region or domain. A preview would fail, or take them\n" +
 			"over and delete them. Leave them out of previews, along with their uses:" + leaveOut,
-		copies.Outside:   "Changes and connections to things outside the app. Give previews their own, or leave these out:" + leaveOut,
-		copies.Trigger:   "Work that starts by itself in every preview. Unless that is harmless, leave it out:" + leaveOut,
-		copies.Custom:    "Custom resources, whose effects are unknown. Leave out those that write to anything shared:" + leaveOut,
-		copies.Input:     "Values from outside the app. Create them in the preview account, or give previews other ones.",
+		copies.Outside: "Changes and connections to things outside the app. Give previews their own, or leave these out:" + leaveOut,
+		copies.Trigger: "Work that starts by itself in every preview. Unless that is harmless, leave it out:" + leaveOut,
+		copies.Custom:  "Custom resources, whose effects are unknown. Leave out those that write to anything shared:" + leaveOut,
+		copies.Input: "Values and resources from outside the app. Unless the preview account has them, which init cannot see,\n" +
+			"create them there, give previews other ones, or omit them in previews only:\n    " + code.omitName,
+		copies.Logging: "API stages that write logs, which need API Gateway's logging role in their region. For " + p.opt.Region + ",\n" +
+			"delete " + p.file("preview-role") + ", run init again and repeat step 1. Elsewhere, turn logging off in previews.",
 		copies.Parameter: "Parameters without a default. Set them at the place marked EDIT in the workflow's preview job.",
 		copies.Lookup: "Lookups, which the workflow cannot make. Leave out those that find nothing in the preview account.\n" +
 			"For the others, run this with that account's credentials, and commit cdk.context.json:\n    " + p.trialSynth(),
@@ -33,8 +36,9 @@ func (p project) fix(kind copies.Kind) string {
 	}[kind]
 }
 
-const unseen = `Not checked: names in application code, other apps' resources imported by name, services that the code
-calls, and steps after cdk deploy, such as aws s3 sync, which are not part of a preview.
+const unseen = `Not checked: what the preview account contains; other apps' resources in application code, variables and
+policies; services that the code calls; other files that git ignores, such as .env; and steps after
+cdk deploy, such as aws s3 sync, which are not part of a preview.
 `
 
 // listObstacles formats the app's obstacles to previews, grouped by their fix.
@@ -51,7 +55,7 @@ func (p project) listObstacles() string {
 		if i == 0 || o.Kind != p.preview.obstacles[i-1].Kind {
 			b.WriteString("\n" + p.fix(o.Kind) + "\n\n")
 		}
-		b.WriteString("  - " + printable(strings.TrimPrefix(o.Path+": "+o.Detail, ": ")) + "\n")
+		b.WriteString("  - " + printable(strings.TrimSuffix(strings.TrimPrefix(o.Path+": "+o.Detail, ": "), ": ")) + "\n")
 		for _, place := range o.Repeats {
 			b.WriteString("      repeated in " + printable(place) + "\n")
 		}

@@ -38,7 +38,7 @@ type preview struct {
 	stage     string      // the preview in the assembly, if there is one
 	obstacles []copies.Obstacle
 	warnings  string          // about stacks that previews could affect
-	facts     map[string]bool // the conditions of [[If]] lines
+	facts     map[string]bool // the conditions of [[If]] lines that concern previews
 }
 
 // trialDir receives the output of trialSynth, in which production's stacks have the preview's names.
@@ -79,7 +79,14 @@ func (p project) inspectPreview(app, production *assembly.Assembly) preview {
 		v.app.CompareWith(production)
 		v.facts["compared"] = true
 	}
-	v.obstacles = slices.DeleteFunc(v.app.Obstacles(p.accounts()[0], cached.Keys()), p.setInWorkflow)
+	v.obstacles = slices.DeleteFunc(v.app.Obstacles(p.accounts()[0], cached), p.setInWorkflow)
+	// Until the app has a preview, its regions are production's. The printed lines use the workflow's.
+	logsHere := func(o copies.Obstacle) bool {
+		return o.Kind == copies.Logging && (v.stage == "" || cmp.Or(o.Detail, p.opt.Region) == p.opt.Region)
+	}
+	if slices.ContainsFunc(v.obstacles, logsHere) && !p.existsWithout("preview-role", "AWS::ApiGateway::Account") {
+		v.facts["logging"], v.obstacles = true, slices.DeleteFunc(v.obstacles, logsHere)
+	}
 	v.facts["buckets"], v.facts["images"] = v.app.Has("AWS::S3::Bucket"), v.app.Has("AWS::ECR::Repository")
 	v.facts["draining"] = v.app.Has("AWS::ECS::Service") && v.app.Has("AWS::ElasticLoadBalancingV2::TargetGroup")
 	v.facts["kept"] = slices.ContainsFunc(v.obstacles, func(o copies.Obstacle) bool { return o.Kind == copies.Kept })
@@ -93,6 +100,14 @@ func (p project) setInWorkflow(o copies.Obstacle) bool {
 	}
 	text, err := os.ReadFile(filepath.Join(p.Root, p.file("previews")))
 	return err == nil && regexp.MustCompile(`(?m)^[^#\n]*\b`+regexp.QuoteMeta(o.Detail)+`=`).Match(text)
+}
+
+// stacks returns the stacks of the preview in the assembly. Without one, it returns all stacks.
+func (v preview) stacks() []*assembly.Stack {
+	if v.app == nil {
+		return nil
+	}
+	return v.app.Stacks
 }
 
 // previewOf returns the Stage of a pull request's stack, and "" for any other stack.
@@ -118,32 +133,17 @@ func (p project) trialSynth() string {
 		` --quiet --output "` + printable(p.opt.output()) + "/" + trialDir + `"`
 }
 
-var conditionalLine = regexp.MustCompile(`(?m)^\[\[If ([^]]+)]](.*\n)`)
-
-// selectLines keeps a line such as "[[If env !account]]text" only if all of its conditions hold.
-func (v preview) selectLines(text string) string {
-	return conditionalLine.ReplaceAllStringFunc(text, func(line string) string {
-		m := conditionalLine.FindStringSubmatch(line)
-		for condition := range strings.FieldsSeq(m[1]) {
-			if fact, negated := strings.CutPrefix(condition, "!"); v.facts[fact] == negated {
-				return ""
-			}
-		}
-		return m[2]
-	})
-}
-
-// fillPreview fills in the placeholders that only the templates for previews have. code is the
-// template of the lines for the app.
+// fillPreview fills in the placeholders that only the templates for previews have. code has
+// the lines for the app.
 func (p project) fillPreview(text, code string) string {
 	role := p.prefixFor("-preview") + "-preview"
 	return strings.NewReplacer(
 		"[[PreviewName]]", p.previewName(), "[[PreviewEnvironment]]", slug("preview-"+p.Dir),
 		"[[PreviewRole]]", role, "[[PreviewRoleFile]]", p.file("preview-role"),
 		"[[PreviewRoleArn]]", fmt.Sprintf("arn:%s:iam::%s:role/%s", partition.Of(p.opt.Region), p.accounts()[0], role),
-		"[[PreviewCode]]", indent(p.preview.selectLines(code), 5), "[[PreviewStage]]", p.preview.stage,
+		"[[PreviewCode]]", indent(code, 5), "[[PreviewStage]]", p.preview.stage,
 		"[[PreviewsFile]]", p.file("previews"), "[[TrialSynth]]", p.trialSynth(),
-	).Replace(p.preview.selectLines(text))
+	).Replace(text)
 }
 
 // previewsDeployElsewhere reports whether the existing previews workflow deploys to a different

@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the example workflow")
 
-func readText(t *testing.T, path ...string) string {
+func readText(t testing.TB, path ...string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(path...))
 	check(t, err)
@@ -38,7 +38,8 @@ func initPreviews(t *testing.T, opt Options, account string) string {
 
 func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
 	const example = "../../examples/workflows/pull-request-environments.yml"
-	root := checkout(t, "package-lock.json")
+	root := checkout(t)
+	writeFiles(t, root, "package-lock.json", lockWithESBuild)
 	initPreviews(t, Options{Dir: root, App: "npx tsx app.ts", Region: "eu-west-1"}, "123456789012")
 	workflow := readText(t, root, ".github/workflows/cdkd-previews.yml")
 	if *update {
@@ -119,7 +120,7 @@ func TestRepeatedPreviewEnvironmentSetupReportsIgnoredSettings(t *testing.T) {
 	}{{account, "eu-west-1", true}, {devAccount, "eu-west-1", false}, {account, "us-west-2", false}, {account, "eu-west-1", true}} {
 		opt.Region = c.region
 		out := initPreviews(t, opt, c.account)
-		if strings.Contains(out, "If account "+c.account+" already has") != c.written || strings.Contains(out, "was not changed") == c.written || strings.Contains(out, "Warning") {
+		if strings.Contains(out, "deploy to account "+c.account) != c.written || strings.Contains(out, "was not changed") == c.written || strings.Contains(out, "Warning") {
 			t.Errorf("%+v: got\n%s", c, out)
 		}
 	}

@@ -6,12 +6,14 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A project has the validated values that fill the templates.
@@ -19,9 +21,13 @@ type project struct {
 	repository
 	opt       Options
 	toolchain toolchain
+	npm       npmProject
 	stages    []stage
 	boundary  string // ARN of the permissions boundary in cdk.json, or ""
 	preview   preview
+	regions   []string        // of the stacks, other than opt.Region
+	ignored   []string        // files that the workflows need and git ignores
+	facts     map[string]bool // the conditions of [[If]] lines
 
 	mayBuildAssets bool
 }
@@ -34,6 +40,8 @@ var (
 
 func inspect(ctx context.Context, opt Options) (p project, err error) {
 	switch {
+	case opt.App == "" && exists(os.DirFS(cmp.Or(opt.Dir, ".")), ".", "cdk.json"):
+		return p, errors.New(`cdk.json has no "app" key; add the command that you pass to cdk --app, such as "app": "npx tsx bin/app.ts"`)
 	case opt.App == "":
 		return p, errors.New(`found no cdk.json with an "app" command; run init in the app's directory or pass --working-directory`)
 	case opt.Region == "":
@@ -60,21 +68,52 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 	if p.toolchain, err = detectToolchain(os.DirFS(p.Root), p.Dir, opt.App); err != nil {
 		return p, err
 	}
+	p.toolchain.Runtimes = p.pinVersions(ctx, p.toolchain.Runtimes)
 	app, err := readAssembly(opt.assemblyDir())
 	if err != nil {
 		return p, err
 	}
+	var stacks []*assembly.Stack // those that the workflows deploy
 	if opt.Previews {
 		trial, err := p.readTrial()
 		if err != nil {
 			return p, err
 		}
 		p.preview = p.inspectPreview(cmp.Or(trial, app), app)
-	} else if p.stages, err = p.findStages(p.withoutPreviews(app)); err != nil {
-		return p, err
+		stacks = p.preview.stacks()
+	} else {
+		if p.stages, err = p.findStages(p.withoutPreviews(app)); err != nil {
+			return p, err
+		}
+		for _, s := range p.stages {
+			stacks = append(stacks, s.stacks...)
+		}
 	}
+	// Only a synthesized preview shows which of production's regions it uses.
+	if !p.preview.facts["production"] {
+		p.regions = p.otherRegions(stacks)
+	}
+	p.ignored = p.ignoredFiles(ctx)
+	p.npm = p.inspectNPM(app)
+	p.facts = p.findFacts(stacks)
 	p.mayBuildAssets = app == nil || slices.ContainsFunc(app.Stacks, buildsAssets)
 	return p, nil
+}
+
+func (p project) findFacts(stacks []*assembly.Stack) map[string]bool {
+	version, _ := value.Text(p.opt.Context.Object("cdkd").Value("behaviorVersion"))
+	validates := p.opt.Context.Has("@aws-cdk/core:validateAgainstDefaultRules")
+	facts := map[string]bool{
+		"version":   version == "4",
+		"validates": validates,
+		"keys":      version != "4" || !validates,
+		"variable":  len(p.opt.Accounts) == 0,
+		"npm":       p.npm.locked,
+		"regions":   len(p.regions) > 0,
+		"emulated":  slices.ContainsFunc(stacks, needsEmulation),
+	}
+	maps.Copy(facts, p.preview.facts)
+	return facts
 }
 
 // buildsAssets reports whether publishing a stack's assets runs Docker or another program.

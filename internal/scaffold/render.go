@@ -14,6 +14,8 @@ import (
 
 var (
 	include   = regexp.MustCompile(`\[\[Include (.+)]]\n`)
+	ifLine    = regexp.MustCompile(`(?m)^\[\[If ([^]]+)]](.*\n)`)
+	stepMark  = regexp.MustCompile(`\[\[Step]]`)
 	eachStage = regexp.MustCompile(`(?s)\[\[EachStage]]\n(.*?)\[\[End]]\n`)
 )
 
@@ -35,11 +37,12 @@ func (p project) render(name string) (string, error) {
 	template, err := templates.ReadFile("templates/" + name)
 	lines, noLines := templates.ReadFile("templates/lines/" + p.toolchain.syntax.file)
 	err = cmp.Or(err, noLines)
-	text := include.ReplaceAllStringFunc(p.fillPreview(string(template), string(lines)), func(line string) string {
+	text := include.ReplaceAllStringFunc(string(template), func(line string) string {
 		part, missing := templates.ReadFile("templates/" + include.FindStringSubmatch(line)[1])
 		err = cmp.Or(err, missing)
 		return string(part)
 	})
+	text = numberSteps(p.fillPreview(p.selectLines(text), p.selectLines(string(lines))))
 	var accountInput string
 	text = eachStage.ReplaceAllStringFunc(text, func(block string) string {
 		var b strings.Builder
@@ -65,15 +68,9 @@ func (p project) render(name string) (string, error) {
 	for _, s := range p.stages {
 		allStacks = append(allStacks, s.patterns...)
 	}
-	var title, bootstrapFlags, accountStep, stageNote string
+	var title, stageNote string
 	if p.Dir != "." {
 		title = " (" + p.Dir + ")"
-	}
-	if p.opt.StateBucket != "" {
-		bootstrapFlags = " --state-bucket " + p.opt.StateBucket
-	}
-	if len(p.opt.Accounts) == 0 {
-		accountStep = "Store the AWS account ID in a repository variable:\n\n     gh variable set AWS_ACCOUNT_ID\n\n7. "
 	}
 	if len(p.opt.Stacks) == 0 && slices.Contains(allStacks, "**") {
 		stageNote = "\nFound no Stages. If the app has some, run cdk synth, delete these files and run init again.\n"
@@ -86,25 +83,47 @@ func (p project) render(name string) (string, error) {
 	if name == "manual.yml" {
 		deployedCommit = "inputs.commit || github.sha"
 	}
-	mappings, environmentClaim := p.environmentsByAccount()
+	mappings, environments := p.environmentsByAccount()
 	boundary, boundaryStep := p.boundaryText()
 	return strings.NewReplacer(
 		"[[Owner]]", p.Owner, "[[Name]]", p.Name, "[[Branch]]", p.Branch, "[[Title]]", title,
 		"[[Account]]", p.accounts()[0], "[[Region]]", p.opt.Region, "[[Partition]]", awsPartition, "[[Audience]]", audience,
 		"[[Prefix]]", p.prefix(), "[[RolesFile]]", p.file("roles"), "[[RequireReview]]", strconv.FormatBool(p.opt.RequireReview),
-		"[[SynthSteps]]", p.synthSteps(), "[[Restore]]", p.restoreSteps(), "[[RestoreOfPlan]]", p.restorePlanSteps(),
+		"[[SynthSteps]]", p.synthSteps(), "[[FillCache]]", p.fillCacheSteps(), "[[Restore]]", p.restoreSteps(), "[[RestoreOfPlan]]", p.restorePlanSteps(),
 		"[[SynthFile]]", p.file("synth"), "[[DeployFile]]", p.file("deploy"), "[[ManualFile]]", p.file("manual"),
 		"[[NeedsApp]]", needsApp, "[[NotFork]]", notFork, "[[DeployedCommit]]", deployedCommit, "[[StartingPoint]]", p.startingPoint(),
 		"[[DiffCommand]]", p.diffCommand(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
 		"[[Action]]", p.actionStep(slimAction), "[[DeployAction]]", p.actionStep(p.deployAction()),
 		"[[StateBucket]]", cmp.Or(p.opt.StateBucket, "cdkd-state-${AWS::AccountId}"),
-		"[[AccountInput]]", accountInput, "[[Mappings]]", mappings, "[[EnvironmentClaim]]", environmentClaim,
-		"[[BootstrapFlags]]", bootstrapFlags, "[[AccountStep]]", accountStep, "[[StageNote]]", stageNote,
+		"[[AccountInput]]", accountInput, "[[Mappings]]", mappings, "[[Environments]]", environments,
+		"[[BootstrapFlags]]", p.bootstrapFlags(), "[[OtherRegions]]", p.bootstrapOtherRegions(), "[[StageNote]]", stageNote,
+		"[[RunnerWarnings]]", p.runnerWarnings(), "[[Emulator]]", p.emulatorStep(),
 		"[[Boundary]]", boundary, "[[BoundaryStep]]", boundaryStep, "[[PreviewWarnings]]", p.preview.warnings,
 		"[[OtherWorkflows]]", cmp.Or(p.cdkWorkflows(), "any other pipeline"),
 		"[[Obstacles]]", indent(p.listObstacles(), 3),
 		"[[AllStacks]]", "'"+strings.Join(allStacks, "' '")+"'",
 	).Replace(text), err
+}
+
+// selectLines keeps a line such as "[[If env !account]]text" only if all of its conditions hold.
+func (p project) selectLines(text string) string {
+	return ifLine.ReplaceAllStringFunc(text, func(line string) string {
+		m := ifLine.FindStringSubmatch(line)
+		for condition := range strings.FieldsSeq(m[1]) {
+			if fact, negated := strings.CutPrefix(condition, "!"); p.facts[fact] == negated {
+				return ""
+			}
+		}
+		return m[2]
+	})
+}
+
+func numberSteps(text string) string {
+	n := 0
+	return stepMark.ReplaceAllStringFunc(text, func(string) string {
+		n++
+		return strconv.Itoa(n)
+	})
 }
 
 // diffCommand returns the inputs of the diff step. Runs in a merge queue post no comment, because
@@ -124,22 +143,25 @@ func (p project) roles(kind string, accounts ...string) string {
 	return strings.Join(arns, "\n            ")
 }
 
-// environmentsByAccount returns a Mappings section and a trust policy condition for the roles'
-// CloudFormation template. Together they stop the jobs of one Stage from assuming the role in
+// environmentsByAccount returns the GitHub environments that the deploy role trusts. With several
+// accounts they come from a Mappings section, so that the jobs of one Stage cannot assume the role in
 // another Stage's account.
-func (p project) environmentsByAccount() (mappings, condition string) {
-	if len(p.opt.Accounts) < 2 {
-		return "", ""
-	}
-	mappings = "Mappings:\n  Accounts:\n"
-	for _, account := range p.opt.Accounts {
+func (p project) environmentsByAccount() (mappings, environments string) {
+	list := func(account string) string {
 		var ids []string
 		for _, s := range p.stages {
 			if slices.Contains(s.accounts, account) {
 				ids = append(ids, s.id)
 			}
 		}
-		mappings += fmt.Sprintf("    %q:\n      Environments: [\"%s\"]\n", account, cmp.Or(strings.Join(ids, `", "`), "(none)"))
+		return `["` + cmp.Or(strings.Join(ids, `", "`), "(none)") + `"]`
 	}
-	return mappings + "\n", "\n                token.actions.githubusercontent.com:environment: !FindInMap [Accounts, !Ref AWS::AccountId, Environments]"
+	if len(p.opt.Accounts) < 2 {
+		return "", list(p.accounts()[0])
+	}
+	mappings = "Mappings:\n  Accounts:\n"
+	for _, account := range p.opt.Accounts {
+		mappings += fmt.Sprintf("    %q:\n      Environments: %s\n", account, list(account))
+	}
+	return mappings + "\n", "!FindInMap [Accounts, !Ref AWS::AccountId, Environments]"
 }

@@ -26,6 +26,11 @@ var (
 	plainName = regexp.MustCompile(`^[\pL\pN_./@ -]+$`)
 )
 
+// ignores reports whether a file is untracked and git would not add it.
+func (r repository) ignores(ctx context.Context, file string) bool {
+	return exec.CommandContext(ctx, "git", "-C", r.Root, "check-ignore", "--quiet", "--", file).Run() == nil
+}
+
 func findRepository(ctx context.Context, dir, branch string) (repository, error) {
 	if _, err := exec.LookPath("git"); err != nil {
 		return repository{}, fmt.Errorf("init requires git: %w", err)

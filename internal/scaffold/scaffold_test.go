@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func run(t *testing.T, dir, program string, args ...string) {
+func run(t testing.TB, dir, program string, args ...string) {
 	t.Helper()
 	if _, err := exec.LookPath(program); err != nil {
 		t.Skipf("needs %s", program)
@@ -25,7 +25,7 @@ func run(t *testing.T, dir, program string, args ...string) {
 	}
 }
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -47,10 +47,10 @@ func checkout(t *testing.T, files ...string) string {
 var apps = []struct {
 	name, dir, command, files, want string
 }{
-	{"npm", ".", "npx ts-node bin/app.ts", "package-lock.json requirements.txt", "npm ci"},
+	{"npm", ".", "npx ts-node bin/app.ts", "package-lock.json requirements.txt", "npm ci\n"},
 	{"no lock file", ".", "npx tsx bin/app.ts", "package.json", "npm install"},
 	{"compiled TypeScript", ".", "node bin/app.js", "yarn.lock tsconfig.json", "npm run build"},
-	{"pnpm workspace", "apps/infra", "npx tsx app.ts", "pnpm-lock.yaml apps/infra/package.json", "dependencies\n        run: |\n          corepack enable\n          pnpm install"},
+	{"pnpm workspace", "apps/infra", "npx tsx app.ts", "pnpm-lock.yaml apps/infra/package.json", "dependencies\n        run: |\n          " + enableCorepack + "\n          pnpm install"},
 	{"pip", "infra", "python3 app.py", "infra/requirements.txt infra/package-lock.json", "working-directory: \"infra\"\n        run: |\n          python -m venv"},
 	{"uv", ".", "uv run app.py", "uv.lock pyproject.toml", "uv sync"},
 	{"Maven", ".", "mvn -e -q compile exec:java", "pom.xml", "setup-java"},
@@ -91,6 +91,7 @@ func TestGeneratedWorkflowsAndRolesPassLinters(t *testing.T) {
 	// actionlint does not recognize GitHub's "queue" key for concurrency groups.
 	ignore := []string{"-ignore", `unexpected key "queue" for "concurrency"`}
 	stages := stagesApp(t)
+	writeFiles(t, stages.Dir, "package-lock.json", lockWithESBuild, "cdk.out/tree.json", "aws_lambda_nodejs.NodejsFunction", "cdk.out/Test/t.json", loggingStage)
 	check(t, Write(t.Context(), stages, io.Discard))
 	initPreviews(t, stages, devAccount)
 	run(t, stages.Dir, "actionlint", ignore...)

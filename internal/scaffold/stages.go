@@ -20,6 +20,7 @@ type stage struct {
 	id       string // used in job IDs and as the GitHub environment's name
 	patterns []string
 	accounts []string
+	stacks   []*assembly.Stack // with their dependencies; nil without an assembly
 }
 
 var (
@@ -105,24 +106,23 @@ func (p project) findStages(app *assembly.Assembly) (stages []stage, err error) 
 		}
 		stages[i].patterns = append(stages[i].patterns, pattern)
 	}
-	for i := range stages {
-		if stages[i].accounts, err = p.accountsOf(app, stages[i].patterns); err != nil {
-			return nil, err
+	for i, s := range stages {
+		if app != nil && len(app.Stacks) > 0 {
+			if stages[i].stacks, err = app.Select(assembly.Selection{Patterns: s.patterns, ByPath: true}); err != nil {
+				return nil, err
+			}
 		}
+		stages[i].accounts = p.accountsOf(stages[i].stacks)
 	}
 	return stages, nil
 }
 
-// accountsOf returns the accounts of the stacks that match patterns, and of their dependencies. If
-// the assembly does not show which accounts those are, it returns all configured accounts.
-func (p project) accountsOf(app *assembly.Assembly, patterns []string) ([]string, error) {
+// accountsOf returns the accounts of stacks. If the assembly does not show which accounts those are,
+// it returns all configured accounts.
+func (p project) accountsOf(stacks []*assembly.Stack) []string {
 	all := p.accounts()
-	if app == nil || len(app.Stacks) == 0 {
-		return all, nil
-	}
-	stacks, err := app.Select(assembly.Selection{Patterns: patterns, ByPath: true})
-	if err != nil {
-		return nil, err
+	if len(stacks) == 0 {
+		return all
 	}
 	// If cdk.json names a state bucket, that bucket is in the first configured account, so every
 	// stage needs that account.
@@ -130,9 +130,9 @@ func (p project) accountsOf(app *assembly.Assembly, patterns []string) ([]string
 	for _, s := range stacks {
 		account := cmp.Or(s.AccountID, all[0])
 		if !slices.Contains(all, account) {
-			return all, nil
+			return all
 		}
 		used[account] = true
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(account string) bool { return !used[account] }), nil
+	return slices.DeleteFunc(slices.Clone(all), func(account string) bool { return !used[account] })
 }

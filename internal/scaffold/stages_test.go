@@ -44,7 +44,10 @@ func TestStackPatternsAreGroupedByStage(t *testing.T) {
 	} {
 		opt.Stacks = strings.Fields(stacks)
 		p, err := inspect(t.Context(), opt)
-		if got := fmt.Sprint(p.stages, err); !strings.Contains(got, want) || (err == nil) != (want[0] == '[') {
+		for i := range p.stages {
+			p.stages[i].stacks = nil
+		}
+		if got := strings.ReplaceAll(fmt.Sprint(p.stages, err), " []}", "}"); !strings.Contains(got, want) || (err == nil) != (want[0] == '[') {
 			t.Errorf("--stacks %q: got %s, want %s", stacks, got, want)
 		}
 	}

@@ -1,9 +1,6 @@
 package scaffold
 
-import (
-	"path"
-	"strings"
-)
+import "strings"
 
 // steps builds the steps of a job.
 type steps struct {
@@ -23,6 +20,13 @@ func (s *steps) begin(line string) {
 	if s.add(0, "- "+line); s.condition != "" {
 		s.add(1, "if: "+s.condition)
 	}
+}
+
+// when adds steps that run only if an expression is true. With "", they always run.
+func (s *steps) when(condition string, add func()) {
+	s.condition = condition
+	add()
+	s.condition = ""
 }
 
 func (s *steps) uses(action string, inputs ...string) {
@@ -61,20 +65,21 @@ func (p project) synthSteps() string {
 	if p.opt.Previews {
 		s, selection, mayCache = checkoutSteps(), previewSynth, ""
 	}
-	s.uses("actions/setup-node@v5", "node-version: 24", "package-manager-cache: false")
-	if t.Setup.Action != "" {
-		s.uses(t.Setup.Action, t.Setup.Inputs...)
+	p.setUpRuntimes(s)
+	p.install(s, mayCache)
+	if p.npm.esbuild {
+		s.add(0, "# Otherwise the CDK starts npm for each NodejsFunction, which takes longer than bundling it.")
+		s.when(mayCache, func() { s.run("Run esbuild without npx", ".", npxShortcut...) })
 	}
-	s.condition = mayCache
-	s.uses("actions/cache@v5", "key: cdkd-packages-${{ hashFiles('"+path.Join(t.Dir, t.marker)+"') }}", "path: |")
-	s.add(3, t.Cache...)
-	s.condition = ""
-	s.run("Install dependencies", t.Dir, t.Install...)
 	s.add(0, "# EDIT: steps that build what the app deploys, such as a site or a binary.")
 	s.run("Build", p.Dir, t.Build...)
 	s.add(0, "# EDIT: the app's context. Append --context KEY=VALUE to cdk synth.")
 	s.add(0, "# Commit cdk.context.json if the app uses lookups. tar keeps file modes and links.")
 	s.run("Synthesize", p.Dir, t.CDK+" synth "+selection+" --quiet --output cdk.out", `tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out .`)
+	if p.opt.Previews && p.checksTypesInTSNode() {
+		s.add(1, "env:")
+		s.add(2, "TS_NODE_TRANSPILE_ONLY: true # only production waits for the type check; delete if the app imports a const enum")
+	}
 	s.uses("actions/upload-artifact@v6", "name: assembly", "path: ${{ runner.temp }}/assembly.tar", "overwrite: true")
 	return s.String()
 }

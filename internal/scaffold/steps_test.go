@@ -50,7 +50,7 @@ func TestSynthWorkflowCachesPackagesOnlyForPullRequests(t *testing.T) {
 	}
 }
 
-func readWorkflow(t *testing.T, root, name string) string {
+func readWorkflow(t testing.TB, root, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, ".github/workflows/cdkd-"+name+".yml"))
 	check(t, err)

@@ -12,33 +12,28 @@ import (
 
 // A toolchain is how a workflow prepares the app for synthesis.
 type toolchain struct {
-	marker  string // glob for the file that indicates this toolchain, such as yarn.lock
-	Dir     string // the directory that has the file matching marker
-	Setup   setupStep
-	Install []string
-	Build   []string
-	Cache   []string // directories with downloaded packages
-	CDK     string
-	syntax  syntax
-}
-
-// A setupStep installs a language runtime other than Node.js, which the CDK always needs.
-type setupStep struct {
-	Action string
-	Inputs []string
+	marker   string    // glob for the file that indicates this toolchain, such as yarn.lock
+	Dir      string    // the directory that has the file matching marker
+	Runtimes []runtime // Node.js, which the CDK always needs, and then that of the app's language
+	Install  []string
+	Build    []string
+	Cache    []string // directories with downloaded packages
+	CDK      string
+	syntax   syntax
 }
 
 type language struct {
 	command    *regexp.Regexp // matches the app command in cdk.json
-	setup      setupStep
+	runtimes   []runtime      // other than Node.js
 	syntax     syntax
 	toolchains []toolchain // toolchains detected by a lock or project file, such as yarn.lock or pom.xml
 	unlocked   []toolchain // fallbacks if there is no lock file, such as package.json alone
 }
 
 const (
-	createVenv   = "python -m venv .venv"
-	activateVenv = `echo "$PWD/.venv/bin" >>"$GITHUB_PATH"`
+	enableCorepack = "corepack enable || npm install --global corepack # Node.js 25 and later lack it"
+	createVenv     = "python -m venv .venv"
+	activateVenv   = `echo "$PWD/.venv/bin" >>"$GITHUB_PATH"`
 )
 
 var nuget = []string{"~/.nuget/packages"}
@@ -48,18 +43,18 @@ var languages = []language{
 		command: regexp.MustCompile(`\b(node|tsx|npx|npm|pnpm|yarn|bunx?)\s`),
 		syntax:  typeScript,
 		toolchains: []toolchain{
-			{marker: "pnpm-lock.yaml", Cache: []string{"~/.local/share/pnpm/store"}, Install: []string{"corepack enable", "pnpm install --frozen-lockfile"}},
+			{marker: "pnpm-lock.yaml", Cache: []string{"~/.local/share/pnpm/store"}, Install: []string{enableCorepack, "pnpm install --frozen-lockfile"}},
 			// Yarn 2 and later accept --frozen-lockfile as an alias of --immutable.
-			{marker: "yarn.lock", Cache: []string{"~/.cache/yarn", "~/.yarn/berry/cache"}, Install: []string{"corepack enable", "yarn install --frozen-lockfile"}, CDK: "yarn cdk"},
+			{marker: "yarn.lock", Cache: []string{"~/.cache/yarn", "~/.yarn/berry/cache"}, Install: []string{enableCorepack, "yarn install --frozen-lockfile"}, CDK: "yarn cdk"},
 			{marker: "bun.lock*", Cache: []string{"~/.bun/install/cache"}, Install: []string{"npm install --global bun", "bun install --frozen-lockfile"}},
 			{marker: "package-lock.json", Cache: []string{"~/.npm"}, Install: []string{"npm ci"}},
 		},
 		unlocked: []toolchain{{marker: "package.json", Cache: []string{"~/.npm"}, Install: []string{"npm install"}}},
 	},
 	{
-		command: regexp.MustCompile(`\bpython[\d.]*\s|\.py\b`),
-		syntax:  python,
-		setup:   setupStep{"actions/setup-python@v6", []string{`python-version: "3.13"`}},
+		command:  regexp.MustCompile(`\bpython[\d.]*\s|\.py\b`),
+		syntax:   python,
+		runtimes: []runtime{pythonRuntime},
 		toolchains: []toolchain{
 			{marker: "uv.lock", Cache: []string{"~/.cache/uv"}, Install: []string{"pip install uv", "uv sync --locked --all-packages", activateVenv}},
 			{marker: "poetry.lock", Cache: []string{"~/.cache/pypoetry"}, Install: []string{"pip install poetry", createVenv, "poetry install --no-root", activateVenv}},
@@ -71,19 +66,19 @@ var languages = []language{
 	{
 		command:    regexp.MustCompile(`\b(mvnw?|gradlew?)\s`),
 		syntax:     java,
-		setup:      setupStep{"actions/setup-java@v5", []string{"distribution: corretto", "java-version: 21"}},
+		runtimes:   []runtime{javaRuntime},
 		toolchains: []toolchain{{marker: "pom.xml", Cache: []string{"~/.m2/repository"}}, {marker: "*.gradle*", Cache: []string{"~/.gradle/caches"}}},
 	},
 	{
 		command:    regexp.MustCompile(`\bgo run\s`),
 		syntax:     golang,
-		setup:      setupStep{"actions/setup-go@v6", []string{"go-version: stable", "cache: false"}},
+		runtimes:   []runtime{goRuntime},
 		toolchains: []toolchain{{marker: "go.mod", Cache: []string{"~/go/pkg/mod", "~/.cache/go-build"}}},
 	},
 	{
 		command:    regexp.MustCompile(`\bdotnet\s`),
 		syntax:     cSharp,
-		setup:      setupStep{"actions/setup-dotnet@v5", []string{"dotnet-version: 8.x"}},
+		runtimes:   []runtime{dotnetRuntime},
 		toolchains: []toolchain{{marker: "src/*/*.?sproj", Cache: nuget}, {marker: "*/*.?sproj", Cache: nuget}, {marker: "*.?sproj", Cache: nuget}},
 	},
 }
@@ -103,7 +98,7 @@ func detectToolchain(repo fs.FS, dir, app string) (toolchain, error) {
 		if !ok {
 			continue
 		}
-		t.Setup, t.syntax, t.CDK = l.setup, l.syntax, cmp.Or(t.CDK, "npx --yes cdk")
+		t.Runtimes, t.syntax, t.CDK = append([]runtime{nodeRuntime}, l.runtimes...), l.syntax, cmp.Or(t.CDK, "npx --yes cdk")
 		if strings.HasPrefix(app, "node ") && strings.HasSuffix(app, "js") && exists(repo, dir, "tsconfig.json") {
 			t.Build = []string{"npm run build --if-present"}
 		}

@@ -35,6 +35,7 @@ jobs:
     timeout-minutes: 120
     steps:
 [[Restore]]
+[[If emulated]][[Emulator]]
 [[DeployAction]]
           command: deploy
           app: cdk.out

@@ -40,3 +40,4 @@ jobs:
           role-arn: |
             [[PlanRoles]]
 [[End]]
+[[Include cache.yml]]

@@ -115,6 +115,8 @@ jobs:
         if: inputs.command != 'deploy' && inputs.commit || inputs.command == 'state orphan (whole stack)' && inputs.resource
         run: echo "::error::Only deploy takes a commit, and orphaning a whole stack takes no resource." && exit 1
 [[RestoreOfPlan]]
+[[If emulated]][[Emulator]]
+[[If emulated]]        if: inputs.command == 'deploy'
 [[DeployAction]]
           command: deploy
           app: cdk.out

@@ -52,6 +52,7 @@ jobs:
           name: assembly
           path: ${{ runner.temp }}
       - run: mkdir -p cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out
+[[If emulated]][[Emulator]]
       - uses: org/cdkd-action@v1 # without container images, org/cdkd-action/slim@v1 starts sooner
         with:
           behavior-version: 4
@@ -95,3 +96,4 @@ jobs:
           environment: [[PreviewEnvironment]]-{pr}
           role-arn: [[PreviewRoleArn]]
           state-bucket: cdkd-state-[[Account]]
+[[Include cache.yml]]

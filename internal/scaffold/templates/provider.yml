@@ -7,6 +7,7 @@
 [[Mappings]]Conditions:
   CreateProvider: !Equals [!Ref CreateOidcProvider, "true"]
   HasBoundary: !Not [!Equals [!Ref PermissionsBoundaryArn, ""]]
+[[If logging]]  SetLoggingRole: !Equals [!Ref SetApiLoggingRole, "true"]
 
 Resources:
   Provider:

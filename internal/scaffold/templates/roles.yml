@@ -63,15 +63,16 @@ Parameters:
       ManagedPolicyArns: !Ref DeployPolicyArns
 [[Include trust.yml]]
                 # An environment's subject names neither the branch nor the workflow.
-                token.actions.githubusercontent.com:ref: "refs/heads/[[Branch]]"[[EnvironmentClaim]]
+                token.actions.githubusercontent.com:ref: "refs/heads/[[Branch]]"
+                token.actions.githubusercontent.com:environment: [[Environments]]
                 token.actions.githubusercontent.com:workflow:
                   - "CDK deploy[[Title]]"
                   - "CDK manual[[Title]]"
+              # The environments are named only above, because IAM limits this policy to 2,048 characters.
+              StringLike:
                 token.actions.githubusercontent.com:sub:
-[[EachStage]]
-                  - !Sub "repo:${OwnerName}/${RepositoryName}:environment:[[Stage]]"
-                  - !Sub "repo:${OwnerName}@${OwnerId}/${RepositoryName}@${RepositoryId}:environment:[[Stage]]"
-[[End]]
+                  - !Sub "repo:${OwnerName}/${RepositoryName}:environment:*"
+                  - !Sub "repo:${OwnerName}@${OwnerId}/${RepositoryName}@${RepositoryId}:environment:*"
 
 Outputs:
   PlanRoleArn:

@@ -1,0 +1,101 @@
+package scaffold
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// BenchmarkPush compares the CPU time of the preview workflow's synth job with that of commit
+// 491a4102, and checks that both give the same assembly. It needs the npm registry.
+//
+// The old job finds the cache of an earlier push, which is its best case. The new job is a first push,
+// which finds only what the nightly job saved.
+func BenchmarkPush(b *testing.B) {
+	old := readText(b, "testdata/491a4102.yml")
+	for _, project := range []struct {
+		name, app, packages string
+		apps                []string
+	}{
+		{"tsx", "npx tsc && npx tsx bin/app.ts", "", []string{"api", "routes"}},
+		{"ts-node", "npx ts-node --prefer-ts-exts bin/app.ts", "ts-node@10 typescript@5 esbuild", []string{"api"}},
+	} {
+		b.Run(project.name, func(b *testing.B) {
+			r := newCDKProject(b, project.app, project.packages)
+			r.run(old, "synth", "pull_request", false)
+			for _, app := range project.apps {
+				b.Run(app, func(b *testing.B) {
+					r := *r
+					r.t, r.env = b, append(slices.Clone(r.env), "APP="+app)
+					comparePushes(b, &r, old, project.app)
+				})
+			}
+		})
+	}
+}
+
+// newCDKProject returns a runner for a project from cdk init, with further development packages.
+func newCDKProject(b *testing.B, app, packages string) *runner {
+	dir := filepath.Join(b.TempDir(), "app")
+	check(b, os.Mkdir(dir, 0o755))
+	cli := regexp.MustCompile(`"aws-cdk": "(.*)"`).FindStringSubmatch(readText(b, "../acceptance/app/package.json"))[1]
+	b.Setenv("CDK_DISABLE_CLI_TELEMETRY", "true")
+	b.Setenv("CDK_DISABLE_VERSION_CHECK", "true")
+	run(b, dir, "npx", "--yes", "aws-cdk@"+cli, "init", "app", "--language", "typescript", "--generate-only", "--no-notices")
+	run(b, dir, "npm", strings.Fields("install --package-lock-only --save-dev "+packages)...)
+	run(b, dir, "git", "init", "--initial-branch", "main")
+	run(b, dir, "git", "remote", "add", "origin", "git@github.com:Acme/shop.git")
+	settings := regexp.MustCompile(`"app": .*`).ReplaceAllLiteralString(readText(b, dir, "cdk.json"), fmt.Sprintf(`"app": %q, "notices": false,`, app))
+	writeFiles(b, dir, "cdk.json", settings, "bin/app.ts", readText(b, "testdata/push.ts"), "site/index.html", "<h1>Shop</h1>",
+		"functions/shared.ts", "export const reply = (n: number) => ({ statusCode: 200, body: String(n) });")
+	for n := range 40 {
+		writeFiles(b, dir, fmt.Sprintf("functions/%d.ts", n), fmt.Sprintf("import { reply } from './shared';\nexport const handler = async () => reply(%d);", n))
+	}
+	return newRunner(b, dir, "AWS_EC2_METADATA_DISABLED=true", "AWS_CONFIG_FILE="+os.DevNull, "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull)
+}
+
+func comparePushes(b *testing.B, r *runner, old, app string) {
+	seconds := map[string]float64{}
+	push := func(name, workflow string) map[string]string {
+		result := r.run(workflow, "synth", "pull_request", true)
+		if result.downloaded() {
+			b.Error("the push missed the nightly job's cache")
+		}
+		b.Logf("%s: install %.1f s, synthesis %.1f s", name, result.install.Seconds(), result.synth.Seconds())
+		seconds[name+"-install"] += result.install.Seconds()
+		seconds[name+"-synth"] += result.synth.Seconds()
+		assembly := r.files("cdk.out")
+		delete(assembly, "performance-counters.json") // differs in every synthesis
+		return assembly
+	}
+	for b.Loop() {
+		want := push("old", old)
+		check(b, Write(b.Context(), Options{Dir: r.workspace, App: app, Region: "eu-west-1", Previews: true, Accounts: []string{"123456789012"}}, io.Discard))
+		workflow := readWorkflow(b, r.workspace, "previews")
+		r.run(workflow, "cache", "schedule", false)
+		got := push("new", workflow)
+		if len(got) != len(want) {
+			b.Errorf("the assembly has %d files, want %d", len(got), len(want))
+		}
+		for _, name := range slices.Sorted(maps.Keys(want)) {
+			if got[name] != want[name] {
+				b.Errorf("%s (-old +new):\n%.2000s", name, cmp.Diff(want[name], got[name]))
+			}
+		}
+	}
+	b.ReportMetric(0, "ns/op")
+	for name, total := range seconds {
+		b.ReportMetric(total/float64(b.N), name+"-s")
+	}
+	b.ReportMetric(seconds["new-install"]/seconds["old-install"], "install-ratio")
+	b.ReportMetric(seconds["new-synth"]/seconds["old-synth"], "synth-ratio")
+	b.ReportMetric((seconds["new-install"]+seconds["new-synth"])/(seconds["old-install"]+seconds["old-synth"]), "total-ratio")
+}

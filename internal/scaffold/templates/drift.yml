@@ -37,6 +37,7 @@ jobs:
           app: cdk.out
           stacks: "[[Stacks]]"
           drift-issues: true
+          drift-ignore: ${{ vars.CDKD_DRIFT_IGNORE }} # optional Type:Path patterns; the manual workflow uses them too
           role-arn: |
             [[PlanRoles]]
 [[End]]

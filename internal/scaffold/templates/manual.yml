@@ -20,6 +20,7 @@ on:
           - rollback
           - force-unlock
           - drift --revert
+          - drift --revert (also undeclared)
           - drift --accept
           - import
           - import --migrate-from-cloudformation
@@ -30,7 +31,7 @@ on:
       stack:
         description: Stack names, such as Prod-Api; for orphan, a construct path. A deploy defaults to all.
       resource:
-        description: For state orphan, logical IDs. For import, LogicalId=physical-id.
+        description: For drift and state orphan, logical IDs. For import, LogicalId=physical-id.
       approved-plan:
         description: For deploy, the digest of the plan. Without it, a run with changes shows the plan and its digest, then fails.
       commit:
@@ -111,6 +112,9 @@ jobs:
       - name: Require a stack name
         if: inputs.command != 'deploy' && !inputs.stack
         run: echo "::error::Enter the name of the stack and run the workflow again." && exit 1
+      - name: Require a resource
+        if: inputs.command == 'drift --revert (also undeclared)' && !inputs.resource
+        run: echo "::error::Enter the logical IDs of the resources to revert and run the workflow again." && exit 1
       - name: Reject unused inputs
         if: inputs.command != 'deploy' && inputs.commit || inputs.command == 'state orphan (whole stack)' && inputs.resource
         run: echo "::error::Only deploy takes a commit, and orphaning a whole stack takes no resource." && exit 1
@@ -147,8 +151,10 @@ jobs:
           exclusively: ${{ startsWith(inputs.command, 'drift') }}
           allowed-stacks: "[[Stacks]]"
           resource: ${{ inputs.resource }}
-          revert: ${{ inputs.command == 'drift --revert' }}
+          revert: ${{ startsWith(inputs.command, 'drift --revert') }}
+          declared-only: ${{ inputs.command == 'drift --revert' }}
           accept: ${{ inputs.command == 'drift --accept' }}
+          drift-ignore: ${{ startsWith(inputs.command, 'drift') && vars.CDKD_DRIFT_IGNORE || '' }}
           migrate-from-cloudformation: ${{ inputs.command == 'import --migrate-from-cloudformation' }}
           yes: true
           role-arn: |

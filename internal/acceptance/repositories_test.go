@@ -139,9 +139,14 @@ func (o *owner) followInit() string {
 			o.t.Errorf("false entry: %s", entry)
 		}
 	}
-	o.cloud.Run(0, strings.Fields(o.Find(`cdkd-action (bootstrap .*)`, printed))...)
+	o.runPrintedCommands(printed)
 	workflow, err := os.ReadFile(o.EditWorkflow(printed, "previews"))
 	check(o.t, err)
+	role, err := os.ReadFile(filepath.Join(o.Root, o.Find(`--template-file (\S+)`, printed)))
+	check(o.t, err)
+	for _, text := range o.Generated {
+		o.Find("("+regexp.QuoteMeta(text)+")", string(workflow)+string(role))
+	}
 	o.EditApp(printed)
 
 	var credentials []string
@@ -149,8 +154,19 @@ func (o *owner) followInit() string {
 		credentials = o.cloud.Dev.Env()
 	}
 	o.synthLocally(o.Find(`(npx .* synth "Preview.*)`, printed), credentials...)
-	o.Find(`(Checked the Stage .*\s+Found no obstacle)`, o.cloud.Run(0, setUp...))
+	left := o.cloud.Run(0, setUp...)
+	o.Find(`(Checked the Stage .*\s+Found no obstacle)`, left)
+	o.runPrintedCommands(left)
 	return string(workflow)
+}
+
+func (o *owner) runPrintedCommands(printed string) {
+	for _, m := range regexp.MustCompile(`cdkd-action (bootstrap .*)`).FindAllStringSubmatch(printed, -1) {
+		o.cloud.Run(0, strings.Fields(m[1])...)
+	}
+	for _, command := range regexp.MustCompile(`git add .*`).FindAllString(printed, -1) {
+		o.shell(o.Root, command)
+	}
 }
 
 // parse reads the workflow, with its expressions evaluated for a pull request.
@@ -169,7 +185,7 @@ func (o *owner) synthesize(workflow string, number int) string {
 			env = append(env, name+"="+text)
 		}
 	}
-	o.shell(o.Dir, "rm -rf cdk.out dist")
+	o.shell(o.Root, "git add --all && git clean -fdxq --exclude node_modules") // leaves what a clone has
 	for _, step := range w.Jobs["synth"].Steps {
 		if step.Run != "" && step.Name != "Install dependencies" {
 			o.shell(filepath.Join(o.Root, step.Dir), step.Run, env...)
@@ -178,6 +194,9 @@ func (o *owner) synthesize(workflow string, number int) string {
 	text := fmt.Sprint(o.templates("Preview*"))
 	if n := strings.Count(text, "deregistration_delay.timeout_seconds"); n != o.Drained {
 		o.t.Errorf("%d target groups drain faster, want %d", n, o.Drained)
+	}
+	if strings.Contains(text, "undefined/undefined") {
+		o.t.Error("a stack of the preview has no env")
 	}
 	if o.Variable != "" {
 		o.Find(`("`+o.Variable+`": "previews")`, text)

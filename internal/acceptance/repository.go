@@ -23,12 +23,14 @@ type Repository struct {
 	Root, Dir string // the checkout, and the app's directory
 	Main      string // the app's source file, with the comments "// imports" and "// lines"
 	Oldest    bool   // the app uses the oldest supported CDK
-	Stacks    string // replaces the example stack in the printed lines
+	Stacks    string // replaces the example stack in the printed lines; PROPS is that stack's last argument
+	Ignored   string // a further line of .gitignore
 
 	Build, Variable, Context, Parameters string // from its own workflow
 
-	Edits   []Edit
-	Drained int // the number of target groups that need shorter draining
+	Edits     []Edit
+	Generated []string // text that the app needs in the workflow or the role's template
+	Drained   int      // the number of target groups that need shorter draining
 
 	t testing.TB
 }
@@ -48,7 +50,7 @@ func WriteRepository(t testing.TB, name, root string) *Repository {
 	check(t, err)
 	archive, r := txtar.Parse(text), &Repository{Root: root, t: t}
 	check(t, yaml.Unmarshal(archive.Comment, r))
-	archive.Files = append(archive.Files, txtar.File{Name: ".gitignore", Data: []byte("cdk.out\ndist\nnode_modules\n")})
+	archive.Files = append(archive.Files, txtar.File{Name: ".gitignore", Data: []byte("cdk.out\ndist\nnode_modules\n" + r.Ignored)})
 	files, err := txtar.FS(archive)
 	check(t, err)
 	check(t, os.CopyFS(root, files))
@@ -112,7 +114,8 @@ func (r *Repository) EditApp(printed string) {
 				code = strings.Replace(code, "// imports", line+"\n// imports", 1)
 			}
 		}
-		return strings.Replace(code, "// lines", strings.Replace(lines, r.Find(`(.*MyStack.*)`, lines), r.Stacks, 1), 1)
+		stacks := strings.Replace(r.Stacks, "PROPS", r.Find(`MyStack\(.*, (.*)\)`, lines), 1)
+		return strings.Replace(code, "// lines", strings.Replace(lines, r.Find(`(.*MyStack.*)`, lines), stacks, 1), 1)
 	})
 }
 

@@ -47,6 +47,9 @@ func testPreviews(t *testing.T) {
 	p.succeed(p.push(7, "opened", ""))
 	p.succeed(p.push(8, "opened", ""))
 	p.wantOnlyComment(8, "Deployed 3 stacks", "**URL:** <https://")
+	if commands := readTrimmed(t, filepath.Join(p.home, "npm.log")); commands != "ci --ignore-scripts" {
+		t.Errorf("want one install, and the second run to find its cache; npm ran:\n%s", commands)
+	}
 	for _, name := range p.S3.Buckets() {
 		if strings.HasPrefix(name, "preview-") {
 			p.S3.PutObject(name, "upload", []byte("data"))
@@ -125,7 +128,9 @@ func newPreviews(t *testing.T) *previews {
 	app := readTrimmed(t, "testdata/previews.js")
 	p.write(t, "app/app.js", app)
 	p.write(t, "app/.gitignore", "cdk.out")
-	p.write(t, "app/package-lock.json", "{}")
+	p.write(t, "app/package.json", "{}")
+	p.write(t, "app/package-lock.json", `{"packages": {"": {}}}`)
+	p.write(t, "bin/npm", "#!/bin/sh\necho \"$*\" >>'"+p.home+"/npm.log'\n")
 	p.write(t, "app/cdk.json", `{"app": "CDK_VALIDATION=false node app.js", "requireApproval": "any-change", "notices": false}`)
 	p.edit("")
 	p.repo = newCheckout(t, filepath.Join(p.home, "app"))
@@ -144,7 +149,7 @@ func newPreviews(t *testing.T) *previews {
 	if n := strings.Count(lines, "\n"); n == 0 || n > 10 {
 		t.Fatalf("init printed %d lines for the app, want 1 to 10", n)
 	}
-	p.write(t, "app/app.js", app+"\n"+strings.Replace(lines, "new MyStack(preview, 'App')", "addStacks(preview)", 1))
+	p.write(t, "app/app.js", app+"\n"+regexp.MustCompile(`new MyStack\(.*\);`).ReplaceAllString(lines, "addStacks(preview);"))
 	p.repo.commitAll(t, "Add previews")
 	p.startIssuer()
 	return p

@@ -57,7 +57,7 @@ jobs:
           path: ${{ runner.temp }}
       - run: mkdir cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out
 
-      - uses: aws-actions/configure-aws-credentials@v5
+      - uses: aws-actions/configure-aws-credentials@v6
         with:
           role-to-assume: arn:aws:iam::123456789012:role/deploy
           aws-region: ${{ env.AWS_REGION }}

@@ -59,7 +59,7 @@ jobs:
       - run: mkdir cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out
 
       # Pull request code is unreviewed, so use a read-only role.
-      - uses: aws-actions/configure-aws-credentials@v5
+      - uses: aws-actions/configure-aws-credentials@v6
         with:
           role-to-assume: arn:aws:iam::123456789012:role/diff
           aws-region: ${{ env.AWS_REGION }}

@@ -20,7 +20,7 @@ jobs:
     steps:
       # Use a read-only role. To print its policy, run:
       # cdkd-action permissions --app cdk.out --for drift
-      - uses: aws-actions/configure-aws-credentials@v5
+      - uses: aws-actions/configure-aws-credentials@v6
         with:
           role-to-assume: arn:aws:iam::123456789012:role/drift
           aws-region: eu-west-1

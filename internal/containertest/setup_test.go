@@ -39,7 +39,7 @@ jobs:
         with: {version: %q, download-url: %q}
       - run: test "$(command -v cdkd-action)" = "${{ steps.setup.outputs.path }}"
       - run: npx cdk synth --output cdk.out
-      - uses: aws-actions/configure-aws-credentials@v5
+      - uses: aws-actions/configure-aws-credentials@v6
         with: {role-to-assume: plan, aws-region: eu-west-1}
       - id: diff
         run: exec cdkd-action diff --app cdk.out --state-bucket my-cdk-state

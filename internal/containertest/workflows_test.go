@@ -145,6 +145,18 @@ cp -r "`+w.home+`/assemblies/$(cat assembly)" "$to"
 inputs: {node-version: {}, cache: {}, package-manager-cache: {}, key: {}, path: {}}
 runs: {using: composite, steps: [{run: "true", shell: sh}]}
 `)
+	// These stubs of actions/cache/restore and actions/cache/save keep only the keys.
+	w.write(t, "setup-node/restore/action.yml", `name: restore
+inputs: {key: {}, path: {}, lookup-only: {}}
+outputs:
+  cache-hit: {value: "${{ steps.find.outputs.hit }}"}
+  cache-primary-key: {value: "${{ inputs.key }}"}
+runs: {using: composite, steps: [{id: find, run: '[ ! -e "`+w.home+`/${{ inputs.key }}" ] || echo hit=true >>"$GITHUB_OUTPUT"', shell: sh}]}
+`)
+	w.write(t, "setup-node/save/action.yml", `name: save
+inputs: {key: {}, path: {}}
+runs: {using: composite, steps: [{run: 'touch "`+w.home+`/${{ inputs.key }}"', shell: sh}]}
+`)
 	// This stub of actions/checkout runs only for steps that set ref. For other checkout steps, act
 	// copies the working tree itself.
 	w.write(t, "checkout/action.yml", `name: checkout
@@ -336,7 +348,7 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 		args = append(args, "--env", "GITHUB_REF="+m[1])
 	}
 	for action, dir := range map[string]string{
-		"org/cdkd-action@v1": "cdkd-action", "actions/setup-node@v5": "setup-node", "aws-actions/configure-aws-credentials@v5": "credentials",
+		"org/cdkd-action@v1": "cdkd-action", "actions/setup-node@v5": "setup-node", "aws-actions/configure-aws-credentials@v6": "credentials",
 		"actions/upload-artifact@v6": "upload", "actions/download-artifact@v7": "download", "actions/cache@v5": "setup-node", "actions/checkout@v5": "checkout",
 	} {
 		args = append(args, "--local-repository", action+"="+filepath.Join(w.home, dir))

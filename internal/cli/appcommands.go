@@ -25,7 +25,7 @@ func (s *step) synth(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	s.done(false)
-	s.set("assembly", sel.Assembly)
+	s.set("assembly", s.forLaterSteps(workspacePrefix, sel.Assembly))
 	s.setStacks(list)
 	form := value.NewObject("assembly", sel.Assembly, "stacks", listJSON(list))
 	if len(list) == 1 && !s.in.JSON && !s.in.Quiet {

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -27,6 +28,8 @@ func (s *step) bootstrap(ctx context.Context) error {
 	if err != nil {
 		return s.refuse(err)
 	}
+	s.set("outcome", string(result.Success))
+	s.set("exit-code", "0")
 	made := b.State
 	if made.Notice != "" {
 		s.surface.Notice(ci.Annotation{Title: "State bucket", Message: made.Notice})

@@ -139,7 +139,7 @@ func (s *step) githubClient() github.ClientOptions {
 }
 
 // app returns a key that distinguishes the apps in a repository.
-func (s *step) app() string { return s.in.WorkingDirectory + "\x00" + s.in.App }
+func (s *step) app() string { return s.in.WorkingDirectory + "\x00" + s.expandAssemblyOutput(s.in.App) }
 
 // matrixJob identifies one job of a workflow matrix, so that each job updates its own section of the
 // comment. The ID is a hash of the inputs that select stacks and state. Existing comments store the

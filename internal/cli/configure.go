@@ -171,7 +171,7 @@ func (s *step) stateBucket() (state.Wanted, error) {
 // assembly returns the cloud assembly directory, running the app if necessary. If state is true, it
 // opens the state bucket while the app runs.
 func (s *step) assembly(ctx context.Context, state bool) (string, error) {
-	app, err := s.project.Resolve(s.in.App, s.surface.Getenv("CDKD_APP"))
+	app, err := s.resolveApp()
 	if err != nil {
 		return "", err
 	}
@@ -205,9 +205,7 @@ func (s *step) assembly(ctx context.Context, state bool) (string, error) {
 	options := synth.Options{
 		Command: app.Command, Build: s.project.Build, Dir: dir, Output: output,
 		UserContext: s.baseContext(), Context: s.project.OwnContext, Overrides: overrides,
-		// This workspace path means that the program runs as a container action, so its file paths
-		// are not valid on the Docker host.
-		NoBindMounts: s.surface.Getenv("GITHUB_WORKSPACE") == "/github/workspace" && s.surface.Getenv("CDK_DOCKER") == "",
+		NoBindMounts: s.inContainer() && s.surface.Getenv("CDK_DOCKER") == "",
 		Region:       s.engine.Region(), Account: s.engine.Account, Config: s.engine.ConfigIn, Others: s.engine.OtherAccounts(),
 		Environ: os.Environ(), Stdout: s.children, Stderr: s.children,
 		Environment: synth.EnvironmentOptions{Keep: s.in.SynthKeepEnv, Remove: s.in.SynthRemoveEnv, NoCredentials: !s.in.SynthCredentials},

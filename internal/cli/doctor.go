@@ -57,7 +57,7 @@ func (s *step) doctor(ctx context.Context) error {
 // examineApp checks the app, and returns its assembly directory if there is one.
 func (s *step) examineApp(ctx context.Context) (found []result.Finding, dir string) {
 	const subject = "app"
-	app, err := s.project.Resolve(s.in.App, s.surface.Getenv("CDKD_APP"))
+	app, err := s.resolveApp()
 	switch {
 	case errors.As(err, new(*synth.NoAppError)):
 		return []result.Finding{{Subject: subject, Verdict: result.OK, Text: "not specified, so not checked"}}, ""

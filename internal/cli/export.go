@@ -49,7 +49,7 @@ func (s *step) export(ctx context.Context) error {
 // checkTransientContext rejects an export if the app is given context only for this run, because
 // the next cdk deploy would synthesize a different template.
 func (s *step) checkTransientContext() error {
-	app, err := s.project.Resolve(s.in.App, s.surface.Getenv("CDKD_APP"))
+	app, err := s.resolveApp()
 	if err != nil || app.Assembly != "" || len(s.in.Context) == 0 || s.in.AcceptContext || s.in.DryRun {
 		return nil // errors are reported when the app runs
 	}

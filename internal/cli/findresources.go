@@ -77,7 +77,7 @@ func identifies(text string, row *state.Resource) bool {
 
 // lastSynthesized returns the stacks of the assembly, if there is one. It does not run the app.
 func (s *step) lastSynthesized() []*assembly.Stack {
-	source, _ := s.project.Resolve(s.in.App, s.surface.Getenv("CDKD_APP"))
+	source, _ := s.resolveApp()
 	output, _ := s.project.OutputFolder("")
 	app, err := assembly.Read(cmp.Or(source.Assembly, output))
 	if err != nil {

@@ -6,11 +6,13 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
 )
 
 // checkOutputPaths rejects output paths outside the workspace and the temporary directories,
 // because workflow inputs may come from a pull request. Without a workspace, any path is allowed.
+// It warns of a path that later steps cannot read.
 func (s *step) checkOutputPaths() error {
 	if s.surface.Getenv("GITHUB_WORKSPACE") == "" {
 		return nil
@@ -30,6 +32,14 @@ func (s *step) checkOutputPaths() error {
 				Next: "specify a path in the workspace or under RUNNER_TEMP",
 			}
 		}
+		// Commands other than synth use the assembly themselves.
+		isResult := f.input != "output" || s.in.Command == ci.Synth
+		if isResult && s.vanishes(f.path) {
+			s.surface.Warning(ci.Annotation{
+				Title:   "Output path",
+				Message: fmt.Sprintf("%s: %q is inside the Action's container, and is deleted when this step ends. To keep it, use a path in the workspace.", f.input, f.given),
+			})
+		}
 	}
 	return nil
 }
@@ -38,22 +48,22 @@ func (s *step) checkOutputPaths() error {
 // are "" if there is none.
 func (s *step) writableRoot(path string) (root, within string) {
 	for _, root := range []string{s.surface.Getenv("GITHUB_WORKSPACE"), s.surface.Getenv("RUNNER_TEMP"), os.TempDir()} {
-		if root == "" {
-			continue
-		}
-		folder, err := filepath.Abs(root)
-		if err != nil {
-			continue
-		}
-		file, err := filepath.Abs(path)
-		if err != nil {
-			continue
-		}
-		if within, err := filepath.Rel(folder, file); err == nil && filepath.IsLocal(within) {
-			return folder, within
+		if within := relativeTo(root, path); within != "" {
+			return root, within
 		}
 	}
 	return "", ""
+}
+
+// relativeTo returns path relative to dir, or "" if dir does not contain it.
+func relativeTo(dir, path string) string {
+	folder, folderErr := filepath.Abs(dir)
+	file, fileErr := filepath.Abs(path)
+	within, err := filepath.Rel(folder, file)
+	if dir == "" || errors.Join(folderErr, fileErr, err) != nil || !filepath.IsLocal(within) {
+		return ""
+	}
+	return within
 }
 
 // inWorkspace resolves a relative path against the workspace, if there is one.

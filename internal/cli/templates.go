@@ -13,7 +13,7 @@ import (
 // comparedTemplates compares the app's templates with those of the base branch, for runs without
 // AWS credentials.
 func (s *step) comparedTemplates(ctx context.Context) (*result.Run, error) {
-	base, err := s.project.Resolve(s.in.BaseApp, "")
+	base, err := s.project.Resolve(s.expandAssemblyOutput(s.in.BaseApp), "")
 	if err != nil {
 		return nil, err
 	}

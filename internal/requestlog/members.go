@@ -8,10 +8,16 @@ import (
 )
 
 // members returns the sorted, dotted paths of the members that an SDK input sets. List indexes and
-// map keys are left out.
+// map keys are left out, unless they are the names of attributes or properties.
 func members(input any) []string {
 	paths := map[string]bool{}
 	addMembers(paths, "", reflect.ValueOf(input))
+	for member, names := range properties(input) {
+		for _, name := range names {
+			delete(paths, member)
+			paths[member+"."+name] = true
+		}
+	}
 	return slices.Sorted(maps.Keys(paths))
 }
 

@@ -12,8 +12,11 @@ import (
 	"github.com/org/cdkd-action/internal/measure/apps"
 )
 
-//go:embed migration questions services
+//go:embed migration stacks
 var ownApps embed.FS
+
+//go:embed stacks/handler/index.js
+var handler string
 
 // writeApps copies the cloud assemblies to s.dir, and puts this run's unique name into their stack
 // names and declared names. Generated names derive from the stack names. It returns the number of
@@ -22,11 +25,37 @@ func (s *run) writeApps() (map[string]int, error) {
 	types := map[string]int{}
 	// Override ~/.cdk.json, whose profile could select another account than the confirmed one.
 	err := os.WriteFile(filepath.Join(s.dir, "cdk.json"), []byte(`{"profile": "", "rollback": true}`), 0o644)
-	return types, errors.Join(err, s.copyApps(apps.Worker, types), s.copyApps(ownApps, types))
+	return types, errors.Join(err, s.copyApps(apps.Worker, types), s.copyApps(ownApps, types), s.writeManifest())
+}
+
+// writeManifest makes an assembly of the templates in the directory stacks. Each check deploys only
+// its own stack, so that a failure rolls back nothing else.
+func (s *run) writeManifest() error {
+	type artifact struct {
+		Type         string            `json:"type"`
+		Environment  string            `json:"environment,omitempty"`
+		Properties   map[string]string `json:"properties"`
+		Dependencies []string          `json:"dependencies,omitempty"`
+	}
+	artifacts := map[string]artifact{"Assets": {Type: "cdk:asset-manifest", Properties: map[string]string{"file": "assets.json"}}}
+	entries, err := os.ReadDir(filepath.Join(s.dir, "stacks"))
+	for _, entry := range entries {
+		if name, isTemplate := strings.CutSuffix(entry.Name(), ".template.json"); isTemplate {
+			stack := artifact{Type: "aws:cloudformation:stack", Environment: "aws://unknown-account/unknown-region", Properties: map[string]string{"templateFile": entry.Name()}}
+			if name == s.name+assetStack {
+				stack.Dependencies = []string{"Assets"}
+			}
+			artifacts[name] = stack
+		}
+	}
+	text, _ := json.Marshal(artifacts) // encoding strings cannot fail
+	manifest := `{"version": "48.0.0", "artifacts": ` + string(text) + `}`
+	return errors.Join(err, os.WriteFile(filepath.Join(s.dir, "stacks", "manifest.json"), []byte(manifest), 0o644))
 }
 
 func (s *run) copyApps(files fs.FS, types map[string]int) error {
-	rename := strings.NewReplacer("Preview-1-", s.name, "Smoke", s.name, "STATE_BUCKET", s.bucket())
+	code, _ := json.Marshal(handler) // encoding a string cannot fail
+	rename := strings.NewReplacer("Preview-1-", s.name, "Smoke", s.name, "STATE_BUCKET", s.bucket(), `"HANDLER"`, string(code))
 	return fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -51,13 +80,13 @@ func (s *run) copyApps(files fs.FS, types map[string]int) error {
 	})
 }
 
-// output returns an output of a stack of the latest successful deploy.
-func (s *run) output(stack, name string) (string, error) {
+// deployedID returns the output Id of the stack that was deployed last.
+func (s *run) deployedID(stack string) (string, error) {
 	body, err := os.ReadFile(filepath.Join(s.dir, outputsFile))
 	if err != nil {
 		return "", err
 	}
 	var outputs map[string]map[string]string
 	err = json.Unmarshal(body, &outputs)
-	return outputs[s.name+stack][name], err
+	return outputs[s.name+stack]["Id"], err
 }

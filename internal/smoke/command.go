@@ -2,6 +2,7 @@ package smoke
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os/exec"
@@ -10,10 +11,7 @@ import (
 	"strings"
 )
 
-const (
-	outputsFile = "outputs.json"
-	deploy      = "deploy --all --yes --outputs-file " + outputsFile
-)
+const outputsFile = "outputs.json"
 
 var errorLine = regexp.MustCompile(`(?m)(?:^error:| ERROR) (.+)|^(.+)\n *what to do:`)
 
@@ -60,6 +58,22 @@ func (s *run) each(ctx context.Context, commands ...string) error {
 		}
 	}
 	return nil
+}
+
+// at returns the arguments that select one of the stacks with a value of its parameter Step.
+func (s *run) at(stack, step string) string {
+	return s.name + stack + " --app stacks --parameters Step=" + step
+}
+
+func (s *run) deploy(stack, step string) string {
+	return "deploy " + s.at(stack, step) + " --yes --outputs-file " + outputsFile
+}
+
+// unchanged checks that a stack has no changes and no drift.
+func (s *run) unchanged(ctx context.Context, stack, step string) error {
+	_, diffErr := s.cdkd(ctx, "diff "+s.at(stack, step)+" --fail")
+	_, driftErr := s.cdkd(ctx, "drift "+s.name+stack)
+	return errors.Join(diffErr, driftErr)
 }
 
 // commands returns a check that passes if all of its commands do.

@@ -12,33 +12,56 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 )
 
-func (s *run) workerChecks() []check {
+func (s *run) checkWorker(ctx context.Context, ready bool) {
 	const app = " --app cdk.out/worker"
-	return []check{
-		s.commands("Deploy a CDK app of two stacks", deploy+app),
-		s.commands("It has no changes and no drift", "diff --fail"+app, "drift --all"),
-	}
+	deployed := s.sequence(ctx, ready, s.commands("CDK app: deploy two stacks", "deploy --all --yes"+app))
+	s.independent(ctx, deployed, s.commands("CDK app: no changes and no drift", "diff --fail"+app, "drift --all"))
 }
 
-// servicesAt selects a stack of the types that production apps use most, as far as they cost almost
-// nothing and can be deleted at once.
-const servicesAt = " --app services --parameters Step="
+// These stacks have the types that production apps use most, as far as they cost almost nothing and
+// can be deleted at once. The update of SNS adds a subscription, which must not be drift of its topic.
+var serviceGroups = []string{"IAM", "S3", "SQS", "SNS", "CloudWatch", "APIGateway", "EC2"}
 
-func (s *run) serviceChecks() []check {
-	return []check{
-		s.commands("Create common resource types", deploy+servicesAt+"first"),
-		s.commands("Update them", deploy+servicesAt+"second"),
-		{"A custom resource returns its new value", s.expectSecondStep},
-		{"A failed deploy rolls back", s.rollBack},
-		{"Update a topic in place with via-cc-api", s.reroute},
-		s.commands("They have no changes and no drift", "diff --fail"+servicesAt+"rerouted", "drift "+s.name+"Services"),
+// assetStack is the only group that needs asset storage.
+const assetStack = "Lambda"
+
+func (s *run) checkServices(ctx context.Context, ready bool, stack string) {
+	created := s.sequence(ctx, ready, s.commands(stack+": create", s.deploy(stack, "first")))
+	step := "first" // a failed update rolls back
+	if s.sequence(ctx, created, s.commands(stack+": update", s.deploy(stack, "second"))) {
+		step = "second"
 	}
+	s.sequence(ctx, created, check{stack + ": no changes and no drift", func(ctx context.Context) error { return s.unchanged(ctx, stack, step) }})
 }
 
-// expectSecondStep reads the parameter that stores the custom resource's attribute.
-func (s *run) expectSecondStep(ctx context.Context) error {
-	return expect(ctx, "second", func() (string, error) {
-		out, err := ssm.NewFromConfig(s.AWS).GetParameter(ctx, &ssm.GetParameterInput{Name: new(s.name + "Services")})
+// checkEngine tests the features that do not belong to one service.
+func (s *run) checkEngine(ctx context.Context, ready bool) {
+	deploy := func(stack, step string) func(context.Context) error {
+		return func(ctx context.Context) error {
+			if err := s.each(ctx, s.deploy(stack, step)); err != nil {
+				return err
+			}
+			return s.expectStep(ctx, stack, step)
+		}
+	}
+	created := s.sequence(ctx, ready, check{"Custom resource: create", deploy("Custom", "first")})
+	s.independent(ctx, created,
+		check{"Custom resource: a failed deploy rolls back", func(ctx context.Context) error { return s.rollBack(ctx, "Custom") }},
+		check{"Custom resource: an update returns its new value", deploy("Custom", "second")})
+	s.independent(ctx, ready,
+		check{"A failed deploy rolls back", func(ctx context.Context) error {
+			if err := deploy("Rollback", "first")(ctx); err != nil {
+				return err
+			}
+			return s.rollBack(ctx, "Rollback")
+		}},
+		check{"Update a topic in place with via-cc-api", s.reroute})
+}
+
+// expectStep reads the SSM parameter in which a stack stores its step.
+func (s *run) expectStep(ctx context.Context, stack, step string) error {
+	return expect(ctx, step, func() (string, error) {
+		out, err := ssm.NewFromConfig(s.AWS).GetParameter(ctx, &ssm.GetParameterInput{Name: new(s.name + stack)})
 		if err != nil {
 			return "", err
 		}
@@ -46,28 +69,32 @@ func (s *run) expectSecondStep(ctx context.Context) error {
 	})
 }
 
-// rollBack updates the custom resource and its parameter, and then creates an invalid queue.
-func (s *run) rollBack(ctx context.Context) error {
+// rollBack updates a stack that is at its first step, and then creates an invalid queue.
+func (s *run) rollBack(ctx context.Context, stack string) error {
 	fmt.Fprintln(s.Out, "The next deploy is meant to fail.")
-	log, err := s.cdkd(ctx, deploy+servicesAt+"broken")
+	log, err := s.cdkd(ctx, s.deploy(stack, "broken"))
 	if err == nil {
 		return errors.New("SQS accepted an invalid queue")
 	}
 	if !strings.Contains(log, "Invalid (AWS::SQS::Queue) create failed") {
 		return err
 	}
-	return errors.Join(s.expectSecondStep(ctx), s.each(ctx, "diff --fail"+servicesAt+"second"))
+	return errors.Join(s.expectStep(ctx, stack, "first"), s.unchanged(ctx, stack, "first"))
 }
 
 func (s *run) reroute(ctx context.Context) error {
-	arn, err := s.output("Services", "Topic")
+	const stack = "Rerouted"
+	if err := s.each(ctx, s.deploy(stack, "first")); err != nil {
+		return err
+	}
+	arn, err := s.deployedID(stack)
 	if err != nil {
 		return err
 	}
-	if err := s.each(ctx, deploy+servicesAt+"rerouted --via-cc-api Topic"); err != nil {
+	if err := s.each(ctx, s.deploy(stack, "second")+" --via-cc-api Topic"); err != nil {
 		return err
 	}
-	return expect(ctx, "rerouted", func() (string, error) {
+	return errors.Join(expect(ctx, "second", func() (string, error) {
 		out, err := cloudcontrol.NewFromConfig(s.AWS).GetResource(ctx, &cloudcontrol.GetResourceInput{TypeName: new("AWS::SNS::Topic"), Identifier: &arn})
 		if err != nil {
 			return "", err
@@ -75,5 +102,5 @@ func (s *run) reroute(ctx context.Context) error {
 		var topic struct{ DisplayName string }
 		err = json.Unmarshal([]byte(aws.ToString(out.ResourceDescription.Properties)), &topic)
 		return topic.DisplayName, err
-	})
+	}), s.unchanged(ctx, stack, "second"))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/apigateway"
 	"github.com/aws/aws-sdk-go-v2/service/appsync"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	logs "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
@@ -55,8 +56,24 @@ func (s *run) checkLeftovers(ctx context.Context) error {
 // with each service's API rather than from state, so it also finds resources that state does not
 // track.
 func (s *run) listResources(ctx context.Context) (found []string, err error) {
+	for kind, list := range s.listers() {
+		names, listErr := list(ctx)
+		err = errors.Join(err, listErr)
+		for _, name := range names {
+			if strings.Contains(name, s.name) && name != s.bucket() && name != s.assets() {
+				found = append(found, kind+" "+name)
+			}
+		}
+	}
+	slices.Sort(found)
+	return found, err
+}
+
+// listers returns a lister for each kind of resource. Each can be called once.
+func (s *run) listers() map[string]lister {
 	c := s.AWS
-	for kind, list := range map[string]lister{
+	return map[string]lister{
+		"CloudFormation stack":    pages("Stacks.*.StackName", cloudformation.NewDescribeStacksPaginator(cloudformation.NewFromConfig(c), nil)),
 		"GraphQL API":             pages("GraphqlApis.*.Name", appsync.NewListGraphqlApisPaginator(appsync.NewFromConfig(c), nil)),
 		"IP set":                  s.listType("AWS::WAFv2::IPSet", new(`{"Scope": "REGIONAL"}`)),
 		"IoT rule":                s.listType("AWS::IoT::TopicRule", nil),
@@ -79,17 +96,7 @@ func (s *run) listResources(ctx context.Context) (found []string, err error) {
 		"table":                   pages("TableNames.*", dynamodb.NewListTablesPaginator(dynamodb.NewFromConfig(c), nil)),
 		"target group":            pages("TargetGroups.*.TargetGroupName", elb.NewDescribeTargetGroupsPaginator(elb.NewFromConfig(c), nil)),
 		"topic":                   pages("Topics.*.TopicArn", sns.NewListTopicsPaginator(sns.NewFromConfig(c), nil)),
-	} {
-		names, listErr := list(ctx)
-		err = errors.Join(err, listErr)
-		for _, name := range names {
-			if strings.Contains(name, s.name) && name != s.bucket() && name != s.assets() {
-				found = append(found, kind+" "+name)
-			}
-		}
 	}
-	slices.Sort(found)
-	return found, err
 }
 
 type lister func(context.Context) ([]string, error)
@@ -118,7 +125,14 @@ func pages[Page, Options any](path string, p interface {
 
 func (s *run) listType(typ string, filter *string) lister {
 	in := &cloudcontrol.ListResourcesInput{TypeName: &typ, ResourceModel: filter}
-	return pages("ResourceDescriptions.*.Identifier", cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(s.AWS), in))
+	list := pages("ResourceDescriptions.*.Identifier", cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(s.AWS), in))
+	return func(ctx context.Context) ([]string, error) {
+		names, err := list(ctx)
+		if provider.HasCode(err, "TypeNotFoundException") { // the region lacks the service
+			return nil, nil
+		}
+		return names, err
+	}
 }
 
 // listRules lists this run's EventBridge rules. The SDK has no paginator for rules, so it filters
@@ -135,7 +149,7 @@ func (s *run) listRules(ctx context.Context) (names []string, err error) {
 }
 
 func (s *run) findDashboard(ctx context.Context) ([]string, error) {
-	name := s.name + "Services"
+	name := s.name + "CloudWatch"
 	switch _, err := cloudwatch.NewFromConfig(s.AWS).GetDashboard(ctx, &cloudwatch.GetDashboardInput{DashboardName: &name}); {
 	case provider.HasCode(err, "ResourceNotFound", "DashboardNotFoundError"):
 		return nil, nil

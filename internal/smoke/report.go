@@ -56,6 +56,13 @@ func (s *run) sequence(ctx context.Context, ready bool, checks ...check) bool {
 	return ready
 }
 
+// independent runs checks that do not need one another. It skips them all unless ready is set.
+func (s *run) independent(ctx context.Context, ready bool, checks ...check) {
+	for _, c := range checks {
+		s.sequence(ctx, ready, c)
+	}
+}
+
 // expect reads a value until it equals want, for the minute that AWS may need to show a change.
 func expect[T comparable](ctx context.Context, want T, read func() (T, error)) error {
 	const attempts, interval = 13, 5 * time.Second
@@ -75,7 +82,7 @@ func expect[T comparable](ctx context.Context, want T, read func() (T, error)) e
 func (s *run) report() error {
 	var table, failures strings.Builder
 	fmt.Fprintf(&table, "cdkd-action %s on %s/%s, %s\n\n", s.Version, runtime.GOOS, runtime.GOARCH, s.AWS.Region)
-	const row = "| %-48s | %-11s | %6s |\n"
+	const row = "| %-56s | %-11s | %6s |\n"
 	fmt.Fprintf(&table, row+row, "Check", "Result", "Time", "---", "---", "---:")
 	open := 0
 	for _, r := range s.results {

@@ -2,6 +2,7 @@
 //
 // It runs the program's commands as a user would, and checks their results with its own requests.
 // Every stack, declared name and bucket contains a random name, so nothing that existed is changed.
+// Whoever lends an account may run it only once, so a check is skipped only if it needs one that failed.
 package smoke
 
 import (
@@ -39,6 +40,8 @@ type run struct {
 	dir     string // holds the cloud assemblies
 	caller  string // ARN of the credentials' identity
 	results []result
+	// unmigrated has the CloudFormation stacks that were started and did not end up in state.
+	unmigrated []string
 }
 
 // Run runs the checks, deletes their resources and prints a report. Cancelling ctx skips the
@@ -62,14 +65,18 @@ func Run(ctx context.Context, opt Options) (err error) {
 	}
 	fmt.Fprintf(s.Out, "If this run is killed, clean up with:\n%s", s.cleanupAdvice())
 
-	bootstrapped := s.sequence(ctx, true, check{"Bootstrap", s.bootstrap})
-	s.sequence(ctx, bootstrapped, s.workerChecks()...)
-	s.sequence(ctx, bootstrapped, s.serviceChecks()...)
-	s.sequence(ctx, bootstrapped, check{"Migrate from CloudFormation and back", s.migrate})
-	s.checkAssumptions(ctx, bootstrapped)
-	if !s.cleanUp(context.WithoutCancel(ctx), bootstrapped) {
-		fmt.Fprintf(s.Out, "\nThe cleanup is incomplete. Finish it with:\n%s", s.cleanupAdvice())
+	hasState := s.sequence(ctx, true, s.commands("Create the state bucket", "bootstrap --no-assets"))
+	hasAssets := s.sequence(ctx, hasState, s.commands("Create asset storage", "bootstrap --asset-bucket "+s.assets()+" --container-repo "+s.assets()))
+	s.checkWorker(ctx, hasState)
+	for _, group := range serviceGroups {
+		s.checkServices(ctx, hasState, group)
 	}
+	s.checkServices(ctx, hasAssets, assetStack)
+	s.checkEngine(ctx, hasState)
+	s.independent(ctx, hasState, s.assumptions()...)
+	s.checkMigration(ctx, hasState, "Flat", "flat.json")
+	s.checkMigration(ctx, hasState, "Nested", "parent.json")
+	s.cleanUp(context.WithoutCancel(ctx), hasState)
 	return s.report()
 }
 

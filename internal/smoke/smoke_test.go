@@ -124,23 +124,32 @@ func TestNothingIsCreatedWithoutTheRightAccountAndConsent(t *testing.T) {
 
 func TestFailedBootstrapLeavesNoBucket(t *testing.T) {
 	tier.Require(t, tier.Integration)
-	r := start(t, sandbox.Moto)
-	r.cloud.AddFault(sandbox.Fault{Action: "CreateRepository", Status: 403, Code: "AccessDeniedException", Message: "denied in " + account})
-	if report := r.run(t.Context(), "Bootstrap"); !strings.Contains(report, "denied in ACCOUNT") {
-		t.Error("the report lacks the cause")
+	for action, row := range map[string]string{"PutBucketVersioning": "Create the state bucket", "CreateRepository": "Create asset storage"} {
+		t.Run(action, func(t *testing.T) {
+			r := start(t, sandbox.Moto)
+			r.cloud.AddFault(sandbox.Fault{Action: action, Status: 403, Code: "AccessDeniedException", Message: "denied in " + account})
+			if report := r.run(r.untilFirstDeploy(), row); !strings.Contains(report, "denied in ACCOUNT") {
+				t.Error("the report lacks the cause")
+			}
+			r.wantBuckets(0)
+		})
 	}
-	r.wantBuckets(0)
+}
+
+// untilFirstDeploy returns a context that is cancelled while the first app is deployed.
+func (r *rehearsal) untilFirstDeploy() context.Context {
+	ctx, cancel := context.WithCancel(r.t.Context())
+	go func() {
+		defer cancel()
+		r.cloud.Await(ctx, 1, func(q sandbox.Request) bool { return q.Action == "CreateTable" })
+	}()
+	return ctx
 }
 
 func TestInterruptedRunCleansUp(t *testing.T) {
 	tier.Require(t, tier.Full)
 	r := start(t, sandbox.Moto)
-	ctx, cancel := context.WithCancel(t.Context())
-	go func() {
-		defer cancel()
-		r.cloud.Await(ctx, 1, func(q sandbox.Request) bool { return q.Action == "CreateTable" })
-	}()
-	if report := r.run(ctx); !regexp.MustCompile(`(?s)skipped.*No resources are left +\| passed`).MatchString(report) {
+	if report := r.run(r.untilFirstDeploy()); !regexp.MustCompile(`(?s)skipped.*No resources are left +\| passed`).MatchString(report) {
 		t.Error("want skipped checks and a complete cleanup")
 	}
 	r.wantBuckets(0)

@@ -25,18 +25,20 @@ func (s *run) bucket() string { return "cdkd-" + s.name }
 // assets names both the asset bucket and the image repository.
 func (s *run) assets() string { return s.bucket() + "-assets" }
 
-func (s *run) bootstrap(ctx context.Context) error {
-	return s.each(ctx, "bootstrap --asset-bucket "+s.assets()+" --container-repo "+s.assets())
-}
-
-// cleanUp reports whether it deleted everything. While a resource remains it keeps the storage,
-// because a second destroy needs the state.
-func (s *run) cleanUp(ctx context.Context, bootstrapped bool) bool {
+// cleanUp deletes everything, and says how to finish if it cannot. It keeps the storage only while state
+// may have resources, because a second destroy needs it.
+func (s *run) cleanUp(ctx context.Context, hasState bool) {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	destroyed := s.sequence(ctx, bootstrapped, check{"Destroy", func(ctx context.Context) error { return s.finish(ctx, destroyCommand) }})
-	gone := s.sequence(ctx, bootstrapped, check{"No resources are left", s.checkLeftovers})
-	return s.sequence(ctx, !bootstrapped || destroyed && gone, check{"Delete the state bucket and asset storage", s.deleteStorage})
+	s.sequence(ctx, hasState, check{"Delete what failed migrations left", s.deleteUnmigrated})
+	destroyed := s.sequence(ctx, hasState, check{"Destroy", func(ctx context.Context) error { return s.finish(ctx, destroyCommand) }})
+	gone := s.sequence(ctx, hasState, check{"No resources are left", s.checkLeftovers})
+	switch {
+	case !s.sequence(ctx, !hasState || destroyed, check{"Delete the state bucket and asset storage", s.deleteStorage}):
+		fmt.Fprintf(s.Out, "\nThe cleanup is incomplete. Finish it with:\n%s", s.cleanupAdvice())
+	case hasState && !gone:
+		fmt.Fprintf(s.Out, "\nThe cleanup may be incomplete. Delete any CloudFormation stack or resource whose name contains %q.\n", s.name)
+	}
 }
 
 // finish runs a cleanup command, and repeats it if Ctrl-C stopped it.
@@ -62,7 +64,12 @@ func (s *run) deleteStorage(ctx context.Context) error {
 	if provider.HasCode(bucketErr, "NoSuchBucket") {
 		bucketErr = nil
 	}
-	_, err := ecr.NewFromConfig(s.AWS).DeleteRepository(ctx, &ecr.DeleteRepositoryInput{RepositoryName: new(s.assets())})
+	// A caller who was denied the create may also be denied the delete, so look first.
+	registry := ecr.NewFromConfig(s.AWS)
+	_, err := registry.DescribeRepositories(ctx, &ecr.DescribeRepositoriesInput{RepositoryNames: []string{s.assets()}})
+	if err == nil {
+		_, err = registry.DeleteRepository(ctx, &ecr.DeleteRepositoryInput{RepositoryName: new(s.assets())})
+	}
 	if provider.HasCode(err, "RepositoryNotFoundException") {
 		err = nil
 	}

@@ -29,8 +29,8 @@ const tableOf = (scope, id) => new dynamodb.Table(scope, id, {
 
 const bucketOf = (scope, id) => new s3.Bucket(scope, id, { autoDeleteObjects: true, removalPolicy: cdk.RemovalPolicy.DESTROY });
 
-function functionOf(scope, id, environment, code = lambda.Code.fromAsset(placeholder, { assetHash: id })) {
-  return new lambda.Function(scope, id, { runtime: lambda.Runtime.NODEJS_22_X, handler: 'index.handler', code, environment });
+function functionOf(scope, id, environment, code = lambda.Code.fromAsset(placeholder, { assetHash: id }), runtime = lambda.Runtime.NODEJS_22_X) {
+  return new lambda.Function(scope, id, { runtime, handler: 'index.handler', code, environment });
 }
 
 const apps = {
@@ -43,7 +43,7 @@ const apps = {
     new cdk.CfnOutput(data, 'TableName', { value: table.tableName });
 
     const jobs = stackOf(app, 'Jobs');
-    const worker = functionOf(jobs, 'Worker', { TABLE: table.tableName }, lambda.Code.fromInline(workerCode));
+    const worker = functionOf(jobs, 'Worker', { TABLE: table.tableName }, lambda.Code.fromInline(workerCode), lambda.Runtime.NODEJS_24_X);
     table.grantWriteData(worker);
     worker.addEventSource(new cdk.aws_lambda_event_sources.SqsEventSource(queue));
     new cdk.aws_events.Rule(jobs, 'Schedule', {

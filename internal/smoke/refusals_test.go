@@ -1,0 +1,74 @@
+package smoke_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/smoke"
+	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/timescale"
+)
+
+// Each service in turn denies every change. Only the checks that use it may fail or be skipped, and
+// the cleanup must be complete. The state bucket's S3 is an exception, because every check needs it.
+func TestARefusalHidesOnlyTheChecksThatNeedTheService(t *testing.T) {
+	tier.Require(t, tier.Full)
+	const withRoles = "CDK app|Lambda|Custom resource|Flat migration"
+	for _, tt := range []struct {
+		name     string
+		fault    sandbox.Fault
+		affected string // matches the start of the rows' names
+		skipped  int
+	}{
+		{"apigateway", sandbox.Fault{}, "APIGateway", 2},
+		{"appsync", sandbox.Fault{}, "AppSync", 0},
+		{"cloudcontrolapi", sandbox.Fault{}, "Create an IoT rule|Patch an IP set|Update a topic", 0},
+		{"cloudformation", sandbox.Fault{}, "Flat migration|Nested migration", 14},
+		{"dynamodb", sandbox.Fault{}, "CDK app", 1},
+		{"ec2", sandbox.Fault{}, "EC2", 2},
+		{"ecr", sandbox.Fault{}, "Create asset storage|Lambda|ECR", 3},
+		{"elasticloadbalancing", sandbox.Fault{}, "EC2", 2},
+		{"events", sandbox.Fault{}, "CDK app", 1},
+		{"iam", sandbox.Fault{}, withRoles + "|IAM|Create an IoT rule|State machine", 14},
+		{"lambda", sandbox.Fault{}, withRoles, 12},
+		{"logs", sandbox.Fault{}, "CDK app", 1},
+		{"monitoring", sandbox.Fault{}, "CloudWatch", 2},
+		{"sns", sandbox.Fault{}, "SNS|Update a topic|Flat migration|Nested migration", 16},
+		{"sqs", sandbox.Fault{}, "CDK app|SQS|SNS: update", 3},
+		{"ssm", sandbox.Fault{}, "Custom resource|A failed deploy", 2},
+		{"states", sandbox.Fault{}, "State machine", 0},
+		{"bucket", sandbox.Fault{Action: "CreateBucket", Mentions: "s3-"}, "S3", 2},
+		{"change set of a nested stack", sandbox.Fault{Action: "CreateChangeSet", Mentions: "MigrationNested-Nested"}, "Nested migration", 5},
+		{"import of an export", sandbox.Fault{Action: "CreateChangeSet", Mentions: "ChangeSetType=IMPORT"}, "(Flat|Nested) migration: (export|import again|still)", 4},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := start(t, sandbox.Moto)
+			if tt.fault.Action == "" {
+				tt.fault = sandbox.Fault{Service: tt.name, Changing: true}
+			}
+			tt.fault.Status, tt.fault.Code = 403, "AccessDenied"
+			r.cloud.AddFault(tt.fault)
+			r.confirmAssumptions()
+			if smoke.Run(timescale.Faster(t.Context(), 1000), r.Options) == nil {
+				t.Error("the run passed")
+			}
+			rows := regexp.MustCompile(`(?m)^\| (.*?) +\| (FAILED|skipped)`).FindAllStringSubmatch(r.log.String(), -1)
+			for _, row := range rows {
+				if !regexp.MustCompile("^(" + tt.affected + ")").MatchString(row[1]) {
+					t.Errorf("%s: %s", row[1], row[2])
+				}
+			}
+			skipped := len(slices.DeleteFunc(rows, func(row []string) bool { return row[2] != "skipped" }))
+			if t.Logf("%d rows were skipped", skipped); skipped > tt.skipped {
+				t.Errorf("want at most %d", tt.skipped)
+			}
+			if strings.Contains(r.log.String(), "The cleanup") {
+				t.Error("the cleanup is incomplete")
+			}
+			r.wantBuckets(0)
+		})
+	}
+}

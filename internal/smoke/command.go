@@ -13,6 +13,8 @@ import (
 
 const outputsFile = "outputs.json"
 
+var stepArgument = regexp.MustCompile(`Step=\w+`)
+
 var errorLine = regexp.MustCompile(`(?m)(?:^error:| ERROR) (.+)|^(.+)\n *what to do:`)
 
 // cdkd runs a cdkd-action command and returns its output. Cancelling ctx does not kill a running
@@ -38,6 +40,9 @@ func (s *run) cdkd(ctx context.Context, command string) (string, error) {
 	err := cmd.Run()
 	if err != nil {
 		name, _, _ := strings.Cut(command, " --")
+		if step := stepArgument.FindString(command); step != "" {
+			name += " with " + step
+		}
 		err = fmt.Errorf("%s: %w", name, err)
 		if m := errorLine.FindStringSubmatch(log.String()); m != nil {
 			err = fmt.Errorf("%w: %s", err, m[1]+m[2])

@@ -27,7 +27,8 @@ const stackTimeout = 10 * time.Minute
 // the stack again, to test the physical IDs that CloudFormation reports for resources that it imported
 // rather than created.
 func (s *run) checkMigration(ctx context.Context, ready bool, kind, template string) {
-	stack, title := s.name+"Migration"+kind, kind+" migration: "
+	// CloudFormation shortens a longer stack name in the names that it generates, and the cleanup would miss those.
+	stack, title := s.name+kind, kind+" migration: "
 	importStack := "import " + stack + " --app migration --migrate-from-cloudformation --yes"
 	export := "export " + stack + " --app migration --include-non-importable --yes"
 	diff := "diff " + stack + " --app migration --fail"

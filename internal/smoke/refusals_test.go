@@ -41,7 +41,7 @@ func TestARefusalHidesOnlyTheChecksThatNeedTheService(t *testing.T) {
 		{"ssm", sandbox.Fault{}, "Custom resource|A failed deploy", 2},
 		{"states", sandbox.Fault{}, "State machine", 0},
 		{"bucket", sandbox.Fault{Action: "CreateBucket", Mentions: "s3-"}, "S3", 2},
-		{"change set of a nested stack", sandbox.Fault{Action: "CreateChangeSet", Mentions: "MigrationNested-Nested"}, "Nested migration", 5},
+		{"change set of a nested stack", sandbox.Fault{Action: "CreateChangeSet", Mentions: "Nested-Nested"}, "Nested migration", 5},
 		{"import of an export", sandbox.Fault{Action: "CreateChangeSet", Mentions: "ChangeSetType=IMPORT"}, "(Flat|Nested) migration: (export|import again|still)", 4},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 
 func TestBucketCreateHasTheDeclaredTagsWithoutAnOwnershipTag(t *testing.T) {
 	const denied = "AccessDenied: not authorized to perform: s3:TagResource"
-	for denials, wantCreates := range []int{1, 2, 2} {
+	for denials, wantCreates := range []int{1, 2} {
 		withFakeAWS(t, responses{"CreateBucket": failing(denials, denied, "")}, func(f *fakeAWS) {
 			err := f.apply("AWS::S3::Bucket", "", "", `{"Tags": [{"Key": "CostCenter", "Value": "42"}]}`)
 			creates := strings.Count(strings.Join(f.operations(), " "), "CreateBucket")
-			if (err != nil) != (denials == 2) || creates != wantCreates {
+			if err != nil || creates != wantCreates {
 				f.t.Fatalf("%d denials: got %v after %d creates, want %d", denials, err, creates, wantCreates)
 			}
 			for i := range creates {

@@ -27,6 +27,12 @@ func For(ctx context.Context, stack, logicalID, typ string) context.Context {
 	return context.WithValue(ctx, resource{}, resource{stack, logicalID, typ})
 }
 
+// Resource returns the stack and logical ID that were passed to For, or "".
+func Resource(ctx context.Context) (stack, logicalID string) {
+	r, _ := ctx.Value(resource{}).(resource)
+	return r.stack, r.logicalID
+}
+
 // To returns an SDK option that passes a line for each finished request to log.
 func To(log func(line string)) func(*middleware.Stack) error {
 	trace := func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {

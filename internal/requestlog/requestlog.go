@@ -14,6 +14,7 @@ import (
 	"time"
 
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/smithy-go"
@@ -42,6 +43,7 @@ func To(log func(line string)) func(*middleware.Stack) error {
 		if r, ok := ctx.Value(resource{}).(resource); ok {
 			line = fmt.Sprintf("%s: %s (%s) %s", r.stack, r.logicalID, r.typ, line)
 		}
+		line += retried(metadata)
 		if status, ok := out.Result.(*cloudcontrol.GetResourceRequestStatusOutput); ok && status.ProgressEvent != nil && status.ProgressEvent.ErrorCode != "" {
 			line += "; the handler returned " + string(status.ProgressEvent.ErrorCode)
 		}
@@ -57,6 +59,15 @@ func To(log func(line string)) func(*middleware.Stack) error {
 	return func(stack *middleware.Stack) error {
 		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("TraceRequests", trace), middleware.After)
 	}
+}
+
+// retried lists the attempts that the SDK itself repeated.
+func retried(metadata middleware.Metadata) (text string) {
+	attempts, _ := retry.GetAttemptResults(metadata)
+	for i, attempt := range attempts.Results[:max(len(attempts.Results)-1, 0)] {
+		text += fmt.Sprintf("; attempt %d %s", i+1, outcome(attempt.Err))
+	}
+	return text
 }
 
 var absent = regexp.MustCompile(`NotFound|NoSuch|NonExistent|DoesNotExist`)

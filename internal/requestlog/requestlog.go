@@ -1,7 +1,7 @@
 // Package requestlog describes AWS requests for the verbose log.
 //
 // Users paste that log into public issues. A line therefore has only names that AWS or the template's
-// structure defines: never a value, a map key or an error message.
+// structure defines: never a value, a key that users choose, or an error message.
 package requestlog
 
 import (

@@ -3,7 +3,8 @@ package catalog
 func init() {
 	register(entries{
 		"AWS::KMS::Alias": {
-			Keys: []Key{{Property: "AliasName", IsName: true}},
+			Keys:             []Key{{Property: "AliasName", IsName: true}},
+			SearchProperties: []string{"AliasName", "TargetKeyId"},
 		},
 		"AWS::KMS::Key": {
 			IDAttribute:    "KeyId",

@@ -165,10 +165,11 @@ func (f *Finder) findByGeneratedName(ctx context.Context, driver *provider.Drive
 func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c rebuiltCreate) (v Verdict, err error) {
 	res, req := driver.Resource(), c.req
 	needed := restype.SearchProperties(req.Type)
+	identified := c.exact || c.located && restype.FoundByProperties(driver)
 	switch {
 	case restype.HasAmbiguousKey(req.Type) && res.FindTagged == nil:
 		return Verdict{}, nil
-	case c.exact && res.Find != nil:
+	case identified && res.Find != nil:
 		return f.findByKey(ctx, driver, c)
 	case res.Candidates == nil && res.Lookup == nil && !res.Tags.AtCreate,
 		res.Candidates != nil && restype.IsPart(req.Type) && !c.exact,

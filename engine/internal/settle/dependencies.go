@@ -35,7 +35,7 @@ func (u *Unconfirmed) saveRecovered(ctx context.Context, deposed []inventory.Ins
 	mentioned := map[string][]string{}
 	for i, actual := range u.readAll(ctx, recovered) {
 		key := recovered[i]
-		u.addUniqueKeys(key, u.prover.Cloud.Redact(actual))
+		u.addDefiningProperties(key, u.prover.Cloud.Redact(actual))
 		for _, in := range all {
 			if in.LogicalID != key && staterow.Mentions(actual, in.Row) {
 				mentioned[key] = run.AppendUnique(mentioned[key], in.LogicalID)
@@ -59,12 +59,19 @@ func (u *Unconfirmed) addDependencies(key string, logicalIDs []string) {
 	}})
 }
 
-// addUniqueKeys copies the properties that must be unique, such as a subnet's CIDR block, from AWS
-// to the state entry of a resource that a killed run created. If the resource is not deleted and
-// the app declares it again, the plan needs them to see that a replacement would conflict with it.
-func (u *Unconfirmed) addUniqueKeys(key string, actual *value.Object) {
+// addDefiningProperties copies properties from AWS to the state entry of a resource that a killed run
+// created, in case it is not deleted and the app declares it again. The plan needs the unique ones, such
+// as a subnet's CIDR block, to see that a replacement would conflict with it. It needs the required
+// immutable ones, such as a table's keys, to see that they have not changed.
+func (u *Unconfirmed) addDefiningProperties(key string, actual *value.Object) {
+	router := u.prover.Cloud.Router()
 	u.stack.Inventory.Apply(inventory.Amended{LogicalID: key, Edit: func(row *state.Resource) {
-		for _, name := range slices.Concat(restype.UniqueKeys(u.prover.Cloud.Router(), row.ResourceType)...) {
+		names := slices.Concat(restype.UniqueKeys(router, row.ResourceType)...)
+		if shape, known := router.Schema(row.ResourceType); known {
+			isMutable := func(name string) bool { return !restype.MayReplace(row.ResourceType, name) }
+			names = append(names, slices.DeleteFunc(slices.Clone(shape.Required), isMutable)...)
+		}
+		for _, name := range names {
 			if v := actual.Value(name); v != nil {
 				row.Properties = staterow.Merge(row.Properties, value.NewObject(name, v))
 			}

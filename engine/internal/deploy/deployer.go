@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/precheck"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
@@ -232,9 +233,11 @@ func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 	switch {
 	case d.initial():
 		wg.Go(func() { registryErr = cp.Registry.Claim(ctx) })
-		wg.Go(func() { cloudFormationErr = prover.RefuseCloudFormationStack(ctx) })
 	case d.plan.MayDelete(), d.resumes():
 		wg.Go(func() { registryErr = cp.Registry.Check(ctx) })
+	}
+	if staterow.IsEmpty(d.before.Record) && (d.initial() || d.plan.ChangesResources()) {
+		wg.Go(func() { cloudFormationErr = prover.RefuseCloudFormationStack(ctx) })
 	}
 	wg.Go(func() { exportErr = checkNewExports(ctx, d.plan) })
 	wg.Wait()

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/precheck"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
@@ -105,7 +106,7 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 
 	defer s.prover.Claims.SurveyEarly(ctx, record)()
 	var cloudFormationErr error
-	if record == nil && other.handover == nil {
+	if staterow.IsEmpty(record) && other.handover == nil {
 		wg.Go(func() { cloudFormationErr = s.prover.RefuseCloudFormationStack(ctx) })
 		defer wg.Wait()
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -169,7 +170,7 @@ func moveTarget(a *app.AccountStacks, name, region string) *app.Target {
 // move gives the stack a state file.
 func (s *stack) lockForMove(ctx context.Context, opt DeployOptions) error {
 	r, err := s.checkpoint.Acquire(ctx, state.LockOptions{Operation: "refactor", Wait: opt.LockWait, Waiting: s.reportLockWait})
-	if err == nil && r.Record == nil && s.target.Template != nil {
+	if err == nil && staterow.IsEmpty(r.Record) && s.target.Template != nil {
 		err = s.prover.RefuseCloudFormationStack(ctx)
 	}
 	if err == nil && s.target.Template != nil && opt.Revision.MayFollow != nil {

@@ -35,7 +35,7 @@ func MigrationAdvice(stack string) string {
 	return advice.Command("import", stack, "--migrate-from-cloudformation") + "; in a workflow, command: import with migrate-from-cloudformation: true"
 }
 
-// RefuseCloudFormationStack is called on a stack's first deploy, and returns a *FormedError if
+// RefuseCloudFormationStack is called while a stack has no resources, and returns a *FormedError if
 // CloudFormation has a stack with the same name. It warns instead of failing if the
 // RejectDuplicates feature is off and the template declares no name that could collide. If
 // CloudFormation cannot be asked, the deploy continues.

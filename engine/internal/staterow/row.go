@@ -67,6 +67,9 @@ func TakesSnapshot(router *provider.Router, row *state.Resource) bool {
 	return driver != nil && driver.Resource().FinalSnapshot && row.ProvisionedBy != state.ByCloudControl
 }
 
+// IsEmpty reports whether a stack has no state or manages no resource, as after a failed first deploy.
+func IsEmpty(record *state.Record) bool { return record == nil || len(record.Resources) == 0 }
+
 // HasNested reports whether a stack's state contains a nested stack.
 func HasNested(record *state.Record) bool {
 	for _, row := range record.Resources {

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -130,7 +131,7 @@ func (i *importer) lock(ctx context.Context) (err error) {
 // checkOverwrite returns an error if the import would overwrite existing state and --force is not
 // set.
 func (i *importer) checkOverwrite() error {
-	if i.before.Record == nil || i.opt.Force {
+	if staterow.IsEmpty(i.before.Record) || i.opt.Force {
 		return nil
 	}
 	if i.all {

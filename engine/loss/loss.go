@@ -7,6 +7,7 @@ package loss
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,11 +58,24 @@ func reasons(c *plan.Change) (why []string) {
 		if reason := propertyLossReason(c.Type, p); reason != "" && !c.KeepsValue(p) {
 			why = append(why, reason)
 		}
+		if c.TakesBack() && c.HoldsData() && dropsKey(p) {
+			why = append(why, p.Path+" no longer uses the KMS key that may encrypt its existing data")
+		}
 		if p.Path == catalog.Of(c.Type).Replicas {
 			why = append(why, replicaLossReasons(c, p)...)
 		}
 	}
 	return why
+}
+
+var keyARN = regexp.MustCompile(`:kms:[^"]*:key/([\w-]+)`)
+
+// dropsKey reports whether a property's old value has a KMS key that the new one may lack. A stack that
+// takes a store back creates a new key, and grants its roles access only to that one.
+func dropsKey(p plan.PropertyChange) bool {
+	return slices.ContainsFunc(keyARN.FindAllStringSubmatch(value.JSON(p.Old), -1), func(match []string) bool {
+		return !strings.Contains(value.JSON(p.New), match[1])
+	})
 }
 
 func replicaLossReasons(c *plan.Change, p plan.PropertyChange) (why []string) {

@@ -30,7 +30,7 @@ func PhysicalName(stack, logicalID, typ string, properties *value.Object) Name {
 	}
 	if declared, ok := properties.Get(r.Property); ok && !noValue(declared) {
 		text, _ := declared.(string)
-		return Name{Property: r.Property, Value: text, Shared: r.shared}
+		return Name{Property: r.Property, Value: text, Shared: r.shared || catalog.Of(typ).Name.Label}
 	}
 	if prefix, ok := properties.Get(r.Property + "Prefix"); ok && !noValue(prefix) {
 		// If a property such as BucketNamePrefix is set, AWS generates the name. It rejects a

@@ -22,8 +22,8 @@ type Holder struct {
 	PhysicalID string
 	Created    time.Time // zero if the service does not report it, or access is denied
 	OwnerTag   string    // the value of its ownership tag, "" when it has none
-	// CompareTag makes the match with the stack's retained resources stricter: OwnerTag must equal
-	// the ownership tag that the resource had when the stack retained it, if that tag was recorded.
+	// CompareTag makes the match with the stack's retained resources stricter: a resource without
+	// an ownership tag is not one that had a tag when the stack retained it.
 	CompareTag bool
 }
 
@@ -94,12 +94,13 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 		}
 		return err != nil
 	}
+	isOrphan, hasOrphanID := e.record.orphaned(h)
 	switch {
 	case e.record.movedAway(h):
 		return v
 	case e.record.containsResource(h.Type, h.PhysicalID), e.isMade(h):
 		return Verdict{Proof: ProvedByRecord}
-	case e.record.orphaned(h.Type, h.PhysicalID):
+	case isOrphan:
 		return Verdict{Proof: ProvedByOrphan}
 	case e.ledger.matchesOwnerTag(h):
 		return Verdict{Proof: ProvedByTag}
@@ -109,6 +110,9 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 		return Verdict{Proof: ProvedByIntent}
 	}
 	unread(e.ledger.Err())
+	if hasOrphanID {
+		return v // h has succeeded the orphan, which is what the remaining evidence would describe
+	}
 
 	journal, err := e.journal.get(ctx, func() (*Journal, error) { return e.stack.ReadJournal(ctx) })
 	if !unread(err) && journal.hasResource(h.Type, h.PhysicalID) {
@@ -124,7 +128,7 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 	// without that file.
 	case unread(err):
 		return v
-	case retained != nil && retained.contains(h):
+	case retained != nil && slices.ContainsFunc(retained.Resources, h.Is):
 		return Verdict{Proof: ProvedByRetained}
 	case h.Declared && (retained == nil || !slices.ContainsFunc(retained.Resources, h.hasIDOf)):
 		// Older releases did not list a resource in retained.json if the template set its name, so
@@ -132,7 +136,7 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 		// owns such a resource, because they also list resources that the stack adopted and later
 		// gave up.
 		kept, err := e.events.get(ctx, func() ([]Kept, error) { return e.stack.keptByEvents(ctx) })
-		if unread(err); (&Retained{Resources: kept}).contains(h) {
+		if unread(err); slices.ContainsFunc(kept, h.Is) {
 			return Verdict{Proof: ProvedByHistory}
 		}
 		return v
@@ -176,17 +180,17 @@ func (o *once[T]) get(ctx context.Context, read func() (T, error)) (T, error) {
 	return o.v, o.err
 }
 
-// orphaned reports whether a rollback retained the resource.
-func (r *Record) orphaned(typ, physicalID string) bool {
+// orphaned reports whether a rollback retained h, and whether it retained any resource with h's ID.
+func (r *Record) orphaned(h Holder) (same, sameID bool) {
 	if r == nil {
-		return false
+		return false, false
 	}
+	h.CompareTag = false // the create may have failed before it set the tag
 	for _, o := range r.Orphans {
-		if o.State.ResourceType == typ && SameResource(typ, o.State.PhysicalID, physicalID) {
-			return true
-		}
+		same = same || h.Is(o.Kept())
+		sameID = sameID || h.hasIDOf(o.Kept())
 	}
-	return false
+	return same, sameID
 }
 
 // hasResource reports whether the rollback journal records a completed create or update of the

@@ -78,6 +78,11 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	}
 	orphaned := recordOf()
 	orphaned.Orphans = []Orphan{{LogicalID: "Q", State: &Resource{ResourceType: typeQueue, PhysicalID: heldURL}}}
+	taggedOrphan := recordOf()
+	taggedOrphan.Orphans = []Orphan{{LogicalID: "Q", OrphanedAt: late, State: &Resource{ResourceType: typeQueue, PhysicalID: heldURL, OwnerTag: "ours"}}}
+	taggedList := map[string]string{retainedKey: strings.Replace(retained(late), `"keptAt"`, `"ownerTag":"ours","keptAt"`, 1)}
+	strict := untimed
+	strict.CompareTag = true
 	tag := Entry{Base: adoptBase + typeQueue, Token: heldName, FirstSentAt: created.UnixMilli()}.OwnerTag("n", "Q")
 	history := []string{"GetObject " + journalKey, "GetObject " + retainedKey, "ListObjectVersions", "ListObjectsV2"}
 
@@ -86,6 +91,14 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 		{name: "state: an entry with the queue's other host", record: recordOf("Q", typeQueue, "https://eu-west-1.queue.amazonaws.com/1/shop-Q"), holder: queue, proof: ProvedByRecord},
 		{name: "state: an entry of another type does not", record: recordOf("Q", typeTopic, heldURL), holder: queue, requests: history},
 		{name: "a rollback orphan", record: orphaned, holder: queue, proof: ProvedByOrphan, requests: []string{}},
+		{name: "a rollback orphan: with its ownership tag", record: taggedOrphan, holder: tagged("ours"), proof: ProvedByOrphan},
+		{name: "a rollback orphan: without its ownership tag", record: taggedOrphan, holder: strict, proof: ProvedByOrphan},
+		{name: "a rollback orphan: another ownership tag overrides the history", record: taggedOrphan, holder: tagged("theirs"), setup: past("Retain", 0), requests: []string{}},
+		{name: "a rollback orphan: created after the rollback: another", record: taggedOrphan, holder: queue},
+		{name: "retained list: with its ownership tag", objects: taggedList, holder: tagged("ours"), proof: ProvedByRetained},
+		{name: "retained list: with another ownership tag", objects: taggedList, holder: tagged("theirs")},
+		{name: "retained list: without its ownership tag", objects: taggedList, holder: untimed, proof: ProvedByRetained},
+		{name: "retained list: without its ownership tag, if tags are compared", objects: taggedList, holder: strict},
 		{name: "the journal made it", objects: map[string]string{journalKey: journal("operations", OpCreate, heldURL)}, holder: queue, proof: ProvedByJournal,
 			requests: []string{"GetObject " + journalKey}},
 		{name: "the journal failed on it and knows its id", objects: map[string]string{journalKey: journal("failedOperations", OpCreate, heldURL)}, holder: queue, proof: ProvedByJournal},

@@ -25,7 +25,7 @@ type history struct {
 	unread []error
 }
 
-func (p *history) showsRetained(h Holder) bool { return (&Retained{Resources: p.kept}).contains(h) }
+func (p *history) showsRetained(h Holder) bool { return slices.ContainsFunc(p.kept, h.Is) }
 
 func (k *Stack) readHistory(ctx context.Context) *history {
 	p := &history{}
@@ -158,7 +158,7 @@ func (k *Stack) keptByEvents(ctx context.Context) (kept []Kept, err error) {
 }
 
 // EarlierVersions counts the noncurrent S3 versions whose body matches wanted. It searches the
-// stack's state file, rollback journal, pending operations and create-token ledger.
+// stack's state file, rollback journal, pending operations, create-token ledger and retained list.
 func (k *Stack) EarlierVersions(ctx context.Context, wanted func(body []byte) bool) (n int, err error) {
 	var errs []error
 	for _, name := range objectsWithProperties {

@@ -114,11 +114,11 @@ func (s *Store) warnIfNotPurged(key string, err error) {
 func (k *Stack) PurgeLock(ctx context.Context) error { return k.store.purge(ctx, k.key(lockName)) }
 
 // objectsWithProperties are the objects that hold the properties of resources.
-var objectsWithProperties = [...]string{recordName, journalName, pendingName, ledgerName}
+var objectsWithProperties = [...]string{recordName, journalName, pendingName, ledgerName, retainedName}
 
 // PurgeVersions deletes the noncurrent versions of the state file, rollback journal, create-token
-// ledger and pending operations, and of the exports index, which repeats outputs. These versions
-// are the backups, so purge them only to remove sensitive data.
+// ledger, pending operations and retained list, and of the exports index, which repeats outputs.
+// These versions are the backups, so purge them only to remove sensitive data.
 func (k *Stack) PurgeVersions(ctx context.Context) error {
 	var errs []error
 	for _, name := range objectsWithProperties {

@@ -33,9 +33,12 @@ type Kept struct {
 	KeptAt int64
 	// OwnerTag is the value of its ownership tag, or "" if unknown.
 	OwnerTag string
-	// Properties are the properties that were last deployed, or nil if unknown. A value that may be
-	// secret is null or masked.
+	// Properties are the properties that were last deployed, with the masks that state had, or nil if
+	// unknown.
 	Properties *value.Object
+	// Exact means that all of Properties were applied. It is false after an unfinished create, and for
+	// entries of older releases, in which a value that may be secret is null or masked.
+	Exact bool
 	// ProvisionedBy is its last provider, or "" if unknown.
 	ProvisionedBy string
 
@@ -50,18 +53,27 @@ func (h Holder) hasIDOf(k Kept) bool {
 	return k.ResourceType == h.Type && SameResource(h.Type, k.PhysicalID, h.PhysicalID)
 }
 
-// contains reports whether the existing resource h is one that the stack retained, and not a later
-// one with the same ID. If h's creation time is unknown, h is assumed to have existed when the
-// stack retained the resource.
-func (r *Retained) contains(h Holder) bool {
-	return slices.ContainsFunc(r.Resources, func(k Kept) bool {
-		recreated := k.KeptAt != 0 && !createdNoLaterThan(h.Created, k.KeptAt) || h.CompareTag && k.OwnerTag != "" && k.OwnerTag != h.OwnerTag
-		return h.hasIDOf(k) && !recreated
-	})
+// Is reports whether h is the resource that the stack left as k, and not a later one with the same
+// ID. The ownership tag decides if both have one. Otherwise h must not have been created after the
+// stack left k; an unknown time counts as earlier.
+func (h Holder) Is(k Kept) bool {
+	tagsComparable := k.OwnerTag != "" && (h.OwnerTag != "" || h.CompareTag)
+	switch {
+	case !h.hasIDOf(k):
+		return false
+	case tagsComparable:
+		return h.OwnerTag == k.OwnerTag
+	}
+	return k.KeptAt == 0 || createdNoLaterThan(h.Created, k.KeptAt)
 }
 
-// parseRetained parses retained.json. A malformed entry cannot prove ownership, and is skipped.
-func parseRetained(key string, b []byte) (*Retained, error) {
+// Kept returns what identifies the orphan's resource, for [Holder.Is].
+func (o Orphan) Kept() Kept {
+	return Kept{LogicalID: o.LogicalID, ResourceType: o.State.ResourceType, PhysicalID: o.State.PhysicalID, OwnerTag: o.State.OwnerTag, KeptAt: o.OrphanedAt}
+}
+
+// ParseRetained parses retained.json. A malformed entry cannot prove ownership, and is skipped.
+func ParseRetained(key string, b []byte) (*Retained, error) {
 	const hint = "restore a previous version of the object, or delete it if no retained resources need to be re-imported"
 	o, err := parseObject(key, b)
 	if m, ok := err.(*MalformedError); ok {
@@ -83,6 +95,7 @@ func parseRetained(key string, b []byte) (*Retained, error) {
 		if e, ok := v.(*value.Object); ok {
 			k := Kept{LogicalID: e.String("logicalId"), ResourceType: e.String("resourceType"), PhysicalID: e.String("physicalId"), OwnerTag: e.String("ownerTag"), read: e}
 			k.Properties, k.ProvisionedBy = e.Object("properties"), e.String("provisionedBy")
+			k.Exact = e.Value("exact") == true
 			if n, ok := e.Value("keptAt").(json.Number); ok {
 				k.KeptAt, _ = integer(n)
 			}
@@ -106,6 +119,7 @@ func (r *Retained) marshal() ([]byte, error) {
 		e.put("keptAt", value.Int(k.KeptAt), k.KeptAt > 0)
 		e.put("ownerTag", k.OwnerTag, k.OwnerTag != "")
 		e.put("properties", k.Properties, k.Properties != nil)
+		e.put("exact", true, k.Exact)
 		e.put("provisionedBy", k.ProvisionedBy, k.ProvisionedBy != "")
 		l[i] = e.o
 	}
@@ -122,7 +136,7 @@ func (k *Stack) readRetained(ctx context.Context) (*Retained, ETag, error) {
 	}
 	var r *Retained
 	if err == nil {
-		r, err = parseRetained(key, body)
+		r, err = ParseRetained(key, body)
 	}
 	if err != nil {
 		return nil, Absent, fmt.Errorf("read the retained resources of stack %s in %s: %w", k.Name, k.Region, err)
@@ -184,6 +198,16 @@ func (k *Stack) RetainLast(ctx context.Context, kept []Kept) error {
 	return k.keep(ctx, list, etag, kept)
 }
 
+// EditRetained passes the retained resources to edit, which may change them in place, and saves the
+// list if edit returns true. Saving requires the stack's lock.
+func (k *Stack) EditRetained(ctx context.Context, edit func([]Kept) bool) error {
+	list, etag, err := k.readRetained(ctx)
+	if list == nil || !edit(list.Resources) {
+		return err
+	}
+	return k.keep(ctx, list, etag, nil)
+}
+
 // RetainNothing empties the stack's list of retained resources, so that the stack cannot adopt them
 // again. It is called when the stack's resources pass to another owner.
 func (k *Stack) RetainNothing(ctx context.Context) error {
@@ -194,7 +218,7 @@ func (k *Stack) RetainNothing(ctx context.Context) error {
 	case err != nil:
 		return k.wrapRetainError(err)
 	}
-	list, err := parseRetained(k.key(retainedName), body)
+	list, err := ParseRetained(k.key(retainedName), body)
 	if err != nil {
 		return k.wrapRetainError(err)
 	}

@@ -23,7 +23,7 @@ func keptQueue(id string) Kept {
 
 func (c *cloud) kept(t *testing.T) (ids []string) {
 	t.Helper()
-	r, err := parseRetained(retainedKey, []byte(c.body(t, retainedKey)))
+	r, err := ParseRetained(retainedKey, []byte(c.body(t, retainedKey)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestRetainedResourcesAreMergedWithTheStoredList(t *testing.T) {
 func TestRetainedResourcesAreTimestampedByS3Clock(t *testing.T) {
 	c, k := shop(t)
 	keptAt := func() int64 {
-		r, _ := parseRetained("k", []byte(c.body(t, retainedKey)))
+		r, _ := ParseRetained("k", []byte(c.body(t, retainedKey)))
 		return r.Resources[0].KeptAt
 	}
 	t.Run("uses S3's clock if the local one differs", func(t *testing.T) {
@@ -214,7 +214,7 @@ func TestMalformedListOfRetainedResourcesIsRejectedAndNotOverwritten(t *testing.
 			}
 		})
 	}
-	r, err := parseRetained("k", []byte(`{"retainedVersion":1,"resources":[1,{"logicalId":"A"},
+	r, err := ParseRetained("k", []byte(`{"retainedVersion":1,"resources":[1,{"logicalId":"A"},
 {"logicalId":"B","resourceType":"T","physicalId":"p","keptAt":"soon"},{"logicalId":1,"resourceType":"T","physicalId":"p"}]}`))
 	if err != nil || len(r.Resources) != 1 || r.Resources[0].LogicalID != "B" || r.Resources[0].KeptAt != 0 {
 		t.Errorf("got %+v, %v; want only B, without a time", r, err)
@@ -224,7 +224,7 @@ func TestMalformedListOfRetainedResourcesIsRejectedAndNotOverwritten(t *testing.
 func FuzzRetained(f *testing.F) {
 	f.Add([]byte(`{"retainedVersion":1,"resources":[{"logicalId":"A","resourceType":"T","physicalId":"p","keptAt":1e3}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r, err := parseRetained(retainedKey, b)
+		r, err := ParseRetained(retainedKey, b)
 		if err != nil {
 			_, malformed := errors.AsType[*MalformedError](err)
 			_, version := errors.AsType[*VersionError](err)
@@ -234,13 +234,13 @@ func FuzzRetained(f *testing.F) {
 			return
 		}
 		for _, k := range r.Resources {
-			r.contains(Holder{Type: k.ResourceType, PhysicalID: k.PhysicalID, Created: time.UnixMilli(k.KeptAt)})
+			Holder{Type: k.ResourceType, PhysicalID: k.PhysicalID, Created: time.UnixMilli(k.KeptAt)}.Is(k)
 		}
 		out, err := r.marshal()
 		if err != nil {
 			t.Fatal(err)
 		}
-		again, err := parseRetained(retainedKey, out)
+		again, err := ParseRetained(retainedKey, out)
 		if err != nil {
 			t.Fatalf("%v, after\n%s", err, out)
 		}

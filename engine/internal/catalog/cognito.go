@@ -10,7 +10,7 @@ func init() {
 			OrderedLists: []string{"RoleMappings/*/RulesConfiguration/Rules"},
 		},
 		"AWS::Cognito::UserPool": {
-			Name:        Name{Property: "UserPoolName", Max: 128},
+			Name:        Name{Property: "UserPoolName", Max: 128, Label: true},
 			IDAttribute: "UserPoolId",
 			ARN:         ARN{Service: "cognito-idp", Prefix: "userpool/"},
 			Protection:  Protection{Property: "DeletionProtection", Off: `"INACTIVE"`, Resends: true},

@@ -254,6 +254,7 @@ type Name struct {
 	Also     string   // characters allowed besides letters, digits and "-"
 	Letter   bool     // the name must start with a letter
 	Shared   bool     // several resources can have the same name, as Lambda layer versions do
+	Label    bool     // AWS does not make the name unique, so a declared one identifies no resource
 	FIFO     string   // the property that, if true, makes the name end in .fifo
 	Reserved []string // prefixes that AWS reserves, in lower case
 }

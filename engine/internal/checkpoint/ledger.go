@@ -176,7 +176,11 @@ func (l *Ledger) Evidence(ctx context.Context) *state.Evidence {
 	if v.evidence != nil {
 		return v.evidence
 	}
-	return l.objects.Evidence(l.stack.AsRead(), v.loaded())
+	record := l.stack.AsRead()
+	if record == nil {
+		record = &state.Record{Orphans: l.stack.Inventory.Orphans()} // a stack that is planned without its lock has no reading
+	}
+	return l.objects.Evidence(record, v.loaded())
 }
 
 // Abandoned returns the latest time at which the earlier run that left unfinished creates in the

@@ -217,9 +217,9 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 		return true, nil
 	}
 	verdict := p.Stack.Ledger.Evidence(ctx).License(ctx, p.Names.holderFor(req, held))
-	retained := verdict.Proof == state.ProvedByRetained || verdict.Proof == state.ProvedByHistory || p.isOrphan(staterow.New(req.Type, held.PhysicalID, nil))
 	// The journal can name a resource that a rollback released, which another stack may have taken since.
-	if retained = retained || verdict.Proof == state.ProvedByJournal; verdict.Proof != "" && !retained {
+	retained := slices.Contains([]state.Proof{state.ProvedByRetained, state.ProvedByHistory, state.ProvedByOrphan, state.ProvedByJournal}, verdict.Proof)
+	if verdict.Proof != "" && !retained {
 		return true, nil
 	}
 	manager, _, err := p.Claims.Manager(ctx, req.Type, isHolder)

@@ -203,13 +203,18 @@ func (n *Names) warnUnchecked(typ string, err error) {
 }
 
 // holderFor describes, for an ownership check, the existing resource that has the name a create
-// requests. If the RejectAdoption feature is on and AWS reports no creation time, the check must
-// compare ownership tags, because nothing else distinguishes a resource that the stack retained
-// from a newer one with the same name.
+// requests. A missing ownership tag counts only if the RejectAdoption feature is on.
 func (n *Names) holderFor(req *provider.Request, held *provider.Holder) state.Holder {
+	h := strictHolder(req, held)
+	h.CompareTag = h.CompareTag && n.stack.Top().Target.Features.RejectAdoption
+	return h
+}
+
+// strictHolder is like holderFor, but requires the ownership tag whenever AWS reports no creation
+// time, because nothing else distinguishes a retained resource from a newer one with its name.
+func strictHolder(req *provider.Request, held *provider.Holder) state.Holder {
 	h := holderOf(req.LogicalID, req.Type, req.Name, held)
-	h.Declared = req.Declared
-	h.CompareTag = n.stack.Top().Target.Features.RejectAdoption && held.Created.IsZero() && held.Tags != nil
+	h.Declared, h.CompareTag = req.Declared, held.Created.IsZero() && held.Tags != nil
 	return h
 }
 

@@ -29,15 +29,7 @@ const (
 // stack owned at lastSeen, or was recreated by someone else. held describes the resource. It is nil
 // if the resource does not exist or its type cannot be looked up.
 func (p *Prover) Successor(ctx context.Context, req *provider.Request, row *state.Resource, lastSeen time.Time) (held *provider.Holder, _ authorship.Sameness, err error) {
-	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
-	p.Names.Set(req)
-	switch driver := p.Cloud.Router().Driver(row.ResourceType); {
-	case restype.IsCustom(row.ResourceType), row.ResourceType == restype.NestedStack, row.ProvisionedBy == state.ByCloudFormation:
-	case driver == nil || row.ProvisionedBy == state.ByCloudControl:
-		held, err = p.Cloud.CloudControl().Holder(ctx, req)
-	case !staterow.Masked(req.Name) && !strings.Contains(req.Name, "{{resolve:"):
-		held, err = driver.Holder(ctx, req)
-	}
+	held, err = p.holderOfRow(ctx, req, row)
 	lookupFailed := func(err error) (*provider.Holder, authorship.Sameness, error) {
 		err = fmt.Errorf("could not verify the identity of %s: %w", row.PhysicalID, err)
 		// State has no ownership tag to compare, so even a permitted lookup might have been
@@ -51,7 +43,7 @@ func (p *Prover) Successor(ctx context.Context, req *provider.Request, row *stat
 	if err != nil {
 		return lookupFailed(err)
 	}
-	if held == nil || !strings.EqualFold(held.PhysicalID, row.PhysicalID) && !state.SameResource(row.ResourceType, held.PhysicalID, row.PhysicalID) {
+	if held == nil {
 		return nil, authorship.Same, nil
 	}
 	untagged := &provider.Holder{Created: held.Created, Tags: map[string]string{}}
@@ -65,6 +57,28 @@ func (p *Prover) Successor(ctx context.Context, req *provider.Request, row *stat
 		sameness = authorship.Same
 	}
 	return held, sameness, nil
+}
+
+// holderOfRow returns the AWS resource that has row's physical ID, or nil if there is none or its type
+// cannot be looked up. It completes req for that lookup.
+func (p *Prover) holderOfRow(ctx context.Context, req *provider.Request, row *state.Resource) (held *provider.Holder, err error) {
+	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
+	p.Names.Set(req)
+	switch driver := p.Cloud.Router().Driver(row.ResourceType); {
+	case restype.IsCustom(row.ResourceType), row.ResourceType == restype.NestedStack, row.ProvisionedBy == state.ByCloudFormation:
+	case driver == nil || row.ProvisionedBy == state.ByCloudControl:
+		held, err = p.Cloud.CloudControl().Holder(ctx, req)
+	case !staterow.Masked(req.Name) && !strings.Contains(req.Name, "{{resolve:"):
+		held, err = driver.Holder(ctx, req)
+	}
+	if held == nil || err != nil {
+		return nil, err
+	}
+	if !strings.EqualFold(held.PhysicalID, row.PhysicalID) && !state.SameResource(row.ResourceType, held.PhysicalID, row.PhysicalID) {
+		return nil, nil
+	}
+	held.PhysicalID = row.PhysicalID // some services change the case
+	return held, nil
 }
 
 // SinceDelete checks whether a resource that an earlier run tried to delete is still the same one,

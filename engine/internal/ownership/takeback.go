@@ -27,7 +27,7 @@ type Own struct {
 	// Managed means that Last is the entry of another logical ID or stack, which is giving it up.
 	Managed bool
 
-	lastSeen time.Time // when it left the stack; zero if unknown
+	left state.Kept // what identified the resource when it left the stack; zero if it has not left
 }
 
 // FindOwn returns the existing resource that the stack takes in place of the create c, or nil. It
@@ -68,7 +68,8 @@ func (p *Prover) wanted(ctx context.Context, c *plan.Change, properties *value.O
 	if name.Value == "" || plan.Unresolved(key) || staterow.HasSecret(key) {
 		return nil
 	}
-	if named := p.RejectsAdoption() && c.Action == plan.Create && p.hasExclusiveName(name, c.Type, c.Route.ProvisionedBy); !named && !p.Adopts(c) {
+	identified := p.hasExclusiveName(name, c.Type, c.Route.ProvisionedBy) || !name.Generated && catalog.Of(c.Type).Name.Label
+	if named := identified && p.RejectsAdoption() && c.Action == plan.Create; !named && !p.Adopts(c) {
 		return nil
 	}
 	req := p.Cloud.Request(c.LogicalID, c.Type)
@@ -110,16 +111,20 @@ func isNamed(req *provider.Request, row *state.Resource) bool {
 }
 
 // leftBehind returns the resource with req's name that a rollback left or the stack retained, or nil.
+// If AWS lets resources share that name, it must also have had req's logical ID.
 func (p *Prover) leftBehind(ctx context.Context, req *provider.Request) *Own {
+	matches := func(logicalID string, row *state.Resource) bool {
+		return isNamed(req, row) && (logicalID == req.LogicalID || !catalog.Of(req.Type).Name.Label)
+	}
 	for _, o := range p.Stack.Inventory.Orphans() {
-		if isNamed(req, o.State) {
-			return &Own{Last: o.State, Recorded: true, lastSeen: time.UnixMilli(o.OrphanedAt)}
+		if matches(o.LogicalID, o.State) {
+			return &Own{Last: o.State, Recorded: true, left: o.Kept()}
 		}
 	}
 	retained, _ := p.Names.Retained(ctx) // without the list, the create's own checks decide
 	for _, kept := range slices.Backward(retained) {
-		if row := staterow.OfRetained(kept); isNamed(req, row) {
-			return &Own{Last: row, Recorded: true, lastSeen: time.UnixMilli(kept.KeptAt)}
+		if row := staterow.OfRetained(kept); matches(kept.LogicalID, row) {
+			return &Own{Last: row, Recorded: true, left: kept}
 		}
 	}
 	return nil
@@ -167,12 +172,15 @@ func (p *Prover) proveAdoptable(ctx context.Context, req *provider.Request, own 
 	if p.deposedInRun(req.Type, found.Is) {
 		return nil, nil // the create restores a resource that awaits deletion
 	}
-	if same := own != nil && found.Is(own.Last) && (own.Managed || p.isOrphan(found) || p.proofOf(ctx, req, held) != ""); !same {
+	if same := own != nil && found.Is(own.Last) && (own.Managed || p.proofOf(ctx, req, held) != ""); !same {
 		if own = p.unlisted(ctx, req, held); own == nil {
 			return nil, nil
 		}
 	}
 	own.Held = held
+	if !own.Managed && !strictHolder(req, held).Is(own.left) {
+		own.Last = staterow.Inexact(own.Last) // it may be a later resource, which never had these values
+	}
 	switch ours, err := p.MayAdopt(ctx, req, held); {
 	case ours:
 		return own, nil
@@ -204,8 +212,20 @@ func (p *Prover) proofOf(ctx context.Context, req *provider.Request, held *provi
 	return p.Stack.Ledger.Evidence(ctx).License(ctx, p.Names.holderFor(req, held)).Proof
 }
 
-func (p *Prover) isOrphan(row *state.Resource) bool {
-	return slices.ContainsFunc(p.Stack.Inventory.Orphans(), func(o state.Orphan) bool { return row.Is(o.State) })
+// StillExists reports whether the resource that a rollback left is in AWS, and is not a later one
+// with the same ID.
+func (p *Prover) StillExists(ctx context.Context, o state.Orphan) (bool, error) {
+	exists, err := p.Exists(ctx, o.LogicalID, o.State)
+	if !exists {
+		return false, err
+	}
+	held, err := p.holderOfRow(ctx, p.Cloud.Request(o.LogicalID, o.State.ResourceType), o.State)
+	if provider.AccessDenied(err) {
+		return true, nil // the role may not have this permission, so the record decides
+	} else if held == nil {
+		return err == nil, err
+	}
+	return holderOf(o.LogicalID, o.State.ResourceType, "", held).Is(o.Kept()), nil
 }
 
 // proveNamed checks in AWS that the resource with req's name is still the one that the stack left,
@@ -213,7 +233,8 @@ func (p *Prover) isOrphan(row *state.Resource) bool {
 func (p *Prover) proveNamed(ctx context.Context, req *provider.Request, own *Own) (*Own, error) {
 	row := own.Last.Clone()
 	row.Properties = req.Properties
-	held, _, err := p.Successor(ctx, p.Cloud.Request(req.LogicalID, req.Type), row, own.lastSeen)
+	leftAt := time.UnixMilli(own.left.KeptAt)
+	held, _, err := p.Successor(ctx, p.Cloud.Request(req.LogicalID, req.Type), row, leftAt)
 	proven := false
 	switch {
 	case err != nil:
@@ -221,9 +242,11 @@ func (p *Prover) proveNamed(ctx context.Context, req *provider.Request, own *Own
 		proven, err = p.Exists(ctx, req.LogicalID, row)
 	case held == nil:
 	case row.OwnerTag != "":
-		proven, err = held.Tags[provider.OwnerTagKey] == row.OwnerTag, held.Unread
+		holder := holderOf(req.LogicalID, req.Type, req.Name, held)
+		holder.CompareTag = true
+		proven, err = holder.Is(own.left), held.Unread
 	default:
-		proven = !held.Created.IsZero() && !held.Created.After(own.lastSeen)
+		proven = !held.Created.IsZero() && !held.Created.After(leftAt)
 	}
 	if provider.AccessDenied(err) {
 		p.Stack.Report.WarnOnce("take back "+p.Stack.Target.Key()+" "+req.LogicalID, "%s (%s): could not check whether %s is the resource that this stack retained: %v", req.LogicalID, req.Type, req.Name, err)

@@ -15,23 +15,28 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/awssdk"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
 
 // currentValues are the old side of the change to a resource that is taken back. They cover the
 // properties that its last state entry or the template declares, so other settings stay as they are.
+// A property that the app has not changed keeps its stored value, because a difference there is drift.
 type currentValues struct {
 	properties *value.Object
 	unread     []string // declared properties that must be sent, because their values in AWS are unknown
+	resent     []string // declared properties that must be sent, although their values may look unchanged
 	warnings   []string
 	hidden     []string // properties whose values in AWS may be secrets that were set by hand
 	err        error    // why the resource could not be read, or nil
 }
 
 // readCurrent reads the resource that row identifies. If that fails, its last state entry serves.
-func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Resource, own *ownership.Own, desired *value.Object) (currentValues, error) {
-	router, typ := p.cloud.Router(), row.ResourceType
+// usesNew lists the properties that refer to a resource which this deploy creates.
+func (p *Plan) readCurrent(ctx context.Context, row *state.Resource, own *ownership.Own, want plan.Resource, usesNew []string) (currentValues, error) {
+	router, logicalID, typ, desired := p.cloud.Router(), want.LogicalID, row.ResourceType, want.Properties
 	last := staterow.Merge(staterow.Sent(router, own.Last).Properties, own.Last.Begun)
 	declared := staterow.Merge(desired, last)
 	subject := row.Clone()
@@ -48,10 +53,24 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 	if names := UndeclaredExpiry(subject, live); names != nil {
 		current.warnings = append(current.warnings, "it keeps its "+strings.Join(names, " and ")+", which the app does not declare and which can expire data; change that in AWS if it is not intended")
 	}
-	fixed := restype.FixedProperties(router, typ, declared)
+	fixed, exact := restype.FixedProperties(router, typ, declared), staterow.IsExact(own.Last)
+	for name, v := range desired.All() {
+		// A repeated name can hide a new identity, and a mask can hide a new value.
+		if mayDiffer := slices.Contains(usesNew, name) || exact && staterow.Masked(v); mayDiffer && !fixed.Has(name) {
+			current.resent = append(current.resent, name)
+		}
+	}
+	current.resent = run.AppendUnique(current.resent, principalPolicies(staterow.New(typ, "", desired))...)
+	want.Uncertain = current.resent
+	fromEntry, compareErr := p.compareRow(staterow.New(typ, row.PhysicalID, last), want, plan.Route{})
+	if compareErr != nil {
+		return currentValues{}, compareErr
+	}
 	for name := range declared.All() {
 		old, wanted := last.Value(name), desired.Value(name)
-		withheld := own.Last.Properties == nil || last.Has(name) && (old == nil || old == state.Masked)
+		changed := slices.ContainsFunc(fromEntry.Properties, func(c plan.PropertyChange) bool { return c.Path == name })
+		omitted := old == nil || old == state.Masked && !exact // as older releases stored a possible secret
+		withheld := own.Last.Properties == nil || last.Has(name) && omitted
 		unreadable := err != nil && !own.Held.Properties.Has(name)
 		// A secret in AWS must reach neither the plan nor state. Nor must text that a rollback would
 		// resolve as a dynamic reference.
@@ -59,6 +78,9 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 		switch credential := catalog.Of(typ).IsCredential(name); {
 		case name == restype.NameProperty(typ):
 			old = wanted
+		case exact && !changed:
+		case credential && withheld && slices.Contains(current.resent, name):
+			old = nil
 		case credential && withheld && wanted != nil:
 			// Sending it again would undo a rotation or generate another password.
 			old = wanted
@@ -78,17 +100,34 @@ func (p *Plan) readCurrent(ctx context.Context, logicalID string, row *state.Res
 				current.err = err
 			}
 		case old != nil:
-			old = r.inFormOf(name, old)
+			old = r.withDeclaredKeys(name, r.inFormOf(name, old), old, wanted)
 		default:
-			old = withDeclaredKeys(live.Value(name), wanted)
+			old = r.withDeclaredKeys(name, live.Value(name), wanted)
 		}
-		if onlyInAWS := old != nil && !value.Equal(old, wanted) && !value.Equal(old, last.Value(name)); onlyInAWS && staterow.MayBeSecret(typ, name, old) {
+		if onlyInAWS := old != nil && !value.Equal(old, wanted) && !value.Equal(old, last.Value(name)); onlyInAWS && mayBeSecret(typ, []string{name}, old) {
 			current.hidden = append(current.hidden, name)
 			current.warnings = append(current.warnings, "its current "+name+" differs from the app's and is overwritten")
 		}
 		staterow.SetOrDelete(current.properties, name, old)
 	}
 	return current, nil
+}
+
+// freeText lists the members whose text reports show, although one set by hand may be a secret.
+var freeText = []string{"ZipFile", "Input", "HeaderParameters"}
+
+// mayBeSecret reports whether v, the value in AWS at path, may contain a secret.
+func mayBeSecret(typ string, path []string, v any) bool {
+	switch v := v.(type) {
+	case []any:
+		return slices.ContainsFunc(v, func(element any) bool { return mayBeSecret(typ, path, element) })
+	case *value.Object:
+		return slices.ContainsFunc(v.Keys(), func(name string) bool { return mayBeSecret(typ, append(slices.Clip(path), name), v.Value(name)) })
+	case string:
+		isFreeText := path[0] == "Value" || slices.ContainsFunc(path, func(name string) bool { return slices.Contains(freeText, name) })
+		return isFreeText || secret.Sensitive(typ, path) || secret.Discreet(v) != v
+	}
+	return false
 }
 
 // A reading holds a resource's properties in AWS.
@@ -110,13 +149,19 @@ func (r reading) inFormOf(name string, declared any) any {
 	return withKeys(v, func(key string) bool { return !strings.HasPrefix(key, "aws:") })
 }
 
-// withDeclaredKeys limits a list of tags or attributes to the keys that declared has.
-func withDeclaredKeys(live, declared any) any {
-	keys := provider.TagMap(declared)
-	return withKeys(live, func(key string) bool {
-		_, ok := keys[key]
-		return ok
-	})
+// withDeclaredKeys limits a property's tags or attributes to the keys that a declared value has.
+func (r reading) withDeclaredKeys(name string, live any, declared ...any) any {
+	isDeclared := func(key string) bool {
+		return slices.ContainsFunc(declared, func(v any) bool {
+			_, ok := provider.TagMap(v)[key]
+			return ok
+		})
+	}
+	tags, isMap := live.(*value.Object)
+	if shape, known := schema.Lookup(r.typ); isMap && known && name == shape.TagProperty {
+		return provider.Without(tags, slices.DeleteFunc(tags.Keys(), isDeclared))
+	}
+	return withKeys(live, isDeclared)
 }
 
 // withKeys filters a list of tags or attributes by key. It returns other values unchanged.

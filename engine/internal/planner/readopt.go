@@ -23,6 +23,7 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 		return nil
 	}
 	record := p.compared.Clone()
+	p.reimported = map[string]bool{}
 	var others []state.Surveyed
 	var retained []state.Orphan
 	// Iterate over a copy, because record.Set removes entries from record.Orphans.
@@ -47,7 +48,7 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 			retained = append(retained, o)
 			continue
 		}
-		switch exists, err := pl.prover.Exists(ctx, o.LogicalID, o.State); {
+		switch exists, err := pl.prover.StillExists(ctx, o); {
 		case err != nil:
 			p.warnings = append(p.warnings, fmt.Sprintf("%s was not re-imported: %v", what, err))
 			retained = append(retained, o)
@@ -56,6 +57,7 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 		default:
 			p.notices = append(p.notices, what+" is re-imported")
 			record.Set(o.LogicalID, o.State)
+			p.reimported[o.LogicalID] = true
 			p.Uncertain[o.LogicalID] = run.AppendUnique(p.Uncertain[o.LogicalID], principalPolicies(o.State)...)
 		}
 	}

@@ -32,6 +32,9 @@ func (e rejection) reason() string { return e.why }
 func rejected(c *plan.Change, err error) rejection {
 	if unsupported, ok := errors.AsType[*provider.UnsupportedUpdateError](err); ok && unsupported.Properties != nil {
 		next := "revert the change; or list the resource in recreate, which deletes it and any data in it"
+		if c.TakesBack() { // recreate accepts only resources in state
+			next = "revert the change to take " + c.PhysicalID + " back; or declare another " + restype.NameProperty(c.Type) + " to start with a new resource"
+		}
 		return rejection{&run.RemedyError{Next: next, Err: err}, strings.Join(unsupported.Properties, ", ") + " cannot be changed in place"}
 	}
 	subject := fmt.Sprintf("%s (%s): ", c.LogicalID, c.Type)

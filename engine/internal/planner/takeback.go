@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -99,7 +100,7 @@ func (p *Plan) TakeBack(ctx context.Context, selected func(*plan.Change) bool) {
 	rows, found, errs := p.newFunctions(), make([]*Existing, len(creates)), make([]error, len(creates))
 	// A resource's name and properties can refer to another resource that is taken back, so it is
 	// examined again whenever more of them are known.
-	examined := make([]*value.Object, len(creates))
+	examined, takenBack := make([]*value.Object, len(creates)), map[string]bool{}
 	const concurrency = 8
 	slots := make(chan struct{}, concurrency)
 	for more := true; more; {
@@ -111,7 +112,7 @@ func (p *Plan) TakeBack(ctx context.Context, selected func(*plan.Change) bool) {
 				wg.Go(func() {
 					slots <- struct{}{}
 					defer func() { <-slots }()
-					found[i], errs[i] = p.FindExisting(ctx, c, properties)
+					found[i], errs[i] = p.findExisting(ctx, c, properties, takenBack)
 				})
 			}
 		}
@@ -120,6 +121,7 @@ func (p *Plan) TakeBack(ctx context.Context, selected func(*plan.Change) bool) {
 			if found[i] != nil && !mayReplace(found[i].Change) && rows[c.LogicalID] == nil {
 				rows[c.LogicalID], more = found[i].Row, true
 			}
+			takenBack[c.LogicalID] = found[i] != nil && !mayReplace(found[i].Change)
 		}
 	}
 	for _, c := range p.Plan.Changes {
@@ -135,8 +137,31 @@ func (p *Plan) TakeBack(ctx context.Context, selected func(*plan.Change) bool) {
 			p.Refuse(c, err.Error(), err)
 		case err != nil && ctx.Err() == nil:
 			p.reporter().Warn("%s (%s): could not check whether the stack takes back an existing resource: %v", c.LogicalID, c.Type, err)
+		case catalog.Of(c.Type).Name.Label && p.prover.ExpectsOwn(ctx, c, examined[i]):
+			delete(p.reclaimed, c.LogicalID)
+			p.warnOfDeclined(ctx, c)
 		}
 	}
+}
+
+// warnOfDeclined names the data stores that were left at the location of a create which takes none of
+// them back.
+func (p *Plan) warnOfDeclined(ctx context.Context, c *plan.Change) {
+	left, _ := p.prover.Names.Retained(ctx) // findRetained has reported a failed read
+	left = slices.Clone(left)
+	for _, o := range p.stack.Inventory.Orphans() {
+		left = append(left, o.Kept())
+	}
+	if ids := p.originals(c, left); ids != nil && !p.isPreliminary() {
+		text := p.originalsWarning(c, ids)
+		p.reporter().WarnOnce(p.target.Region+text, "%s", text)
+	}
+}
+
+// isPreliminary reports whether this is the plan of a nested stack that the deploy plans again, and
+// warns of then.
+func (p *Plan) isPreliminary() bool {
+	return p.stack.Run.Options.DryRun && !p.stack.Top().Run.Options.DryRun
 }
 
 func (p *Plan) planExisting(c *plan.Change, e *Existing) {
@@ -149,8 +174,9 @@ func (p *Plan) planExisting(c *plan.Change, e *Existing) {
 	} else if staterow.CertainReplacement(c) {
 		p.checkPlannedReplacement(c, e.Row)
 	}
-	if p.rehearseOne(provider.NewRehearsal(p.target.Region), c, e.Row); p.stack.Run.Options.DryRun && !p.stack.Top().Run.Options.DryRun {
-		return // the nested stack warns when the deploy plans it again
+	p.rehearseOne(provider.NewRehearsal(p.target.Region), c, e.Row)
+	if p.isPreliminary() {
+		return
 	}
 	for _, text := range slices.Concat(p.warnings[warned:], p.dataLossWarnings[warnedOfLoss:]) {
 		p.reporter().Warn("%s", text)
@@ -171,7 +197,7 @@ func (p *Plan) WarnOfRisks(e *Existing) {
 	}
 	if err := e.current.err; err != nil {
 		p.cloud.ReportReadFailure(c.LogicalID, e.Row, err)
-		warn("its settings could not be read, so all declared values are applied; the verbose log has the cause")
+		warn("its settings could not be read, so the plan may not show the values that are overwritten; the verbose log has the cause")
 	}
 	for _, text := range e.current.warnings {
 		warn(text)
@@ -198,6 +224,11 @@ func (p *Plan) FindRetainedReplacement(ctx context.Context, c *plan.Change, prop
 // FindExisting returns the resource that the stack takes back in place of a create, or nil.
 // properties are the desired ones, without secrets.
 func (p *Plan) FindExisting(ctx context.Context, create *plan.Change, properties *value.Object) (*Existing, error) {
+	return p.findExisting(ctx, create, properties, nil)
+}
+
+// findExisting is FindExisting for a plan that still lists the resources in takenBack as creates.
+func (p *Plan) findExisting(ctx context.Context, create *plan.Change, properties *value.Object, takenBack map[string]bool) (*Existing, error) {
 	own, err := p.prover.FindOwn(ctx, create, properties)
 	if own == nil {
 		return nil, err
@@ -213,7 +244,11 @@ func (p *Plan) FindExisting(ctx context.Context, create *plan.Change, properties
 	} else if own.Recorded && !plan.Keeps(row.DeletionPolicy) {
 		row.DeletionPolicy = "Retain"
 	}
-	current, err := p.readCurrent(ctx, id, row, own, properties)
+	want := plan.Resource{
+		LogicalID: id, Type: create.Type, Properties: properties, DeletionPolicy: create.DeletionPolicy, UpdateReplacePolicy: create.UpdateReplacePolicy,
+		Unresolved: slices.DeleteFunc(properties.Keys(), func(name string) bool { return !plan.Unresolved(properties.Value(name)) }),
+	}
+	current, err := p.readCurrent(ctx, row, own, want, p.usesNew(id, takenBack))
 	if err != nil {
 		return nil, err
 	}
@@ -222,11 +257,8 @@ func (p *Plan) FindExisting(ctx context.Context, create *plan.Change, properties
 	if e.Decision, err = p.RouteRestored(create, row); err != nil {
 		return nil, err
 	}
-	update, err := p.compareRow(row, plan.Resource{
-		LogicalID: id, Type: create.Type, Properties: properties, DeletionPolicy: create.DeletionPolicy, UpdateReplacePolicy: create.UpdateReplacePolicy,
-		Unresolved: slices.DeleteFunc(properties.Keys(), func(name string) bool { return !plan.Unresolved(properties.Value(name)) }),
-		Uncertain:  slices.Concat(current.unread, principalPolicies(row)), Secret: current.hidden,
-	}, e.Decision.Route)
+	want.Uncertain, want.Secret = slices.Concat(current.unread, current.resent), current.hidden
+	update, err := p.compareRow(row, want, e.Decision.Route)
 	if err != nil {
 		return nil, err
 	}
@@ -238,5 +270,39 @@ func (p *Plan) FindExisting(ctx context.Context, create *plan.Change, properties
 	}
 	e.Change.TakeBack(update)
 	e.Change.Desired = update.Desired
+	if catalog.Of(create.Type).Name.Label && !p.canUpdate(e) {
+		return nil, nil // a new resource can have the same name
+	}
 	return e, nil
+}
+
+// canUpdate reports whether an update can make an existing resource match the template.
+func (p *Plan) canUpdate(e *Existing) bool {
+	c := e.Change
+	if c.Action != plan.Update {
+		return false
+	}
+	if driver := p.cloud.Router().Driver(c.Type); driver != nil && driver.Resource().CheckUpdate != nil {
+		if _, err := driver.Resource().CheckUpdate(provider.Compare(e.Row.Properties, c.Desired)); err != nil {
+			return false
+		}
+	}
+	differs := func(name string) bool {
+		return slices.ContainsFunc(c.Properties, func(changed plan.PropertyChange) bool { return changed.Path == name })
+	}
+	return !slices.ContainsFunc(restype.Unchangeable(p.cloud.Router(), c.Type, staterow.Merge(c.Desired, e.Row.Properties)), differs)
+}
+
+// usesNew returns the properties of a resource that refer to a resource which this deploy creates.
+func (p *Plan) usesNew(logicalID string, takenBack map[string]bool) (properties []string) {
+	isNew := func(r plan.Reference) bool {
+		c := p.Plan.Change(r.LogicalID)
+		return c != nil && !takenBack[c.LogicalID] && (c.Action == plan.Create || c.Action == plan.Replace)
+	}
+	for name, v := range p.Scope.Resource(logicalID).Properties.All() {
+		if slices.ContainsFunc(p.References(v), isNew) {
+			properties = append(properties, name)
+		}
+	}
+	return properties
 }

@@ -27,7 +27,7 @@ func (g *goal) releaseTakenBack(ctx context.Context) {
 			// This includes a handover, because the other stack of the run may still give the resource up.
 			kept := staterow.Retained(id, last)
 			if kept.OwnerTag = row.OwnerTag; last.Properties.Len() == 0 {
-				kept.Properties = nil
+				kept.Properties, kept.Exact = nil, false
 			}
 			if !g.stack.Retained.Add(ctx, kept) {
 				continue // state is the only record of the resource

@@ -18,6 +18,11 @@ func (s *Stack) RewritePending(ctx context.Context, clean *state.Pending) error 
 	return file.Change(ctx, func(p *state.Pending) { p.Operations, p.Leftovers = clean.Operations, clean.Leftovers })
 }
 
+// RewriteRetained passes the retained resources to scrub, and saves them if it returns true.
+func (s *Stack) RewriteRetained(ctx context.Context, scrub func([]state.Kept) bool) error {
+	return s.Objects.EditRetained(ctx, scrub)
+}
+
 // RewriteLedger removes secrets from the create-token ledger. scrub receives all entries and
 // returns, by ledger key, the new properties of the entries to change.
 func (s *Stack) RewriteLedger(ctx context.Context, record *state.Record, scrub func(map[string]state.Entry) map[string]string) error {

@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -111,10 +112,11 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 		return nil, err
 	}
 	if s.Recorded = record != nil; !s.Recorded {
-		// A destroyed stack has no state file, but old S3 object versions may still contain
-		// secrets.
-		if n, err := s.stack.Objects.EarlierVersions(ctx, func([]byte) bool { return true }); n == 0 {
-			return nil, err
+		// A destroyed stack has no state file, but its list of retained resources and old S3 object
+		// versions may still contain secrets.
+		retained, listErr := s.stack.Objects.RetainedResources(ctx)
+		if n, err := s.stack.Objects.EarlierVersions(ctx, func([]byte) bool { return true }); n+len(retained) == 0 {
+			return nil, errors.Join(listErr, err)
 		}
 		record = state.NewRecord(s.stack.Target.Name, s.stack.Target.Region)
 	}

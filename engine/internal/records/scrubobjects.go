@@ -32,7 +32,8 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 		if changed = len(s.Found) > 0; changed {
 			record.Drop("skippedOutputs")
 		}
-		otherFilesErr, versionsErr = errors.Join(s.journalAndPending(ctx, !opt.DryRun), s.ledger(ctx, record, !opt.DryRun), s.index(ctx, record, !opt.DryRun)), nil
+		write := !opt.DryRun
+		otherFilesErr, versionsErr = errors.Join(s.journalAndPending(ctx, write), s.ledger(ctx, record, write), s.retainedList(ctx, write), s.index(ctx, record, write)), nil
 		if s.Versions, err = s.earlierVersions(ctx); err != nil {
 			versionsErr = fmt.Errorf("could not check earlier versions for secrets: %w", err)
 		}
@@ -121,6 +122,15 @@ func (s *scrubber) ledger(ctx context.Context, record *state.Record, write bool)
 	})
 }
 
+// retainedList removes secrets from the properties in the list of retained resources.
+func (s *scrubber) retainedList(ctx context.Context, write bool) error {
+	before := len(s.Found)
+	return s.stack.RewriteRetained(ctx, func(list []state.Kept) bool {
+		s.retained(list)
+		return write && len(s.Found) > before
+	})
+}
+
 // index rewrites the stack's entries in the exports index if they hold a secret.
 func (s *scrubber) index(ctx context.Context, clean *state.Record, write bool) error {
 	exports, before := s.stack.Run.Store.Exports(s.Region), len(s.Found)
@@ -179,6 +189,10 @@ func (s *scrubber) containsSecret(body []byte) bool {
 	}
 	if p, err := state.ParsePending("", body); err == nil {
 		version.pending(p)
+		return !version.Clean()
+	}
+	if r, err := state.ParseRetained("", body); err == nil {
+		version.retained(r.Resources)
 		return !version.Clean()
 	}
 	o, err := value.ParseObject(body)

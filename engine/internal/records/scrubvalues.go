@@ -41,8 +41,17 @@ func (s *scrubber) journal(j *state.Journal) {
 	for _, g := range j.Segments {
 		for _, op := range slices.Concat(g.Operations, g.Failed) {
 			op.Properties = s.operation("journal ", op.LogicalID, op.Properties, op.Previous)
+			s.row("journal "+op.LogicalID+" retained", staterow.TakenBack(op), s.resolved[op.LogicalID], s.written[op.LogicalID])
 		}
 		g.PreviousOutputs = s.clean("journal outputs", g.PreviousOutputs, nil, nil)
+	}
+}
+
+func (s *scrubber) retained(list []state.Kept) {
+	for i, kept := range list {
+		known := s.resolved[kept.LogicalID]
+		source := storedForm(kept.Properties, known.Clear, known.Stored)
+		list[i].Properties = s.clean("retained "+kept.LogicalID+" properties", kept.Properties, source, s.written[kept.LogicalID])
 	}
 }
 

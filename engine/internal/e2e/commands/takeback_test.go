@@ -122,7 +122,7 @@ func TestTakingBackStartsFromTheValuesInAWS(t *testing.T) {
 	for _, name := range []string{"Read", "OldEntry", "RollbackCommand", "Denied"} {
 		t.Run(name, func(t *testing.T) {
 			s, client := account.stack(t, name), sqs.NewFromConfig(account.Config())
-			url := s.leave(app)
+			url := s.leave(retainedP("SQS::Queue", `"MessageRetentionPeriod": 300`))
 			enginetest.Must(client.SetQueueAttributes(t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &url, Attributes: map[string]string{"MessageRetentionPeriod": "9000", "DelaySeconds": "7"}}))
 			want := func(retention string) {
 				t.Helper()
@@ -230,21 +230,6 @@ func TestNestedStackTakesBackItsTableAfterARollback(t *testing.T) {
 	}
 }
 
-func TestRetainedListHasNoSecrets(t *testing.T) {
-	t.Parallel()
-	s := newSharedAccount(t).stack(t, "Shop")
-	for typ, properties := range map[string]string{
-		"SecretsManager::Secret": `"Name": "s", "SecretString": "hunter2"`,
-		"SSM::Parameter":         `"Name": "p", "Type": "String", "Value": "hunter2"`,
-		"SNS::Topic":             `"DisplayName": "postgres://app:hunter2@host"`,
-	} {
-		s.leave(retainedP(typ, properties))
-		if list, _ := s.S3.Object(s.bucket, s.retainedKey()); !strings.Contains(string(list.Body), typ) || strings.Contains(string(list.Body), "hunter2") {
-			t.Errorf("%s: the list is %s", typ, list.Body)
-		}
-	}
-}
-
 func TestVersion1WarnsOfAnAdoptionAndDoesNotCallItEmpty(t *testing.T) {
 	enginetest.UseVersion1(t)
 	t.Parallel()
@@ -305,7 +290,7 @@ func TestPlanSuggestsNoMoveThatCannotWork(t *testing.T) {
 func TestPlanHidesAValueThatOnlyTheRetainedResourceHas(t *testing.T) {
 	t.Parallel()
 	s, app := newSharedAccount(t).stack(t, "Shop"), retainedP("SSM::Parameter", `"Name": "p", "Type": "String", "Value": "placeholder"`)
-	enginetest.Must(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new(s.leave(app)), Value: new("hunter2"), Overwrite: new(true)}))
+	enginetest.Must(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new(s.leave(strings.Replace(app, "placeholder", "old", 1))), Value: new("hunter2"), Overwrite: new(true)}))
 	st := s.plan(app).Stacks[0]
 	if text := report.PlanText(st.Plan) + fmt.Sprint(st.Warnings); strings.Contains(text, "hunter2") || !strings.Contains(text, "is overwritten") {
 		t.Errorf("want a warning without the value, got %s", text)

@@ -24,6 +24,7 @@ const controlPath = "/_sandbox/"
 //	POST   /_sandbox/latency?service=&action=&d=100ms            sets a latency
 //	POST   /_sandbox/progress?d=2s                               sets the duration of Cloud Control operations
 //	POST   /_sandbox/fail                                        makes a Cloud Control handler fail (JSON)
+//	POST   /_sandbox/live                                        lets the services act; see [Sandbox.Live]
 //	GET    /_sandbox/resources                                   lists Cloud Control's resources
 //
 // Requests to this API are not logged.
@@ -64,6 +65,13 @@ func (s *Sandbox) control(w http.ResponseWriter, r *http.Request) {
 			s.CloudControl.SetDelay(d)
 		}
 		writeJSON(w, struct{}{})
+	case "POST live":
+		events, err := s.Live(r.Context())
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		writeJSON(w, events)
 	case "GET resources":
 		writeJSON(w, s.CloudControl.Resources())
 	default:

@@ -64,6 +64,7 @@ type Server struct {
 	resources map[resourceKey]*resource
 	requests  []*request // in order of arrival
 	failures  []*Failure
+	extended  bool // see ExtendModels
 }
 
 type resourceKey struct{ region, typeName, id string }
@@ -203,7 +204,7 @@ func (s *Server) serve(region, action string, in *input) (any, error) {
 	}
 	if action == "GetResource" && s.elsewhere != nil && s.resources[resourceKey{region, t.Name, in.Identifier}] == nil {
 		if model := s.elsewhere(region, t.Name, in.Identifier); model != nil {
-			return getResourceResponse(t, in.Identifier, model)
+			return s.getResourceResponse(t, in.Identifier, model)
 		}
 	}
 	if !t.Provisionable {

@@ -59,3 +59,13 @@ func (s *Server) Remove(region, typeName, id string) {
 	s.completeDueOperations()
 	delete(s.resources, resourceKey{region, typeName, id})
 }
+
+// NewProperty is the property that [Server.ExtendModels] adds. No schema has it.
+const NewProperty = "FutureSetting"
+
+// ExtendModels makes every later read return NewProperty, as when AWS adds a property to a type.
+func (s *Server) ExtendModels() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.extended = true
+}

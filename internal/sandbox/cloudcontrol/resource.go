@@ -189,12 +189,16 @@ func (s *Server) get(region string, t *schema.Type, in *input) (any, error) {
 	if r == nil {
 		return nil, notFound(t, in.Identifier)
 	}
-	return getResourceResponse(t, in.Identifier, r.model)
+	return s.getResourceResponse(t, in.Identifier, r.model)
 }
 
 // getResourceResponse builds a GetResource response.
-func getResourceResponse(t *schema.Type, id string, model map[string]any) (any, error) {
-	text, err := json.Marshal(readable(t, model))
+func (s *Server) getResourceResponse(t *schema.Type, id string, model map[string]any) (any, error) {
+	model = readable(t, model)
+	if s.extended {
+		model[NewProperty] = "Disabled"
+	}
+	text, err := json.Marshal(model)
 	return struct {
 		TypeName            string
 		ResourceDescription description

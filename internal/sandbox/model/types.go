@@ -101,6 +101,7 @@ var steps = map[string][]step{
 		ask(elb.NewFromConfig, (*elb.Client).DescribeTargetGroups, "TargetGroupArns[]=TargetGroupArn", "TargetGroups.0"),
 		ask(elb.NewFromConfig, (*elb.Client).DescribeTargetGroupAttributes, "TargetGroupArn", "TargetGroupAttributes=Attributes"),
 		ask(elb.NewFromConfig, (*elb.Client).DescribeTags, "ResourceArns[]=TargetGroupArn", "Tags=TagDescriptions.0.Tags"),
+		ask(elb.NewFromConfig, (*elb.Client).DescribeTargetHealth, "TargetGroupArn", "Targets=TargetHealthDescriptions.*.Target"),
 		copyAs("Name=TargetGroupName"),
 	},
 	"AWS::ElasticLoadBalancingV2::Listener": {
@@ -205,6 +206,7 @@ var steps = map[string][]step{
 		extract("TopicArn", `^arn:.*:(?P<TopicName>[^:]+)$`),
 		ask(sns.NewFromConfig, (*sns.Client).GetTopicAttributes, "TopicArn", "Attributes"),
 		ask(sns.NewFromConfig, (*sns.Client).ListTagsForResource, "ResourceArn=TopicArn", "Tags=Tags"),
+		ask(sns.NewFromConfig, (*sns.Client).ListSubscriptionsByTopic, "TopicArn", "Subscription=Subscriptions"),
 	},
 	"AWS::SSM::Parameter": {
 		ask(ssm.NewFromConfig, (*ssm.Client).GetParameter, "Name", "Parameter"),

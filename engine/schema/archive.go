@@ -88,6 +88,7 @@ func newType(full string, f *schemafile.Type) *Type {
 		Properties:            b.members(f.Properties),
 		Required:              f.Required,
 		Recent:                f.Recent,
+		Added:                 f.Added,
 		PrimaryIdentifier:     f.PrimaryIdentifier,
 		RefIdentifier:         f.Ref,
 		CreateOnly:            f.CreateOnly,

@@ -24,6 +24,8 @@ type Type struct {
 	Required   []string
 	// Recent lists the top-level properties that AWS added recently; see [Property.Recent].
 	Recent []string
+	// Added lists the paths that earlier releases of the embedded schemas lacked.
+	Added []string
 
 	PrimaryIdentifier     []string // the identifier's properties, in the order of a composite ID
 	RefIdentifier         []string // the properties that Ref returns; usually PrimaryIdentifier

@@ -46,6 +46,8 @@ type Type struct {
 	// Recent names the properties that cfn-lint's schema lacks, which schemagen added from the
 	// newer @aws-cdk/aws-service-spec.
 	Recent []string `json:"y,omitempty"`
+	// Added holds the paths that refreshes of the archive have added to the type.
+	Added []string `json:"n,omitempty"`
 }
 
 // A Shape describes the type of one value. If Use is set, it names an entry of Type.Shapes, and the

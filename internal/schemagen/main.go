@@ -5,7 +5,7 @@
 // CFN_LINT is the data/schemas folder of the Python package cfn-lint (MIT-0), SERVICE_SPEC the
 // db.json.gz of the npm package @aws-cdk/aws-service-spec (Apache-2.0), HANDLERS a directory of
 // schemas that still have their handlers, such as those of an older cfn-lint, and OUT the archive
-// to write. The script .ci/schemas downloads them and runs this command.
+// to replace. The script .ci/schemas downloads them and runs this command.
 //
 // Both cfn-lint and the service specification derive from the schemas that AWS publishes.
 // cfn-lint's copies lack only descriptions and handlers, so they take precedence for a type that
@@ -48,6 +48,9 @@ func generate(lintFolder, specFile, handlersDir, out string) error {
 	}
 	types := merge(lint, spec)
 	if err := addTimeouts(types, handlersDir); err != nil {
+		return err
+	}
+	if err := recordAdditions(types, out); err != nil {
 		return err
 	}
 	var b bytes.Buffer

@@ -52,7 +52,8 @@ func Accepted(row *state.Resource, properties []string) *value.Object {
 
 // Revert returns the old and new properties for an update that reverts drift. Both start from the
 // declared properties. At each drifted path, from has the value that was read from AWS, and to has
-// the declared value or, if the template declares none, the baseline's value.
+// the declared value or, if the template declares none, the baseline's value. Unlike [Check.Revert],
+// it does not preserve the other live values.
 func Revert(declared, baseline, read *value.Object, c Comparison) (from, to *value.Object) {
 	return Apply(declared, read, c, nil), Apply(declared, baseline, c, func(at Path) bool { return !Declares(declared, at) })
 }

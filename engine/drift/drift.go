@@ -11,6 +11,9 @@
 // that mean "not set". A value that cannot be compared, such as a secret or a property that AWS
 // does not return, is reported as such and never assumed equal.
 //
+// A difference is excused, and not drift, if AWS added the member after the baseline was taken, or
+// if a [Check] ignores it or knows its owner.
+//
 // The package makes no API calls and never exposes a secret's value.
 package drift
 
@@ -19,7 +22,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
@@ -53,6 +55,17 @@ func (p Path) String() string {
 	return b.String()
 }
 
+// Dotted formats the path without list indexes, as in Rules.Status.
+func (p Path) Dotted() string {
+	var names []string
+	for _, step := range p {
+		if name, ok := step.(string); ok {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ".")
+}
+
 func (p Path) to(step any) Path { return append(p[:len(p):len(p)], step) }
 
 // A Difference is a value that differs from the baseline. For a list it holds only the differing
@@ -61,7 +74,27 @@ type Difference struct {
 	Path             Path
 	Expected, Actual any  // nil if absent
 	Hidden           bool // the value is a secret; Expected and Actual are nil
+	// Undeclared is set if the template leaves the value open, as for a tag key that it lacks.
+	Undeclared bool
+	Security   bool // the property is a security setting
 }
+
+// An Excused is a difference that is not drift.
+type Excused struct {
+	Difference
+	Kind  ExcuseKind
+	Owner string // the resource or service that made the change, if Kind is Owned
+}
+
+// An ExcuseKind says why a difference is not drift.
+type ExcuseKind string
+
+// The kinds of excuse.
+const (
+	Owned   ExcuseKind = "owned"
+	Ignored ExcuseKind = "ignored"
+	New     ExcuseKind = "new-in-aws"
+)
 
 // A Gap is a path that could not be compared.
 type Gap struct {
@@ -82,6 +115,7 @@ const (
 type Comparison struct {
 	Differences []Difference
 	Gaps        []Gap
+	Excused     []Excused
 }
 
 // Properties are the top-level properties that differ, in order.
@@ -115,44 +149,14 @@ func Baseline(row *state.Resource) *value.Object {
 
 // Compare compares a resource's baseline with the properties read from AWS.
 func Compare(row *state.Resource, read *value.Object) Comparison {
-	return compare(row, read, row.ProvisionedBy == state.ByCloudControl)
+	return Check{Row: row, Live: read, Complete: row.ProvisionedBy == state.ByCloudControl}.Compare()
 }
 
 // CompareModel is like [Compare], but assumes that model has every property that is set and not
 // write-only, as a Cloud Control read does. A declared property that is missing from model
 // therefore counts as removed, not as unreadable.
 func CompareModel(row *state.Resource, model *value.Object) Comparison {
-	return compare(row, model, true)
-}
-
-func compare(row *state.Resource, read *value.Object, complete bool) Comparison {
-	typ, known := schema.Lookup(row.ResourceType)
-	if !known {
-		typ = &schema.Type{}
-	}
-	c := comparer{typ: typ, observed: row.Observed != nil, complete: complete && known, ignoredPaths: map[string]bool{}, declared: row.Properties, dnsNames: catalog.Of(row.ResourceType).DNSNames}
-	shape := &schema.Property{Properties: typ.Properties}
-	for _, p := range slices.Concat(typ.ReadOnly, typ.WriteOnly) {
-		c.ignoredPaths[p] = true
-	}
-	if !c.observed {
-		c.object(shape, place{}, row.Properties, read)
-		return c.Comparison
-	}
-	c.object(shape, place{}, row.Observed, read)
-	c.observed = false
-	for name, v := range row.Properties.All() {
-		switch at := (place{}).member(name); {
-		case row.Observed.Has(name), c.ignoredPaths[name]:
-		// A property is left out of the saved baseline if the secrets in it could not be located
-		// for redaction. Report it as not comparable.
-		case containsSecret(v):
-			c.gap(at, Secret)
-		case read.Value(name) != nil && !c.transformed(at, row.Properties, read.Value(name)):
-			c.value(shape.Member(name), at, v, read.Value(name))
-		}
-	}
-	return c.Comparison
+	return Check{Row: row, Live: model, Complete: true}.Compare()
 }
 
 // A place is the current position in a comparison, as both a display path and a schema path.
@@ -164,6 +168,11 @@ type place struct {
 	userKey bool
 	// defaulted is set inside a JSON document to which AWS adds default values.
 	defaulted bool
+	// determined is set below a value that the template declares as a whole, such as a policy.
+	determined bool
+	inPolicy   bool
+	secret     bool          // the value must be hidden
+	entry      *value.Object // the innermost list element of the live value
 }
 
 // name is the name of the innermost property.
@@ -180,13 +189,23 @@ func (p place) member(name string) place { return p.step(name, name) }
 
 func (p place) element(i int) place { return p.step(i, "*") }
 
+// pair is the place at which the expected element i is compared with a live element.
+func (p place) pair(i int, live any) place {
+	p = p.element(i)
+	p.entry, _ = live.(*value.Object)
+	return p
+}
+
 func (p place) step(step any, inSchema string) place {
 	if p.schema != "" {
 		inSchema = p.schema + "/" + inSchema
 	}
-	return place{path: p.path.to(step), schema: inSchema, defaulted: p.defaulted}
+	p.path, p.schema, p.userKey = p.path.to(step), inSchema, false
+	return p
 }
 
+// A comparer walks an expected value and a live one. Its methods return the live value, with the
+// differences that undo selects changed back.
 type comparer struct {
 	Comparison
 	typ      *schema.Type
@@ -197,6 +216,12 @@ type comparer struct {
 	declared     *value.Object
 	ignoredPaths map[string]bool // read-only and write-only schema paths
 	dnsNames     []string
+
+	check Check
+	// undo selects differences to change back. kind is "" for drift. It may be nil.
+	undo func(d Difference, kind ExcuseKind) bool
+	// request is set while the result of a revert is put in the template's terms; see [Check.Revert].
+	request *request
 }
 
 // readOrWriteOnly reports whether a property is read-only or write-only, and therefore not
@@ -204,14 +229,6 @@ type comparer struct {
 // tried.
 func (c *comparer) readOrWriteOnly(at place) bool {
 	return c.ignoredPaths[at.schema] || c.ignoredPaths[strings.ReplaceAll(at.schema, "/*/", "/")]
-}
-
-func (c *comparer) differ(at place, expected, actual any) {
-	d := Difference{Path: at.path, Expected: expected, Actual: actual}
-	if containsSecret(expected) || containsSecret(valueAt(c.declared, at.path)) {
-		d.Expected, d.Actual, d.Hidden = nil, nil, true
-	}
-	c.Differences = append(c.Differences, d)
 }
 
 // valueAt returns the value at path in v, or nil if an object lacks a member on the path. If the
@@ -236,104 +253,6 @@ func valueAt(v any, path Path) any {
 }
 
 func (c *comparer) gap(at place, why Why) { c.Gaps = append(c.Gaps, Gap{at.path, why}) }
-
-// value compares two values that are both present.
-func (c *comparer) value(shape *schema.Property, at place, want, is any) {
-	if standsForSecret(want) {
-		c.gap(at, Secret)
-		return
-	}
-	if shape == nil || shape.JSON || freeForm(shape) {
-		want, is = document(want), document(is)
-	}
-	switch w := want.(type) {
-	case *value.Object:
-		if o, ok := is.(*value.Object); ok {
-			before := c.Comparison
-			c.object(shape, at, w, o)
-			if _, inList := at.path[len(at.path)-1].(int); inList && w.Has("Value") && len(c.Differences) > len(before.Differences) {
-				c.Comparison = before
-				// For a list element such as {Name, Value}, report the whole element. The name
-				// tells the user which value changed, and determines whether the value is hidden as
-				// a secret.
-				c.differ(at, w, o)
-			}
-			return
-		}
-	case []any:
-		if l, ok := is.([]any); ok {
-			c.list(shape, at, w, l)
-			return
-		}
-	}
-	switch {
-	case equalScalars(want, is), c.unset(at, want) && c.unset(at, is), c.sameDNSName(at, want, is):
-	case c.normalized(shape, at, want, is):
-	default:
-		c.differ(at, want, is)
-	}
-}
-
-func (c *comparer) object(shape *schema.Property, at place, want, is *value.Object) {
-	if was, now := soleEmptyMember(want), soleEmptyMember(is); at.schema != "" && was != "" && now != "" && was != now {
-		c.differ(at, want, is)
-		return
-	}
-	whole := hasUserDefinedKeys(shape)
-	want = schemaSpelling(shape, want, is)
-	if isPolicyDocument(want) || isPolicyDocument(is) {
-		want, is = canonical(want), canonical(is)
-		shape = &schema.Property{Properties: map[string]*schema.Property{"Statement": {Type: "array", Unordered: true}}}
-	}
-	for name, w := range want.All() {
-		next := at.member(name)
-		if shape != nil && shape.Properties[name] == nil && shape.Values != nil {
-			next = at.step(name, "*")
-			next.userKey = true
-		}
-		v, there := is.Get(name)
-		switch {
-		case c.readOrWriteOnly(next), at.tagMap() && isSystemTag(name), c.transformed(next, want, v):
-		case there && v != nil:
-			c.value(shape.Member(name), next, w, v)
-		default:
-			c.missing(next, w, !whole && !next.userKey)
-		}
-	}
-	for name, v := range is.All() {
-		next := at.member(name)
-		if want.Has(name) || c.readOrWriteOnly(next) || c.unset(next, v) || onlySystemTags(next, v) || at.tagMap() && isSystemTag(name) {
-			continue
-		}
-		if c.observed && at.schema == "" && c.declared.Has(name) {
-			// The template declares this property, but the drift baseline that was read from AWS
-			// lacks it. The compare function checks it against the template afterwards.
-			continue
-		}
-		if c.observed || at.schema != "" && whole && !defaultMember(at, is, name) {
-			c.differ(next, nil, v)
-		}
-	}
-}
-
-// missing handles a value that the baseline has but AWS did not return: it reports drift, reports a
-// [Gap], or ignores the value. inSchema is false inside maps and JSON documents, from which AWS
-// omits no members.
-func (c *comparer) missing(at place, want any, inSchema bool) {
-	switch {
-	case c.unset(at, want) || onlySystemTags(at, want):
-	case c.observed:
-		c.differ(at, want, nil)
-	case standsForSecret(want):
-		c.gap(at, Secret)
-	case inSchema && !c.zeroIsSet(at) && (meansDisabled(want) || c.unreadable(at, want)):
-	case len(at.path) == 1 && !c.complete,
-		inSchema && (at.named(credentials...) || slices.Contains(c.typ.CreateOnly, at.schema)):
-		c.gap(at, Untold)
-	default:
-		c.differ(at, want, nil)
-	}
-}
 
 // hasUserDefinedKeys reports whether an object's schema lists no properties, as for a map or a JSON
 // document. The members of such an object are assumed to come from the user, not from AWS defaults.

@@ -1,52 +1,181 @@
 package drift
 
 import (
+	"maps"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func (c *comparer) list(shape *schema.Property, at place, want, is []any) {
+func (c *comparer) list(shape *schema.Property, at place, want, is []any) any {
 	want, is = withoutSystemTags(want), withoutSystemTags(is)
 	if isTagList(want) && isTagList(is) {
-		c.tags(at, want, is)
-		return
+		return c.tags(at, want, is)
 	}
 	item := shape.Member("*")
 	positional := c.positional(shape, at)
 	if positional && len(want) > 0 && scalars(want) {
-		c.sequence(item, at, want, is)
-		return
+		return c.sequence(item, at, want, is)
 	}
-	ordered := positional || !(shape != nil && shape.Unordered) && !scalars(want) && (c.observed || !reorderable(shape, at, want))
+	_, shared := catalog.SharedList(c.typ.Name, at.path.Dotted())
+	unordered := shared || shape != nil && shape.Unordered || scalars(want)
+	ordered := positional || !unordered && (c.observed || !reorderable(shape, at, want))
 	if ordered && len(want) == len(is) {
 		for i := range want {
-			c.value(item, at.element(i), want[i], is[i])
+			is[i] = c.value(item, at.pair(i, is[i]), want[i], is[i])
 		}
+		return is
+	}
+
+	gaps := len(c.Gaps)
+	m := c.match(item, at, want, is)
+	// Any element that AWS returned could be the secret in plaintext.
+	whole := at
+	whole.secret = containsSecret(want)
+	c.excuseElements(item, whole, m)
+	if len(m.missing) == 0 && (len(m.added) == 0 || !c.observed && shape != nil && defaultElements(at, want, pick(is, m.added))) {
+		return m.result()
+	}
+	if !ordered {
+		c.compareChangedElements(item, at, m)
+	}
+	if len(m.missing)+len(m.added) == 0 {
+		return m.result()
+	}
+	if c.report(whole, c.difference(whole, elements(pick(want, m.missing)), elements(pick(is, m.added)))) {
+		m.undo(m.missing, m.added)
+	}
+	if whole.secret {
+		c.Gaps = c.Gaps[:gaps]
+	}
+	return m.result()
+}
+
+// A matching pairs the elements of an expected list with those of a live one, by index.
+type matching struct {
+	want, is       []any
+	partner        map[int]int // from want to is
+	missing, added []int       // the elements without a partner that are still to be reported
+	// restored and dropped are the missing and added elements whose change is undone.
+	restored, dropped []int
+}
+
+func (m *matching) undo(missing, added []int) {
+	m.restored, m.dropped = append(m.restored, missing...), append(m.dropped, added...)
+}
+
+// result returns the live list. If any change is undone, the expected elements come first, in order.
+func (m *matching) result() []any {
+	if len(m.restored)+len(m.dropped) == 0 {
+		return m.is
+	}
+	out, used := []any{}, slices.Clone(m.dropped)
+	for i, w := range m.want {
+		if j, paired := m.partner[i]; paired {
+			out, used = append(out, m.is[j]), append(used, j)
+		} else if slices.Contains(m.restored, i) {
+			out = append(out, w)
+		}
+	}
+	for j, v := range m.is {
+		if !slices.Contains(used, j) {
+			out = append(out, v)
+		}
+	}
+	return out
+}
+
+// match pairs the elements that are equal. It modifies is.
+func (c *comparer) match(item *schema.Property, at place, want, is []any) *matching {
+	m, taken := &matching{want: want, is: is, partner: map[int]int{}}, make([]bool, len(is))
+	for _, i := range mostSpecificFirst(want) {
+		for j := range is {
+			j := (i + j) % len(is) // try the same index first
+			if taken[j] {
+				continue
+			}
+			try := c.try()
+			merged := try.value(item, at.pair(i, is[j]), want[i], is[j])
+			if len(try.Differences) == 0 {
+				taken[j], m.partner[i], is[j] = true, j, merged
+				c.adopt(try)
+				break
+			}
+		}
+	}
+	for i := range want {
+		if _, paired := m.partner[i]; !paired {
+			m.missing = append(m.missing, i)
+		}
+	}
+	for j := range is {
+		if !taken[j] {
+			m.added = append(m.added, j)
+		}
+	}
+	return m
+}
+
+// excuseElements excuses added and missing elements one by one, because each can have its own owner.
+func (c *comparer) excuseElements(item *schema.Property, at place, m *matching) {
+	if !c.check.excuses() {
 		return
 	}
-	before := len(c.Gaps)
-	wanted, found := c.unmatched(item, at, want, is)
-	if len(wanted) == 0 && (len(found) == 0 || !c.observed && shape != nil && defaultElements(at, want, found)) {
-		return
+	m.added = slices.DeleteFunc(m.added, func(j int) bool {
+		excused, undone := c.excuse(at, c.difference(at, nil, []any{m.is[j]}))
+		if undone {
+			m.undo(nil, []int{j})
+		}
+		return excused
+	})
+	m.missing = slices.DeleteFunc(m.missing, func(i int) bool {
+		d := c.difference(at, []any{m.want[i]}, nil)
+		d.Undeclared = c.observed && !c.declaresElement(item, at, m.want[i])
+		excused, undone := c.excuse(at, d)
+		if undone {
+			m.undo([]int{i}, nil)
+		}
+		return excused
+	})
+}
+
+// identities are the members that tell the elements of a list apart.
+var identities = []string{"IndexName", "Name", "Id", "PolicyName", "Region"}
+
+// compareChangedElements reports the differences within each element that changed: the only one, or
+// those that kept their identity.
+func (c *comparer) compareChangedElements(item *schema.Property, at place, m *matching) {
+	sole := len(m.missing) == 1 && len(m.added) == 1
+	m.missing = slices.DeleteFunc(m.missing, func(i int) bool {
+		was, _ := m.want[i].(*value.Object)
+		id := slices.IndexFunc(identities, func(name string) bool { return was.String(name) != "" })
+		k := slices.IndexFunc(m.added, func(j int) bool {
+			now, _ := m.is[j].(*value.Object)
+			return sole || id >= 0 && was.String(identities[id]) == now.String(identities[id])
+		})
+		if k < 0 {
+			return false
+		}
+		j := m.added[k]
+		m.partner[i], m.added = j, slices.Delete(m.added, k, k+1)
+		m.is[j] = c.value(item, at.pair(i, m.is[j]), m.want[i], m.is[j])
+		return true
+	})
+}
+
+func pick(l []any, indexes []int) (picked []any) {
+	for _, i := range indexes {
+		picked = append(picked, l[i])
 	}
-	if !ordered && len(wanted) == 1 && len(found) == 1 {
-		// One element changed: report the differences within it.
-		c.value(item, at.element(indexOf(want, wanted[0])), wanted[0], found[0])
-		return
-	}
-	c.differ(at, elements(wanted), elements(found))
-	// Hide the values, because any element that AWS returned could be the secret in plaintext.
-	if d := &c.Differences[len(c.Differences)-1]; containsSecret(want) {
-		d.Expected, d.Actual, d.Hidden = nil, nil, true
-		c.Gaps = c.Gaps[:before]
-	}
+	return picked
 }
 
 // equal tells whether two values mean the same.
 func (c *comparer) equal(shape *schema.Property, at place, want, is any) bool {
 	try := c.try()
+	try.check, try.undo, try.request = Check{}, nil, nil
 	try.value(shape, at, want, is)
 	return len(try.Differences) == 0
 }
@@ -58,35 +187,9 @@ func (c *comparer) try() comparer {
 	return try
 }
 
-// unmatched returns the elements of each list that have no equal in the other.
-func (c *comparer) unmatched(item *schema.Property, at place, want, is []any) (wanted, found []any) {
-	taken, matched := make([]bool, len(is)), make([]bool, len(want))
-	for _, i := range mostSpecificFirst(want) {
-		w := want[i]
-		for j := range is {
-			j := (i + j) % len(is) // try the same index first
-			if taken[j] {
-				continue
-			}
-			try := c.try()
-			if try.value(item, at.element(i), w, is[j]); len(try.Differences) == 0 {
-				taken[j], matched[i] = true, true
-				c.Gaps = append(c.Gaps, try.Gaps...)
-				break
-			}
-		}
-	}
-	for i, w := range want {
-		if !matched[i] {
-			wanted = append(wanted, w)
-		}
-	}
-	for j, v := range is {
-		if !taken[j] {
-			found = append(found, v)
-		}
-	}
-	return wanted, found
+// adopt keeps the result of a trial comparison.
+func (c *comparer) adopt(try comparer) {
+	c.Differences, c.Gaps, c.Excused = append(c.Differences, try.Differences...), append(c.Gaps, try.Gaps...), append(c.Excused, try.Excused...)
 }
 
 // mostSpecificFirst returns the indexes of a list, largest element first. Matching in this order
@@ -101,15 +204,6 @@ func mostSpecificFirst(l []any) []int {
 	return order
 }
 
-func indexOf(l []any, v any) int {
-	for i := range l {
-		if value.Equal(l[i], v) {
-			return i
-		}
-	}
-	return 0
-}
-
 func elements(l []any) any {
 	if l == nil {
 		return nil
@@ -118,28 +212,35 @@ func elements(l []any) any {
 }
 
 // tags compares tags one by one.
-func (c *comparer) tags(at place, want, is []any) {
-	read := byKey(is)
+func (c *comparer) tags(at place, want, is []any) []any {
+	expected, read := byKey(want), byKey(is)
+	merged := maps.Clone(read)
+	var restored []any
 	for _, t := range want {
 		key, w := tag(t)
-		v, there := read[key]
-		delete(read, key)
-		switch {
-		case !there:
-			c.differ(at.member(key), w, nil)
-		default:
-			c.value(nil, at.member(key), w, v)
+		if v, there := read[key]; there {
+			merged[key] = c.value(nil, at.member(key), w, v)
+		} else if c.differ(at.member(key), w, nil) != nil {
+			restored = append(restored, t)
 		}
 	}
-	if !c.observed && at.named(settings...) {
-		// This list holds settings in the form of tags, such as LoadBalancerAttributes. The keys
-		// that the template does not declare are defaults that AWS added.
-		return
-	}
+	// A list can hold settings in the form of tags, such as LoadBalancerAttributes. The keys that
+	// the template does not declare are then defaults that AWS added.
+	defaults := !c.observed && at.named(settings...)
+	out := []any{}
 	for _, t := range is {
 		key, v := tag(t)
-		if _, left := read[key]; left {
-			c.differ(at.member(key), nil, v)
+		if _, known := expected[key]; !known && !defaults {
+			d := c.difference(at.member(key), nil, v)
+			if c.observed && len(want) > 0 && c.newAttribute(at, key, v) {
+				c.record(at, Excused{Difference: d, Kind: New})
+			} else if c.report(at.member(key), d) {
+				continue
+			}
 		}
+		element := t.(*value.Object).Clone()
+		element.Set("Value", merged[key])
+		out = append(out, element)
 	}
+	return append(out, restored...)
 }

@@ -20,14 +20,14 @@ func (c *comparer) positional(shape *schema.Property, at place) bool {
 
 // sequence compares two lists of scalars by position. If they differ, it reports both complete
 // lists as one difference.
-func (c *comparer) sequence(item *schema.Property, at place, want, is []any) {
-	try := c.try()
+func (c *comparer) sequence(item *schema.Property, at place, want, is []any) any {
+	try, out := c.try(), slices.Clone(is)
 	for i := range min(len(want), len(is)) {
-		try.value(item, at.element(i), want[i], is[i])
+		out[i] = try.value(item, at.element(i), want[i], is[i])
 	}
 	if len(want) != len(is) || len(try.Differences) > 0 {
-		c.differ(at, want, is)
-		return
+		return c.differ(at, want, is)
 	}
-	c.Gaps = append(c.Gaps, try.Gaps...)
+	c.adopt(try)
+	return out
 }

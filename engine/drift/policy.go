@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -14,6 +15,35 @@ func isPolicyDocument(o *value.Object) bool {
 		statement, _ := v.(*value.Object)
 		return statement.Has("Effect")
 	})
+}
+
+var policyShape = &schema.Property{Properties: map[string]*schema.Property{"Statement": {Type: "array", Unordered: true}}}
+
+// policy compares two policy documents in canonical form. The statements of the result have their
+// original form.
+func (c *comparer) policy(at place, want, is *value.Object, whole bool) *value.Object {
+	at.inPolicy = true
+	out := c.members(policyShape, at, canonical(want), canonical(is), whole)
+	if c.undo == nil {
+		return out
+	}
+	originals, strict := slices.Concat(asList(want.Value("Statement")), asList(is.Value("Statement"))), c.try()
+	strict.observed = true
+	statements := slices.Clone(out.List("Statement"))
+	for i, s := range statements {
+		same := func(o any) bool {
+			return strict.equal(nil, at.member("Statement").element(i), canonicalStatement(o), s)
+		}
+		if j := slices.IndexFunc(originals, same); j >= 0 {
+			statements[i] = originals[j]
+		}
+	}
+	if len(statements) == 1 && want.Object("Statement") != nil {
+		out.Set("Statement", statements[0])
+	} else if len(statements) > 0 {
+		out.Set("Statement", statements)
+	}
+	return out
 }
 
 // canonical normalizes a policy document: single elements become lists, principals get one form,

@@ -68,7 +68,7 @@ func (r *DriftRun) Drifted() bool {
 
 // Changed reports whether any drift was accepted or reverted or, in a dry run, would be.
 func (r *DriftRun) Changed() bool {
-	return slices.ContainsFunc(r.Stacks, func(s *DriftedStack) bool { return s.Settled() > 0 })
+	return slices.ContainsFunc(r.Stacks, func(s *DriftedStack) bool { return s.Changed() })
 }
 
 // A DriftedStack is the drift result of one stack.
@@ -83,6 +83,15 @@ type DriftedStack struct {
 	Declined              bool // the user declined to confirm accepting or reverting the drift
 	Resources             []DriftedResource
 	Deployments           state.Deployments // the stack's deployment history; set only if the stack has drifted
+	Remedies              []DriftRemedy     // the commands that resolve the remaining drift
+}
+
+// A DriftRemedy is a command that resolves drift, without flags for the role, the state or the app.
+type DriftRemedy struct{ Purpose, Command string }
+
+// Changed reports whether any drift was accepted or reverted, even in part.
+func (s *DriftedStack) Changed() bool {
+	return slices.ContainsFunc(s.Resources, func(r DriftedResource) bool { return r.Settled || r.Partly })
 }
 
 // Count returns the number of resources with any of the given results.
@@ -118,6 +127,7 @@ func (s *DriftedStack) Incomparable() bool {
 // such as a password.
 type DriftedResource struct {
 	LogicalID, Type, PhysicalID string
+	Path                        string // the construct path, if the caller knows it
 
 	Drift  Drift
 	Reason string // why it was not compared
@@ -125,9 +135,14 @@ type DriftedResource struct {
 	// were read from AWS earlier. If it is false, the template's properties were used.
 	Observed bool
 	drift.Comparison
+	// Unverified names the differences that a stack whose state is unreadable may own.
+	Unverified string
 
 	Settled bool   // the drift was accepted or reverted or, in a dry run, would be
+	Partly  bool   // like Settled, for only some of the differences
 	Left    string // why the drift was not accepted or reverted, and what to do
+	// Risks are the possible losses and the changes of access that a revert causes.
+	Risks []string
 }
 
 // Drifted reports whether the resource differs from state or has been deleted.

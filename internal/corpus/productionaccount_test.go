@@ -205,7 +205,9 @@ func (a *productionAccount) deploy(t *testing.T, p *plan.Plan) (*result.Run, err
 	defer cancel()
 	config := a.Config()
 	config.HTTPClient = busUpdates{cmp.Or[aws.HTTPClient](config.HTTPClient, http.DefaultClient)}
-	return engineAs(t, a.Sandbox, config, nil).Deploy(ctx, a.opt)
+	e := engineAs(t, a.Sandbox, config, nil)
+	defer e.CaptureBaselines(ctx)
+	return e.Deploy(ctx, a.opt)
 }
 
 // busUpdates is an HTTP client that fakes a successful UpdateEventBus, which moto does not

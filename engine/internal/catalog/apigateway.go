@@ -68,6 +68,7 @@ func init() {
 				"RequestValidatorId":  cleared(Documented),
 			},
 			PassedRoles: []string{"Credentials"},
+			Introduced:  []string{"Integration/ResponseTransferMode"},
 		},
 		"AWS::ApiGateway::Model": {
 			Keys: []Key{{Property: "Name", Scope: []string{"RestApiId"}, IsName: true}},
@@ -116,6 +117,7 @@ func init() {
 				{If: "Policy Body BodyS3Location", Actions: "apigateway:UpdateRestApiPolicy"},
 			},
 			PassedRoles: []string{"credentials", "authorizerCredentials"},
+			Introduced:  []string{"SecurityPolicy", "EndpointConfiguration/IpAddressType"},
 		},
 		"AWS::ApiGateway::Stage": {
 			Keys:             []Key{{Property: "StageName", Scope: []string{"RestApiId"}, IsName: true}},

@@ -51,6 +51,8 @@ func init() {
 			// CloudFormation replaces the group for these properties only under the UpdatePolicy
 			// AutoScalingReplacingUpdate, which this tool does not support.
 			Replacement: Replacement{Never: []string{"LaunchConfigurationName", "LaunchTemplate", "MixedInstancesPolicy", "VPCZoneIdentifier"}},
+			Introduced:  []string{"InstanceLifecyclePolicy"},
+			Restated:    []string{"LaunchTemplate/LaunchTemplateId", "LaunchTemplate/LaunchTemplateName", "MixedInstancesPolicy/LaunchTemplate/LaunchTemplateSpecification/LaunchTemplateId", "MixedInstancesPolicy/LaunchTemplate/LaunchTemplateSpecification/LaunchTemplateName"},
 		},
 		"AWS::AutoScaling::LaunchConfiguration": {
 			Revision: true,

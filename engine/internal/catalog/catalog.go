@@ -41,17 +41,6 @@ func All() iter.Seq2[string, *Type] {
 	}
 }
 
-// InlineForms returns every [InlineForm] in the catalog, with its Type field set.
-func InlineForms() (forms []InlineForm) {
-	for typ, entry := range All() {
-		for _, form := range entry.Inline {
-			form.Type = typ
-			forms = append(forms, form)
-		}
-	}
-	return forms
-}
-
 // JSON is a property value as JSON text.
 type JSON string
 

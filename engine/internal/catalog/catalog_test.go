@@ -23,7 +23,7 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 		}
 		for _, property := range slices.Concat(
 			[]string{entry.Name.Property, entry.Name.FIFO, entry.Parent, entry.Spread.Key, entry.Retention.Property, entry.Expiry, entry.Replicas, entry.AttributeList.Property, entry.Cluster, entry.Versioning},
-			entry.Spread.Targets, entry.IDScope, entry.SearchProperties, entry.JSONText, entry.Credentials,
+			entry.Spread.Targets, entry.IDScope, entry.SearchProperties, entry.JSONText, entry.Credentials, entry.Harmless,
 			entry.Replacement.Always, entry.Replacement.Never, entry.Replacement.NotOnRemoval, slices.Collect(maps.Keys(entry.Replacement.If)),
 			slices.Collect(maps.Keys(entry.CreateDefaults)),
 		) {
@@ -44,7 +44,7 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 				t.Errorf("%s has no ordered list %s", typ, path)
 			}
 		}
-		for _, path := range entry.DNSNames {
+		for _, path := range slices.Concat(entry.DNSNames, entry.Introduced, entry.Restated) {
 			if shape.At(path) == nil {
 				t.Errorf("%s has no property %s", typ, path)
 			}

@@ -38,6 +38,7 @@ func init() {
 				"Schema": {When: ElementRemoved, Key: "Name"},
 			}},
 			Unchangeable: Unchangeable{Properties: []string{"Schema"}},
+			Restated:     []string{"AdminCreateUserConfig/UnusedAccountValidityDays"},
 		},
 		"AWS::Cognito::UserPoolClient": {
 			Ref:              LastPart,

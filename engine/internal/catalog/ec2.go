@@ -85,6 +85,7 @@ func init() {
 				"SecondaryPrivateIpAddressCount": cleared(Unverified),
 				"SecondaryPrivateIpAddresses":    cleared(Unverified),
 			},
+			Introduced: []string{"AvailabilityMode"},
 		},
 		"AWS::EC2::NetworkAclEntry": {
 			Identical: Identical{Host: Target{"AWS::EC2::NetworkAcl", "NetworkAclId"}},
@@ -117,10 +118,6 @@ func init() {
 		"AWS::EC2::SecurityGroupEgress": {
 			DisplacesDefaultRule: true,
 			Part:                 true,
-			Inline: []InlineForm{
-				{Host: "AWS::EC2::SecurityGroup", HostProperty: "GroupId", List: "SecurityGroupEgress",
-					Key: []string{"IpProtocol", "FromPort", "ToPort", "CidrIp", "CidrIpv6", "DestinationSecurityGroupId", "DestinationPrefixListId"}},
-			},
 			Removals: Removals{
 				"Description": cleared(Unverified),
 			},
@@ -129,10 +126,6 @@ func init() {
 			RefAttribute: "Id",
 			IDScope:      []string{"CidrIp", "CidrIpv6", "SourcePrefixListId", "SourceSecurityGroupId", "SourceSecurityGroupName"},
 			Part:         true,
-			Inline: []InlineForm{
-				{Host: "AWS::EC2::SecurityGroup", HostProperty: "GroupId", List: "SecurityGroupIngress",
-					Key: []string{"IpProtocol", "FromPort", "ToPort", "CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "SourcePrefixListId"}},
-			},
 			Removals: Removals{
 				"Description": cleared(Unverified),
 			},
@@ -190,6 +183,7 @@ func init() {
 				"SecurityGroupIds":  cleared(Unverified),
 				"SubnetIds":         cleared(Unverified),
 			},
+			Introduced: []string{"DnsOptions/PrivateDnsPreference"},
 		},
 		"AWS::EC2::VPCGatewayAttachment": {
 			Keys:                []Key{{Property: "InternetGatewayId", BlocksReplacement: true}, {Property: "VpnGatewayId", BlocksReplacement: true}},

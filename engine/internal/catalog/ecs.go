@@ -67,6 +67,7 @@ func init() {
 			PassedRoles: []string{"Role"},
 			// The logs are read to show why the service's containers stopped.
 			Permissions: []Permission{{Actions: "logs:GetLogEvents"}},
+			Introduced:  []string{"DeploymentConfiguration/BakeTimeInMinutes", "DeploymentConfiguration/Strategy"},
 		},
 		"AWS::ECS::TaskDefinition": {
 			SearchProperties: []string{"Family"},

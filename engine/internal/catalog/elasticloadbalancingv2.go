@@ -31,6 +31,7 @@ func init() {
 					"tcp.idle_timeout.seconds":             "350",
 				},
 			},
+			Restated: []string{"DefaultActions/*/ForwardConfig", "DefaultActions/*/TargetGroupArn"},
 		},
 		"AWS::ElasticLoadBalancingV2::ListenerCertificate": {
 			Resend:   "adding a certificate twice has no effect",
@@ -48,6 +49,7 @@ func init() {
 			Removals: Removals{
 				"Transforms": cleared(Unverified),
 			},
+			Restated: []string{"Actions/*/ForwardConfig", "Actions/*/TargetGroupArn", "Conditions/*/HostHeaderConfig", "Conditions/*/PathPatternConfig", "Conditions/*/Values"},
 		},
 		"AWS::ElasticLoadBalancingV2::LoadBalancer": {
 			Name:           Name{Property: "Name", Max: 32, Reserved: []string{"internal-"}},

@@ -56,16 +56,11 @@ func init() {
 			},
 		},
 		"AWS::IAM::Policy": {
-			Slot:   Slot{ID: []string{"PolicyName"}, Exclusive: true},
-			Name:   Name{Property: "PolicyName", Max: 64},
-			Resend: "the request overwrites the policy of that name",
-			Part:   true,
-			Spread: Spread{Key: "PolicyName", Targets: []string{"Roles", "Users", "Groups"}},
-			Inline: []InlineForm{
-				{Host: "AWS::IAM::Role", HostProperty: "Roles", List: "Policies", HasSettings: true, Key: []string{"PolicyName"}},
-				{Host: "AWS::IAM::User", HostProperty: "Users", List: "Policies", HasSettings: true, Key: []string{"PolicyName"}},
-				{Host: "AWS::IAM::Group", HostProperty: "Groups", List: "Policies", HasSettings: true, Key: []string{"PolicyName"}},
-			},
+			Slot:          Slot{ID: []string{"PolicyName"}, Exclusive: true},
+			Name:          Name{Property: "PolicyName", Max: 64},
+			Resend:        "the request overwrites the policy of that name",
+			Part:          true,
+			Spread:        Spread{Key: "PolicyName", Targets: []string{"Roles", "Users", "Groups"}},
 			NeedsNoRoutes: true,
 			Removals: Removals{
 				"Groups": cleared(Unverified),
@@ -89,6 +84,7 @@ func init() {
 				"Policies":            cleared(Unverified),
 			},
 			Replacement: Replacement{Always: []string{"RoleName"}},
+			Harmless:    []string{"MaxSessionDuration"},
 		},
 		"AWS::IAM::ServiceLinkedRole": {
 			Unfindable: "service-linked roles have no ownership tag, and the service may have created this one",

@@ -116,6 +116,7 @@ func init() {
 					"DurableConfig": {When: PresenceDiffers},
 				},
 			},
+			Harmless: []string{"EphemeralStorage", "MemorySize", "Timeout"},
 		},
 		"AWS::Lambda::LayerVersion": {
 			Name:          Name{Property: "LayerName", Max: 64, Shared: true},

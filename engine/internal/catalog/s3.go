@@ -38,6 +38,7 @@ func init() {
 			Expiry:      "LifecycleConfiguration",
 			Replacement: Replacement{Always: []string{"BucketName"}},
 			Versioning:  "VersioningConfiguration",
+			Introduced:  []string{"AbacStatus", "BucketEncryption/ServerSideEncryptionConfiguration/*/BlockedEncryptionTypes"},
 		},
 		"AWS::S3::BucketPolicy": {
 			Slot:   Slot{ID: []string{"Bucket"}, Exclusive: true},

@@ -31,5 +31,8 @@ func init() {
 
 			HashedProperty: "GenerateSecretString",
 		},
+		"AWS::SecretsManager::RotationSchedule": {
+			Restated: []string{"RotationRules/AutomaticallyAfterDays", "RotationRules/ScheduleExpression"},
+		},
 	})
 }

@@ -5,9 +5,6 @@ func init() {
 		"AWS::SNS::Subscription": {
 			Resend: "the same endpoint is not subscribed twice",
 			Part:   true,
-			Inline: []InlineForm{
-				{Host: "AWS::SNS::Topic", HostProperty: "TopicArn", List: "Subscription", HasSettings: true, Key: []string{"Protocol", "Endpoint"}},
-			},
 			Removals: Removals{
 				"DeliveryPolicy":      cleared(Handler),
 				"FilterPolicy":        cleared(Documented),
@@ -38,6 +35,7 @@ func init() {
 			Replacement: Replacement{Always: []string{"TopicName"}},
 			ID:          ARNWithColon,
 			NamedARN:    ARN{Service: "sns"},
+			Harmless:    []string{"DisplayName"},
 		},
 		"AWS::SNS::TopicPolicy": {
 			Slot:     Slot{ID: []string{"Topics"}},

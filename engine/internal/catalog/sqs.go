@@ -26,6 +26,7 @@ func init() {
 			Retention:   Retention{Property: "MessageRetentionPeriod", Default: 345600},
 			Replacement: Replacement{Always: []string{"QueueName", "FifoQueue"}},
 			ID:          QueueURL,
+			Harmless:    []string{"DelaySeconds", "MaximumMessageSize", "ReceiveMessageWaitTimeSeconds", "VisibilityTimeout"},
 		},
 		"AWS::SQS::QueuePolicy": {
 			Slot:     Slot{ID: []string{"Queues"}},

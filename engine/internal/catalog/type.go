@@ -122,6 +122,13 @@ type Type struct {
 	OrderedLists []string
 	// DNSNames are the values that are compared without regard to case or a trailing dot.
 	DNSNames []string
+	// Introduced are members that AWS added to the model of existing resources, and always returns.
+	// The schema's Added has those that came with a later refresh.
+	Introduced []string
+	// Restated are members that AWS derives from others, and that a request must not repeat.
+	Restated []string
+	// Harmless are properties whose revert loses nothing; see [Restorable].
+	Harmless []string
 
 	// Finding the resource after a create whose response was never received.
 
@@ -162,7 +169,6 @@ type Type struct {
 	Spread    Spread
 	Slot      Slot
 	Identical Identical
-	Inline    []InlineForm
 	// DeletedAfter lists the types that must be deleted before this type, even if the template has
 	// no reference between them.
 	DeletedAfter []string
@@ -337,17 +343,6 @@ func (s Slot) Defined() bool { return s.ID != nil || s.Subject != nil }
 type Identical struct {
 	Host     Target // the containing resource, such as the route table
 	Rejected bool   // CloudFormation fails the create if an identical resource exists
-}
-
-// An InlineForm describes how a standalone resource can also be declared as a list entry of another
-// resource, its host. For example, an AWS::IAM::Policy can be an entry in a role's Policies.
-type InlineForm struct {
-	Type         string // the standalone type; set by [InlineForms]
-	Host         string
-	HostProperty string   // the standalone resource's property that names the host
-	List         string   // the host's property that lists the entries
-	HasSettings  bool     // an entry has settings besides Key, such as a policy document
-	Key          []string // the properties that identify an entry in both forms
 }
 
 // Timeouts are the time limits of a type's operations. A zero field means the default limit.

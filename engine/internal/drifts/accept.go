@@ -10,7 +10,6 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -19,33 +18,33 @@ import (
 // declared properties. State then differs from the template, so the next diff shows the values that
 // a deploy would change back.
 func (c *comparison) accept(ctx context.Context) error {
-	var accepted []*result.DriftedResource
+	var accepted []resolution
 	err := c.recorded.amend(ctx, "drift-accept", func(record *state.Record, pending map[string]bool) (bool, error) {
-		if err := c.compare(ctx, record, pending); err != nil || !c.confirm() {
+		if err := c.compare(ctx, record, pending); err != nil {
 			return false, err
 		}
-		accepted = c.resolvable(record)
+		accepted = c.confirmed()
 		for _, r := range accepted {
-			row := record.Row(r.LogicalID)
+			row := record.Row(r.result.LogicalID)
 			declared := row.Properties
-			row.Observed = c.recorded.Client.Storable(c.actual[r.LogicalID], declared)
-			row.Properties = drift.Apply(declared, row.Observed, r.Comparison, func(at drift.Path) bool { return drift.Declares(declared, at) })
+			row.Observed = c.recorded.Client.Storable(WithoutAttached(record.Resources, row, r.check.Accept(among(r.selected))), declared)
+			row.Properties = drift.Apply(declared, row.Observed, drift.Comparison{Differences: r.selected}, func(at drift.Path) bool { return drift.Declares(declared, at) })
 		}
 		return len(accepted) > 0, nil
 	})
-	for _, r := range accepted {
-		r.Settled = err == nil
+	if err != nil {
+		return err
 	}
-	return err
+	for _, r := range accepted {
+		r.settle()
+	}
+	return nil
 }
 
 // acceptRefusal returns why the drift of a resource cannot be accepted, or "".
-func acceptRefusal(r *result.DriftedResource, actual *value.Object, orphanCommand string) string {
-	if r.Drift == result.DriftDeleted {
-		return "the resource was deleted: remove it from state (" + orphanCommand + "), and the next deploy recreates it"
-	}
-	for _, d := range r.Differences {
-		if name := d.Path.Property(); staterow.RefersToSecret(value.JSON(actual.Value(name))) {
+func acceptRefusal(r resolution) string {
+	for _, d := range r.selected {
+		if name := d.Path.Property(); staterow.RefersToSecret(value.JSON(r.check.Live.Value(name))) {
 			return name + " contains a dynamic reference in AWS, which a later run would resolve and could expose; revert it"
 		}
 		if d.Hidden {
@@ -61,15 +60,16 @@ func acceptRefusal(r *result.DriftedResource, actual *value.Object, orphanComman
 // update or delete. It returns row itself if the type cannot be read, access is denied or the
 // resource is not found.
 func WithActualValues(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) (*state.Resource, error) {
-	actual, err := readOwn(ctx, client, logicalID, row)
+	found, err := inspector{stacks: surveyOnce(client.Stack().Run.Store)}.inspect(ctx, client, logicalID, row)
 	if run.Is[*cloud.NotReadableError](err) || provider.AccessDenied(err) || errors.Is(err, provider.ErrNotFound) {
 		return row, nil
 	} else if err != nil {
 		return nil, err
 	}
+	actual := found.check.Accept(everything)
 	fixed := restype.FixedProperties(client.Router(), row.ResourceType, row.Properties)
 	next := row.Clone()
-	next.Properties = drift.Apply(row.Properties, client.Storable(actual, row.Properties), differences(client.Router(), row, actual), func(at drift.Path) bool {
+	next.Properties = drift.Apply(row.Properties, client.Storable(actual, row.Properties), found.Comparison, func(at drift.Path) bool {
 		// Skip properties with secrets. In particular, a {{resolve:...}} string that was read from
 		// AWS must not be stored, because a rollback would resolve it to the secret.
 		name := at.Property()

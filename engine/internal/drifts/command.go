@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/result"
@@ -19,6 +20,12 @@ type DriftOptions struct {
 
 	Mode   result.DriftMode
 	DryRun bool // report what Mode would do without doing it
+	// Resources, if set, limits the run to these resources, each LogicalID or Stack:LogicalID. A
+	// revert then also removes their undeclared protections.
+	Resources []string
+	// DeclaredOnly limits a revert to declared values and restorable settings.
+	DeclaredOnly bool
+	Ignore       []string // see [drift.ParsePattern]
 	// Consent, if set, is asked before a drifted stack is accepted or reverted.
 	Consent func(*result.DriftedStack) bool
 
@@ -50,18 +57,39 @@ func Drift(ctx context.Context, env *run.Env, opt DriftOptions) *result.DriftRun
 func driftAll(ctx context.Context, env *run.Env, opt DriftOptions, res *result.DriftRun) error {
 	reads, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
+	if len(opt.Resources) == 0 {
+		opt.Resources = nil
+	}
+	var ignore []drift.Pattern
+	for _, text := range opt.Ignore {
+		pattern, err := drift.ParsePattern(text)
+		if err != nil {
+			return &run.InputError{What: "drift-ignore: " + err.Error()}
+		}
+		ignore = append(ignore, pattern)
+	}
 	accounts, listErr := selectStacks(reads, env, opt)
 	if listErr == nil && !slices.ContainsFunc(accounts, func(a accountStacks) bool { return len(a.refs) > 0 }) {
 		env.Observe(run.Event{Kind: run.Warning, Text: "no stacks found in state; check that state-bucket and state-prefix match those used to deploy"})
 	}
+	if opt.Resources != nil {
+		if listErr != nil {
+			return listErr // a logical ID could be ambiguous
+		}
+		if err := selectResources(reads, accounts, opt.Resources); err != nil {
+			return err
+		}
+	}
 	opt.Concurrency = cmp.Or(opt.Concurrency, 4)
 	opt.ResourceTimeout = cmp.Or(opt.ResourceTimeout, 30*time.Minute)
 	for _, a := range accounts {
+		in := inspector{ignore: ignore, stacks: surveyOnce(a.store)}
 		for _, ref := range a.refs {
 			if env.Config.Window.Interrupted() {
 				return run.ErrInterrupted
 			}
 			c := newComparison(a.env, a.store, withRegion(a.env, ref), opt)
+			c.inspector, c.only = in, a.only[ref]
 			err := c.run(ctx, reads)
 			res.Add(c.finish(err))
 			if interrupted(env, err) {

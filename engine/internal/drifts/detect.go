@@ -12,12 +12,10 @@ import (
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/awserror"
 )
 
@@ -27,7 +25,11 @@ type comparison struct {
 	recorded Recorded
 	options  DriftOptions
 	result   *result.DriftedStack
-	actual   map[string]*value.Object // properties read from AWS, by logical ID; not redacted
+
+	inspector inspector
+	only      []string               // the logical IDs to compare; nil for all
+	inspected map[string]*inspection // by logical ID
+	hasNested bool
 }
 
 func newComparison(env *run.Env, store *state.Store, ref state.Ref, opt DriftOptions) *comparison {
@@ -37,7 +39,7 @@ func newComparison(env *run.Env, store *state.Store, ref state.Ref, opt DriftOpt
 	}
 	r := run.New(env, store, id, run.Options{ResourceTimeout: opt.ResourceTimeout, TypeTimeouts: opt.TypeTimeouts, Concurrency: opt.Concurrency})
 	return &comparison{
-		env: env, recorded: OpenRecorded(r, ref), options: opt, actual: map[string]*value.Object{},
+		env: env, recorded: OpenRecorded(r, ref), options: opt, inspected: map[string]*inspection{},
 		result: &result.DriftedStack{Name: ref.Stack, Region: ref.Region, Account: env.Label()},
 	}
 }
@@ -81,6 +83,9 @@ func (c *comparison) finish(err error) *result.DriftedStack {
 	default:
 		s.Outcome = result.NoChange
 	}
+	if err == nil && !s.Declined {
+		s.Remedies = c.remedies()
+	}
 	return s
 }
 
@@ -117,40 +122,20 @@ func (c *comparison) detect(ctx context.Context) error {
 	if err := c.compare(ctx, record, pending); err != nil || c.options.Mode == result.DriftDetect {
 		return err
 	}
-	for _, r := range c.resolvable(record) {
-		r.Settled = true
+	for _, r := range c.resolvable() {
+		r.settle()
 	}
 	return nil
 }
 
-// resolvable returns the drifted resources that can be accepted or reverted, whichever was
-// requested. For each of the others, it sets Left to the reason.
-func (c *comparison) resolvable(record *state.Record) (all []*result.DriftedResource) {
-	for i := range c.result.Resources {
-		r := &c.result.Resources[i]
-		if !r.Drifted() {
-			continue
-		}
-		orphan := c.env.Aim(advice.Command("state orphan", c.result.Name, "--stack-region", c.result.Region, "--resource", r.LogicalID))
-		if c.options.Mode == result.DriftAccept {
-			r.Left = acceptRefusal(r, c.actual[r.LogicalID], orphan)
-		} else {
-			r.Left = revertRefusal(r, record.Row(r.LogicalID), orphan)
-		}
-		if r.Left == "" {
-			all = append(all, r)
-		}
+// confirmed returns the drift to resolve, if there is any and the user agrees.
+func (c *comparison) confirmed() []resolution {
+	all := c.resolvable()
+	if all != nil && c.options.Consent != nil && !c.options.Consent(c.result) {
+		c.result.Declined = true
+		return nil
 	}
 	return all
-}
-
-// confirm reports whether there is drift and the user agrees to resolve it.
-func (c *comparison) confirm() bool {
-	if !c.result.Drifted() {
-		return false
-	}
-	c.result.Declined = c.options.Consent != nil && !c.options.Consent(c.result)
-	return !c.result.Declined
 }
 
 // compare reads the resources of record from AWS and adds them to the result.
@@ -162,14 +147,16 @@ func (c *comparison) compare(ctx context.Context, record *state.Record, pending 
 	// in AWS.
 	ids := slices.DeleteFunc(record.LogicalIDs(), func(id string) bool {
 		typ := record.Row(id).ResourceType
-		return typ == restype.NestedStack || typ == restype.CDKMetadata
+		unselected := c.only != nil && !slices.Contains(c.only, id)
+		return typ == restype.NestedStack || typ == restype.CDKMetadata || unselected
 	})
-	resources, actual := make([]result.DriftedResource, len(ids)), make([]*value.Object, len(ids))
+	c.hasNested = staterow.HasNested(record)
+	resources, inspected := make([]result.DriftedResource, len(ids)), make([]*inspection, len(ids))
 	readEach(ctx, ids, c.options.Concurrency, func(ctx context.Context, i int, id string) {
-		resources[i], actual[i] = c.compareResource(ctx, id, record.Row(id), pending[id])
+		resources[i], inspected[i] = c.compareResource(ctx, id, record.Row(id), pending[id])
 	})
 	for i, r := range resources {
-		c.result.Resources, c.actual[r.LogicalID] = append(c.result.Resources, r), actual[i]
+		c.result.Resources, c.inspected[r.LogicalID] = append(c.result.Resources, r), inspected[i]
 	}
 	if c.env.Config.Window.Interrupted() {
 		return run.ErrInterrupted
@@ -177,7 +164,7 @@ func (c *comparison) compare(ctx context.Context, record *state.Record, pending 
 	return ctx.Err()
 }
 
-func (c *comparison) compareResource(ctx context.Context, logicalID string, row *state.Resource, pending bool) (result.DriftedResource, *value.Object) {
+func (c *comparison) compareResource(ctx context.Context, logicalID string, row *state.Resource, pending bool) (result.DriftedResource, *inspection) {
 	r := result.DriftedResource{LogicalID: logicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID, Observed: row.Observed != nil}
 	switch {
 	case pending:
@@ -188,7 +175,7 @@ func (c *comparison) compareResource(ctx context.Context, logicalID string, row 
 		return r, nil
 	}
 	client := c.recorded.Client
-	actual, err := readOwn(ctx, client, logicalID, row)
+	found, err := c.inspector.inspect(ctx, client, logicalID, row)
 	switch {
 	case run.Is[*cloud.NotReadableError](err), deniedOnlyData(err):
 		r.Drift, r.Reason = result.DriftUnsupported, c.env.Mask(err.Error())
@@ -200,17 +187,34 @@ func (c *comparison) compareResource(ctx context.Context, logicalID string, row 
 		r.Drift, r.Reason = result.DriftFailed, c.env.Mask(err.Error())
 		return r, nil
 	}
-	r.Drift, r.Comparison = result.InSync, differences(client.Router(), row, actual)
-	if len(r.Differences) > 0 {
+	r.Drift, r.Gaps = result.InSync, found.Gaps
+	if len(found.Differences) > 0 {
 		r.Drift = result.DriftFound
+	}
+	if len(found.Differences)+len(found.Excused) > 0 {
 		client.LearnSecrets(ctx, row)
 	}
-	for i := range r.Differences {
-		d := &r.Differences[i]
-		d.Expected, _ = c.env.Config.Secrets.Redact(d.Expected, nil)
-		d.Actual, _ = c.env.Config.Secrets.Redact(d.Actual, nil)
+	var unverified []string
+	for _, d := range found.Differences {
+		r.Differences = append(r.Differences, c.redacted(d))
+		if found.unverified(d) {
+			unverified = append(unverified, d.Path.String())
+		}
 	}
-	return r, actual
+	for _, e := range found.Excused {
+		e.Difference = c.redacted(e.Difference)
+		r.Excused = append(r.Excused, e)
+	}
+	if unverified != nil {
+		r.Unverified = strings.Join(unverified, ", ") + ": " + found.doubt()
+	}
+	return r, found
+}
+
+func (c *comparison) redacted(d drift.Difference) drift.Difference {
+	d.Expected, _ = c.env.Config.Secrets.Redact(d.Expected, nil)
+	d.Actual, _ = c.env.Config.Secrets.Redact(d.Actual, nil)
+	return d
 }
 
 // deniedOnlyData reports whether a resource's read failed only for lack of access to secret values
@@ -223,12 +227,4 @@ func deniedOnlyData(err error) bool {
 	return len(denied) > 0 && !slices.ContainsFunc(denied, func(action string) bool {
 		return !strings.EqualFold(action, "secretsmanager:GetSecretValue") && !strings.EqualFold(action, "s3:GetObject")
 	})
-}
-
-// differences compares a resource's state entry with its properties in AWS, as returned by readOwn.
-func differences(router *provider.Router, row *state.Resource, actual *value.Object) drift.Comparison {
-	if driver := router.Driver(row.ResourceType); driver == nil || awssdk.ReadsAll(driver.Resource()) {
-		return drift.CompareModel(row, actual)
-	}
-	return drift.Compare(row, actual)
 }

@@ -6,6 +6,7 @@
 // reported, and [RefreshObserved] replaces them on request. No deploy depends on them.
 //
 // [Drift] detects differences without a lock, and accepts or reverts them under the
-// stack's lock. Resources with pending operations are not compared. Values read from
-// AWS are redacted before they are stored or reported.
+// stack's lock. A difference that its owner explains is not drift, and is neither accepted
+// nor reverted; the catalog lists the owners. Resources with pending operations are not compared.
+// Values read from AWS are redacted before they are stored or reported.
 package drifts

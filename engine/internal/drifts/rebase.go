@@ -31,7 +31,8 @@ func baselinePostponed(row *state.Resource) bool {
 // difference: if a property is absent from both the baseline and a later read, drift detection
 // assumes that AWS never returns it.
 func MissingProperties(router *provider.Router, row *state.Resource, actual *value.Object) (names []string) {
-	for _, name := range differences(router, staterow.New(row.ResourceType, row.PhysicalID, row.Properties), actual).Properties() {
+	declared := staterow.New(row.ResourceType, row.PhysicalID, row.Properties)
+	for _, name := range (drift.Check{Row: declared, Live: actual, Complete: readsAll(router, declared)}).Compare().Properties() {
 		// A property that contains a secret may have been filtered out of actual, so its absence
 		// does not mean that AWS lacks it.
 		if !actual.Has(name) && !staterow.HasSecret(row.Properties.Value(name)) {
@@ -66,19 +67,17 @@ func readBaseline(ctx context.Context, client *cloud.Client, id string, row *sta
 	return baseline, nil
 }
 
-// explicitOnly lists properties that AWS never changes as a side effect of an update. An unexpected
-// value in one of them is therefore drift.
-var explicitOnly = []string{"Tags", "ManagedPolicyArns", "PermissionsBoundary", "SecurityGroupIngress"}
-
 // rebase returns a resource's drift baseline after a deploy. It starts from actual, the properties
-// in AWS, which it may modify. An update sends only what the app changed and leaves earlier drift
+// in AWS. An update sends only what the app changed and leaves earlier drift
 // in place, so drifted properties keep their previous baseline and are still reported.
 //
 // previous and row are the resource's state entries before and after the deploy; previous is nil
 // for a new resource. rows are all state entries of the stack.
 func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actual *value.Object) (baseline *value.Object, notices []string) {
-	baseline = WithoutAttached(rows, staterow.New(row.ResourceType, row.PhysicalID, row.Properties), actual)
+	baseline = WithoutAttached(rows, row, actual)
+	r := rebasing{rows: rows, previous: previous, row: row, baseline: baseline, mismatches: AgainstTemplate(rows, row, baseline)}
 	if previous == nil || previous.PhysicalID != row.PhysicalID {
+		r.afterCreate()
 		return baseline, nil
 	}
 	before := plan.WithoutDefaults(row.ResourceType, previous.Properties)
@@ -95,27 +94,7 @@ func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actu
 	if paths := notReset(before, row.Properties, baseline); paths != nil {
 		notices = append(notices, "removed from the template but unchanged in AWS: "+strings.Join(paths, ", ")+"; declare a value unless the current one is the default")
 	}
-	drifted := AgainstTemplate(rows, row, baseline).Properties()
-	var adopted []string
-	for _, name := range drift.Compare(previous, WithoutAttached(rows, previous, actual)).Properties() {
-		declared, explicit := row.Properties.Has(name), slices.Contains(explicitOnly, name)
-		switch {
-		case !value.Equal(previous.Properties.Value(name), row.Properties.Value(name)):
-			if explicit && slices.Contains(drifted, name) {
-				// The update sent only the changed elements, such as one tag, so the other elements
-				// are still drifted. Leave the property out of the baseline, so that drift
-				// detection compares it with the template.
-				baseline.Delete(name)
-			}
-		case declared && baseline.Has(name) && !slices.Contains(drifted, name):
-		case !declared && !explicit:
-			adopted = append(adopted, name)
-		case previous.Observed.Has(name):
-			baseline.Set(name, previous.Observed.Value(name))
-		default:
-			baseline.Delete(name)
-		}
-	}
+	adopted := r.afterUpdate(actual)
 	if adopted != nil {
 		notices = append(notices, "undeclared properties changed during or before this update: "+strings.Join(adopted, ", ")+"; their current values are the new drift baseline")
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/org/cdkd-action/engine/internal/settle"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
-	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
@@ -38,19 +37,23 @@ func (c *comparison) revert(ctx, reads context.Context) error {
 	if before, err = c.recorded.Settler.Settle(reads, before, settle.Inspect); err != nil {
 		return err
 	}
-	if err := c.compare(reads, before.Record, stack.Pending.OpenIDs()); err != nil || !c.confirm() {
+	if err := c.compare(reads, before.Record, stack.Pending.OpenIDs()); err != nil {
 		return err
+	}
+	confirmed := c.confirmed()
+	if confirmed == nil {
+		return nil
 	}
 	stack.State.Open(ctx, before.ETag, before.Record)
 	var tasks []graph.Task
-	for _, r := range c.resolvable(before.Record) {
-		r.Left = "not started"
-		tasks = append(tasks, graph.Task{ID: r.LogicalID, API: stack.Run.API(stack.Target.Region, r.Type), Run: func(ctx context.Context) error {
-			if err := c.revertResource(ctx, r, stack.Inventory.Row(r.LogicalID)); err != nil {
-				r.Left = c.env.Mask(err.Error())
+	for _, r := range confirmed {
+		r.result.Left = "not started"
+		tasks = append(tasks, graph.Task{ID: r.result.LogicalID, API: stack.Run.API(stack.Target.Region, r.result.Type), Run: func(ctx context.Context) error {
+			if err := c.revertResource(ctx, r, stack.Inventory.Row(r.result.LogicalID)); err != nil {
+				r.result.Left = c.env.Mask(err.Error())
 				return err
 			}
-			r.Settled, r.Left = true, ""
+			r.settle()
 			return nil
 		}})
 	}
@@ -93,7 +96,8 @@ func (c *comparison) saveRevert(outcomes map[string]graph.Outcome) error {
 
 // revertResource updates a resource and reads it back, because an update that AWS
 // accepts does not always change every property.
-func (c *comparison) revertResource(ctx context.Context, r *result.DriftedResource, row *state.Resource) error {
+func (c *comparison) revertResource(ctx context.Context, r resolution, row *state.Resource) error {
+	id := r.result.LogicalID
 	s, err := c.revertStep(ctx, r, row)
 	if err != nil {
 		return err
@@ -101,60 +105,75 @@ func (c *comparison) revertResource(ctx context.Context, r *result.DriftedResour
 	if out := c.recorded.Executor.Apply(ctx, s); out.Err != nil {
 		return out.Err
 	}
-	actual, err := readOwn(ctx, c.recorded.Client, r.LogicalID, row)
+	after, err := c.inspector.inspect(ctx, c.recorded.Client, id, row)
 	if err != nil {
 		return fmt.Errorf("updated, but verification failed: %w", err)
 	}
-	if drifted := differences(c.recorded.Client.Router(), row, actual).Properties(); len(drifted) > 0 {
+	// A value that was left can have a shorter path once its neighbors are reverted.
+	left := slices.DeleteFunc(slices.Clone(r.Differences), among(r.selected))
+	remaining := slices.DeleteFunc(slices.Clone(after.Differences), func(d drift.Difference) bool {
+		return slices.ContainsFunc(left, func(l drift.Difference) bool { return isAtOrBelow(l.Path.Dotted(), d.Path.Dotted()) })
+	})
+	if drifted := (drift.Comparison{Differences: remaining}).Properties(); len(drifted) > 0 {
 		return errors.New("updated, but still drifted: " + strings.Join(drifted, ", ") + "; fix these properties manually or accept the drift")
 	}
 	// An earlier attempt to save a drift baseline failed, for example because the resource lacked
 	// declared properties (see MissingProperties). It now matches state, so save the baseline.
-	if baselinePostponed(row) {
-		baseline := c.recorded.Client.Storable(actual, row.Properties)
-		c.recorded.Stack.Commit(inventory.Amended{LogicalID: r.LogicalID, Edit: func(row *state.Resource) { row.Observed = baseline }})
+	if baselinePostponed(row) && r.left == "" {
+		own := WithoutAttached(c.recorded.Stack.Inventory.Rows(), row, after.check.Accept(everything))
+		baseline := c.recorded.Client.Storable(own, row.Properties)
+		c.recorded.Stack.Commit(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) { row.Observed = baseline }})
 	}
 	return nil
 }
 
-func (c *comparison) revertStep(ctx context.Context, r *result.DriftedResource, row *state.Resource) (step.Step, error) {
-	client, actual := c.recorded.Client, c.actual[r.LogicalID]
-	decision, err := client.Router().Recorded(r.LogicalID, row.ResourceType, row.ProvisionedBy)
+func (c *comparison) revertStep(ctx context.Context, r resolution, row *state.Resource) (step.Step, error) {
+	client, id := c.recorded.Client, r.result.LogicalID
+	decision, err := client.Router().Recorded(id, row.ResourceType, row.ProvisionedBy)
 	if err != nil {
 		return nil, err
 	}
-	accepted := drift.Accepted(row, r.Properties())
-	references := func(o *value.Object) []dynamicref.Reference { return staterow.SecretReferences(value.JSON(o)) }
-	same := func(a, b dynamicref.Reference) bool { return a.Text == b.Text }
-	if !slices.EqualFunc(references(accepted), references(row.Properties), same) {
-		return nil, errors.New("its baseline contains secret references that were not deployed and will not be resolved; revert it manually")
+	from, to := r.check.Revert(among(r.selected))
+	if addsSecretReferences(to, row.Properties) {
+		return nil, errors.New("its baseline or its values in AWS contain secret references that were not deployed and will not be resolved; revert it manually")
 	}
-	resolved, err := client.ResolveForSend(ctx, accepted)
+	resolved, err := client.ResolveForSend(ctx, to)
 	if err != nil {
 		return nil, fmt.Errorf("resolve references in stored properties: %w", err)
 	}
-	req := client.RowRequest(r.LogicalID, row)
-	req.Previous, req.Properties = drift.Revert(resolved.Clear.(*value.Object), drift.Baseline(row), actual, r.Comparison)
+	req := client.RowRequest(id, row)
+	req.Properties = resolved.Clear.(*value.Object)
+	req.Previous = req.Properties.Clone()
+	for _, name := range r.properties() {
+		staterow.SetOrDelete(req.Previous, name, from.Value(name))
+	}
 	if staterow.MaskedLeaves(req.Properties, nil) != nil {
 		return nil, errors.New("its baseline contains a secret that is not stored and cannot be resent; revert it manually")
 	}
 	c.recorded.Prover.Names.Set(req)
 	drifted := row.Clone()
-	drifted.Observed = client.Storable(actual, row.Properties)
-	drifted.Properties = drift.Apply(row.Properties, drifted.Observed, r.Comparison, nil)
+	drifted.Observed = client.Storable(r.check.Accept(among(r.selected)), row.Properties)
+	drifted.Properties = drift.Apply(row.Properties, drifted.Observed, drift.Comparison{Differences: r.selected}, nil)
 	return step.RevertDrift{Request: req, Decision: decision, Row: row, Drifted: drifted}, nil
 }
 
+// addsSecretReferences reports whether a property has a secret reference more often than declared.
+func addsSecretReferences(properties, declared *value.Object) bool {
+	return slices.ContainsFunc(properties.Keys(), func(name string) bool {
+		sent, own := value.JSON(properties.Value(name)), value.JSON(declared.Value(name))
+		return slices.ContainsFunc(staterow.SecretReferences(sent), func(r dynamicref.Reference) bool {
+			return strings.Count(sent, r.Text) > strings.Count(own, r.Text)
+		})
+	})
+}
+
 // revertRefusal returns why the drift of a resource cannot be reverted, or "".
-func revertRefusal(r *result.DriftedResource, row *state.Resource, orphanCommand string) string {
-	switch {
-	case r.Drift == result.DriftDeleted:
-		return "the resource was deleted and cannot be reverted: remove it from state (" + orphanCommand + "), then deploy"
-	case staterow.HasMasks(row):
+func revertRefusal(r resolution) string {
+	if staterow.HasMasks(r.check.Row) {
 		return "its NoEcho value is not stored and cannot be resent: revert it manually, or accept the drift and deploy with the parameter's value"
 	}
-	if typ, ok := schema.Lookup(r.Type); ok {
-		for _, name := range r.Properties() {
+	if typ, ok := schema.Lookup(r.result.Type); ok {
+		for _, name := range r.properties() {
 			if typ.Replaces(name) == schema.Replaces {
 				return name + " cannot be updated in place: replace the resource with a deploy, or accept the drift"
 			}

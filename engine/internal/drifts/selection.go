@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
@@ -15,6 +16,7 @@ type accountStacks struct {
 	env   *run.Env
 	store *state.Store
 	refs  []state.Ref
+	only  map[state.Ref][]string // the logical IDs to compare; nil for all
 }
 
 // selectStacks finds the stacks to compare, including nested ones. If one account's
@@ -43,9 +45,42 @@ func selectStacks(ctx context.Context, env *run.Env, opt DriftOptions) (accounts
 			errs = append(errs, err)
 			continue
 		}
-		accounts = append(accounts, accountStacks{env, store, refs})
+		accounts = append(accounts, accountStacks{env: env, store: store, refs: refs})
 	}
 	return accounts, run.Join(errs)
+}
+
+// selectResources narrows the stacks to those with the named resources. Each name must match exactly
+// one resource.
+func selectResources(ctx context.Context, accounts []accountStacks, names []string) error {
+	matches := map[string][]string{}
+	for i := range accounts {
+		a := &accounts[i]
+		a.only = map[state.Ref][]string{}
+		for _, ref := range a.refs {
+			record, _, err := a.store.Stack(ref.Stack, withRegion(a.env, ref).Region).Read(ctx)
+			if err != nil {
+				return err
+			}
+			for _, name := range names {
+				if id := strings.TrimPrefix(name, ref.Stack+":"); record.Row(id) != nil {
+					a.only[ref] = run.AppendUnique(a.only[ref], id)
+					matches[name] = run.AppendUnique(matches[name], strings.TrimSpace(ref.Stack+" in "+ref.Region+" "+a.env.Label()))
+				}
+			}
+		}
+		a.refs = slices.DeleteFunc(a.refs, func(ref state.Ref) bool { return a.only[ref] == nil })
+	}
+	for _, name := range names {
+		switch stacks := matches[name]; len(stacks) {
+		case 0:
+			return &run.InputError{What: "the selected stacks have no resource " + name, Next: "use a logical ID from the drift report", Page: guide.UnknownResource}
+		case 1:
+		default:
+			return &run.InputError{What: "resource " + name + " is in several stacks: " + strings.Join(stacks, ", "), Next: "select one stack, or write Stack:LogicalId"}
+		}
+	}
+	return nil
 }
 
 func selectFromApp(ctx context.Context, env *run.Env, selection app.Selection) (accounts []accountStacks, err error) {
@@ -58,7 +93,7 @@ func selectFromApp(ctx context.Context, env *run.Env, selection app.Selection) (
 		if err != nil {
 			return nil, err
 		}
-		accounts = append(accounts, accountStacks{a.Env, a.Store, refs})
+		accounts = append(accounts, accountStacks{env: a.Env, store: a.Store, refs: refs})
 	}
 	return accounts, nil
 }

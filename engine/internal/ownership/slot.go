@@ -95,8 +95,8 @@ func (s slot) heldBy(row *state.Resource) bool {
 	if row == nil {
 		return false
 	}
-	for _, form := range catalog.Of(s.typ).Inline {
-		if form.Host == row.ResourceType && form.HostProperty == s.hostProperty && staterow.IsNameOf(s.host, row) {
+	for _, form := range catalog.InlineForms() {
+		if form.Type == s.typ && form.Host == row.ResourceType && form.HostProperty == s.hostProperty && staterow.IsNameOf(s.host, row) {
 			return slices.ContainsFunc(row.Sent().List(form.List), func(v any) bool {
 				entry, _ := v.(*value.Object)
 				return staterow.BothHave(s.key, entry, form.Key)

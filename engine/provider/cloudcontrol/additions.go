@@ -7,6 +7,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/value"
@@ -51,7 +52,7 @@ func (u *update) inDeclaredObject(path []string) bool {
 	for _, name := range path[:len(path)-1] {
 		parents = childrenOf(parents, name)
 	}
-	_, shared := sharedList(u.r.Type, path[0])
+	_, shared := catalog.SharedList(u.r.Type, path[0])
 	isTags := u.typ != nil && path[0] == u.typ.TagProperty
 	return len(path) > 1 && parents != nil && !shared && !isTags
 }

@@ -2,7 +2,6 @@ package cloudcontrol
 
 import (
 	"context"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -16,25 +15,6 @@ import (
 // so it leaves those alone. Cloud Control gives it the live model, so it deletes them unless the
 // patch repeats them.
 
-// memberships lists the properties whose relation either side can declare.
-var memberships = map[string][]string{
-	"AWS::IAM::Group":         {"ManagedPolicyArns"},
-	"AWS::IAM::ManagedPolicy": {"Groups", "Roles", "Users"},
-	"AWS::IAM::Role":          {"ManagedPolicyArns"},
-	"AWS::IAM::User":          {"Groups", "ManagedPolicyArns"},
-}
-
-// sharedList reports whether other resources can add to a property. key holds the members that
-// identify an entry, and is nil for a list of strings.
-func sharedList(typ, property string) (key []string, shared bool) {
-	for _, form := range catalog.InlineForms() {
-		if form.Host == typ && form.List == property {
-			return form.Key, true
-		}
-	}
-	return nil, slices.Contains(memberships[typ], property)
-}
-
 // keepingOthersEntries adds to each shared list that the patch sets or removes the live entries that
 // neither the previous nor the wanted properties declare.
 func (u *update) keepingOthersEntries(ctx context.Context, ops []any) ([]any, error) {
@@ -42,7 +22,7 @@ func (u *update) keepingOthersEntries(ctx context.Context, ops []any) ([]any, er
 	for i, op := range ops {
 		path := op.(*value.Object).String("path")
 		name := strings.TrimPrefix(path, "/")
-		key, shared := sharedList(u.r.Type, name)
+		key, shared := catalog.SharedList(u.r.Type, name)
 		if !shared {
 			continue
 		}
@@ -65,7 +45,7 @@ func (u *update) keepingOthersEntries(ctx context.Context, ops []any) ([]any, er
 // so that a change to an AWS::IAM::Policy is not its drift.
 func withoutAttachedPolicies(live *value.Object, r *provider.Request) *value.Object {
 	const name = "Policies"
-	if key, shared := sharedList(r.Type, name); shared {
+	if key, shared := catalog.SharedList(r.Type, name); shared {
 		own := slices.Concat(r.Previous.List(name), r.Properties.List(name))
 		if kept := slices.DeleteFunc(live.List(name), func(entry any) bool { return !declares(own, entry, key) }); len(kept) > 0 {
 			live.Set(name, kept)
@@ -76,42 +56,7 @@ func withoutAttachedPolicies(live *value.Object, r *provider.Request) *value.Obj
 	return live
 }
 
-// declares reports whether a live entry is one of the declared ones. Members that AWS fills in are
-// not compared.
+// declares reports whether a live entry is one of the declared ones.
 func declares(declared []any, entry any, key []string) bool {
-	live, _ := entry.(*value.Object)
-	return slices.ContainsFunc(declared, func(d any) bool {
-		own, ok := d.(*value.Object)
-		if !ok {
-			return value.Equal(d, entry)
-		}
-		return !slices.ContainsFunc(key, func(member string) bool {
-			return own.Has(member) && keyValue(own, member) != keyValue(live, member)
-		})
-	})
-}
-
-// protocolsWithPorts maps the IP protocols whose rules have ports from number to name.
-var protocolsWithPorts = map[string]string{"1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6"}
-
-// keyValue returns a member of an entry as AWS stores it.
-func keyValue(entry *value.Object, member string) string {
-	text, _ := value.Text(entry.Value(member))
-	switch member {
-	case "IpProtocol":
-		for number, name := range protocolsWithPorts {
-			if strings.EqualFold(text, name) {
-				return number
-			}
-		}
-	case "FromPort", "ToPort":
-		if protocolsWithPorts[keyValue(entry, "IpProtocol")] == "" {
-			return ""
-		}
-	case "CidrIp", "CidrIpv6":
-		if prefix, err := netip.ParsePrefix(text); err == nil {
-			return prefix.Masked().String()
-		}
-	}
-	return text
+	return slices.ContainsFunc(declared, func(d any) bool { return catalog.SameEntry(d, entry, key) })
 }

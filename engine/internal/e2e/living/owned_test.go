@@ -90,7 +90,7 @@ var ownedChanges = []struct {
 			[{"TargetGroups": [{"Name": "blue"}, {"Name": "green"}], "ProdTrafficRoute": {"ListenerArns": [{"Ref": "It"}]}}]}`),
 		change: `"DefaultActions": ` + forward(green), manual: `"SslPolicy": "old"`},
 	{name: "blue/green by ECS", typ: "ElasticLoadBalancingV2::ListenerRule",
-		declared: `"ListenerArn": "l", "Priority": 1, "Conditions": [{"Field": "path-pattern"}], "Actions": [{"Type": "forward", "TargetGroupArn": "` + blue + `"}]`,
+		declared: `"Priority": 1, "Conditions": [{"Field": "path-pattern"}], "Actions": [{"Type": "forward", "TargetGroupArn": "` + blue + `"}]`,
 		owner: resource("Owner", "ECS::Service", service+`, "LoadBalancers": [{"TargetGroupArn": "`+blue+`",
 			"AdvancedConfiguration": {"AlternateTargetGroupArn": "`+green+`", "ProductionListenerRule": {"Ref": "It"}}}]`),
 		change: `"Actions": ` + forward(green), manual: `"Priority": 2`},

@@ -1,0 +1,60 @@
+package catalog
+
+import (
+	"regexp"
+	"slices"
+)
+
+// A Concern is what a top-level property protects or controls. Services name these properties
+// alike, so the name decides.
+type Concern int
+
+// The concerns. The zero value is any other property.
+const (
+	// Access is the public access block, inbound rules, attached policies and resource policies.
+	Access Concern = iota + 1
+	// Exposure is any other setting that decides who can reach or use the resource.
+	Exposure
+	Boundary // a permissions boundary
+	Encryption
+	// Backup keeps copies of data, besides a type's Retention and Versioning.
+	Backup
+)
+
+var concerns = map[Concern][]string{
+	Access: {
+		"PublicAccessBlockConfiguration", "SecurityGroupIngress", "ManagedPolicyArns", "Groups",
+		"AccessPolicies", "AccessPolicy", "FileSystemPolicy", "KeyPolicy", "PermissionsPolicyDocument", "Policy", "PolicyDocument",
+		"RepositoryPolicyText", "ResourcePolicy", "ResourcePolicyDocument",
+	},
+	Exposure: {
+		"AssumeRolePolicyDocument", "Policies", "SecurityGroupEgress", "OwnershipControls", "PubliclyAccessible", "AuthType", "AuthorizationType",
+		"SecurityGroupIds", "SecurityGroups", "VPCSecurityGroups", "VpcSecurityGroupIds",
+	},
+	Boundary: {"PermissionsBoundary"},
+	Backup:   {"ArchivePolicy", "BackupPolicy", "ObjectLockConfiguration", "ReplicaRegions", "ReplicationConfiguration"},
+}
+
+var encryption = regexp.MustCompile(`(?i:encrypt|kms)|SSE|Sse`)
+
+// ConcernOf returns the concern of a top-level property.
+func ConcernOf(property string) Concern {
+	for concern, names := range concerns {
+		if slices.Contains(names, property) {
+			return concern
+		}
+	}
+	if encryption.MatchString(property) {
+		return Encryption
+	}
+	return 0
+}
+
+// Security reports whether the property is a security setting.
+func (c Concern) Security() bool { return c != 0 && c != Backup }
+
+// Restorable reports whether a property can safely return to its earlier value even if the app does
+// not declare it.
+func Restorable(typ, property string) bool {
+	return ConcernOf(property) == Access || property == "Description" || slices.Contains(Of(typ).Harmless, property)
+}

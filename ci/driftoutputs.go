@@ -12,8 +12,10 @@ func (s *Surface) SetDrift(run *result.DriftRun) error {
 	unaddressed := []result.Unaddressed{}
 	updated := 0
 	for _, st := range run.Stacks {
-		updated += st.Settled()
 		for _, r := range st.Resources {
+			if r.Settled || r.Partly {
+				updated++
+			}
 			if reason := attentionReason(run, &r); reason != "" {
 				unaddressed = append(unaddressed, result.Unaddressed{
 					Stack: st.Name, LogicalID: r.LogicalID, Type: r.Type, PhysicalID: r.PhysicalID, Reason: reason,

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,8 +11,6 @@ import (
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/awserror"
 )
 
@@ -28,14 +27,18 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 		subject = "stack " + name(stacks[0].Name)
 	}
 	found := run.Count(result.DriftFound, result.DriftDeleted)
-	settled := 0
+	settled, partly := 0, 0
 	for _, s := range run.Stacks {
 		settled += s.Settled()
+		partly += len(driftedWhere(s, func(r *result.DriftedResource) bool { return r.Partly }))
 	}
 	verb := map[result.DriftMode]string{result.DriftAccept: "accepted", result.DriftRevert: "reverted"}[run.Mode]
 	rest := ""
 	if found > settled {
 		rest = fmt.Sprintf("; %d unresolved", found-settled)
+	}
+	if partly > 0 {
+		rest += fmt.Sprintf(", %d of them partly %s", partly, verb)
 	}
 	switch {
 	case run.Message != "" && run.Outcome == result.Cancelled:
@@ -54,6 +57,79 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 		return fmt.Sprintf("Drift %s for %d of %s in %s%s", verb, settled, amount.Of(found, "resource"), subject, rest)
 	}
 	return fmt.Sprintf("%s %s drifted in %s", amount.Of(found, "resource"), amount.Form(found, "has", "have"), subject)
+}
+
+// driftedWhere returns some of a stack's resources, those with changed security settings first.
+func driftedWhere(s *result.DriftedStack, keep func(*result.DriftedResource) bool) []*result.DriftedResource {
+	var first, rest []*result.DriftedResource
+	for i := range s.Resources {
+		switch r := &s.Resources[i]; {
+		case !keep(r):
+		case securityChanges(r) != nil:
+			first = append(first, r)
+		default:
+			rest = append(rest, r)
+		}
+	}
+	return append(first, rest...)
+}
+
+// driftedPath returns a resource's construct path without the CDK's trailing "/Resource", or "".
+func driftedPath(r *result.DriftedResource) string { return strings.TrimSuffix(r.Path, "/Resource") }
+
+// securityChanges returns the security settings of a resource that have drifted.
+func securityChanges(r *result.DriftedResource) (properties []string) {
+	for _, d := range r.Differences {
+		if d.Security {
+			properties = append(properties, d.Path.Property())
+		}
+	}
+	return distinct(properties)
+}
+
+// securityDrift describes each resource with changed security settings.
+func securityDrift(run *result.DriftRun, name func(string) string) (all []string) {
+	for _, s := range run.Stacks {
+		for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return securityChanges(r) != nil }) {
+			where := name(cmp.Or(driftedPath(r), s.Name+"."+r.LogicalID))
+			all = append(all, where+": "+name(strings.Join(securityChanges(r), ", ")))
+		}
+	}
+	return all
+}
+
+// excusedCounts says how many of a stack's differences are not drift. It returns "" if there are none.
+func excusedCounts(s *result.DriftedStack) string {
+	counts := map[drift.ExcuseKind]int{}
+	for _, r := range s.Resources {
+		for _, e := range r.Excused {
+			counts[e.Kind]++
+		}
+	}
+	var parts []string
+	for _, c := range []struct {
+		kind drift.ExcuseKind
+		text string
+	}{{drift.Owned, "made by other resources or services"}, {drift.New, "in properties that AWS added"}, {drift.Ignored, "ignored"}} {
+		if n := counts[c.kind]; n > 0 {
+			parts = append(parts, amount.Of(n, "change")+" "+c.text)
+		}
+	}
+	if parts == nil {
+		return ""
+	}
+	return "not drift: " + strings.Join(parts, ", ")
+}
+
+// driftNotes returns the remarks that follow a resource's differences.
+func driftNotes(run *result.DriftRun, r *result.DriftedResource) (notes []string) {
+	if r.Unverified != "" && run.Mode == result.DriftDetect {
+		notes = append(notes, "may not be drift: "+r.Unverified)
+	}
+	for _, risk := range r.Risks {
+		notes = append(notes, "risk of the revert: "+risk)
+	}
+	return distinct(append(notes, driftAction(run, r)))
 }
 
 // noStackCompared reports whether no stack could be compared.
@@ -84,28 +160,37 @@ func driftCounts(s *result.DriftedStack) string {
 
 // A shownDifference is a drift difference with redacted values.
 type shownDifference struct {
-	path             string
-	expected, actual any
-	hidden           bool
+	path                 string
+	expected, actual     any
+	hidden               bool
+	undeclared, security bool
 }
 
 func (d shownDifference) edits() []edit {
 	return compare(nil, plan.PropertyChange{Path: d.path, Old: d.expected, New: d.actual, HasOld: d.expected != nil, HasNew: d.actual != nil})
 }
 
-// differences returns a resource's redacted differences.
+// differences returns a resource's redacted differences, those of security settings first.
 func differences(w view, r *result.DriftedResource) []shownDifference {
-	var out []shownDifference
+	var first, rest []shownDifference
 	for _, d := range r.Differences {
-		s := shownDifference{path: oneLine(d.Path.String()), hidden: d.Hidden}
-		if !d.Hidden {
-			red, at := w.redactor(r.LogicalID, r.Type), members(d.Path)
-			s.expected = red.at(r.Type, at, d.Expected)
-			s.actual = markChanged(s.expected, d.Expected != nil, red.at(r.Type, at, d.Actual))
+		if d.Security {
+			first = append(first, showDifference(w, r, d))
+		} else {
+			rest = append(rest, showDifference(w, r, d))
 		}
-		out = append(out, s)
 	}
-	return out
+	return append(first, rest...)
+}
+
+func showDifference(w view, r *result.DriftedResource, d drift.Difference) shownDifference {
+	s := shownDifference{path: oneLine(d.Path.String()), hidden: d.Hidden, undeclared: d.Undeclared, security: d.Security}
+	if !d.Hidden {
+		red, at := w.redactor(r.LogicalID, r.Type), members(d.Path)
+		s.expected = red.at(r.Type, at, d.Expected)
+		s.actual = markChanged(s.expected, d.Expected != nil, red.at(r.Type, at, d.Actual))
+	}
+	return s
 }
 
 // members returns the names in a path without list indexes, as the redactor expects.
@@ -121,6 +206,12 @@ func members(p drift.Path) (names []string) {
 // DriftText renders a drift result for the end of a log.
 func DriftText(run *result.DriftRun) string {
 	var t lines
+	for i, change := range securityDrift(run, oneLine) {
+		if i == 0 {
+			t.add("\nSecurity settings changed:")
+		}
+		t.add("  %s", change)
+	}
 	for _, s := range run.Stacks {
 		t.add("")
 		t.driftedStack(run, s)
@@ -133,7 +224,16 @@ func DriftText(run *result.DriftRun) string {
 	if run.Duration > 0 {
 		b += fmt.Sprintf(" (%s)", run.Duration.Round(100*time.Millisecond))
 	}
-	return b + "\n"
+	b += "\n"
+	for _, s := range run.Stacks {
+		for i, remedy := range s.Remedies {
+			if i == 0 {
+				b += "\nWhat to do for stack " + oneLine(s.Name) + " in " + oneLine(s.Place()) + ":\n"
+			}
+			b += "  " + oneLine(remedy.Purpose) + ":\n    " + oneLine(remedy.Command) + "\n"
+		}
+	}
+	return b
 }
 
 // DriftedStackText renders one stack's drift for a confirmation prompt.
@@ -152,20 +252,25 @@ func (t *lines) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 		}
 	}
 	t.add("Stack %s: %s", name, driftCounts(s))
-	for i := range s.Resources {
-		t.driftedResource(run, &s.Resources[i])
+	for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return r.Drift != result.InSync }) {
+		t.driftedResource(run, r)
+	}
+	if text := excusedCounts(s); text != "" {
+		t.add("  %s", text)
 	}
 }
 
 func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource) {
 	what := fmt.Sprintf("%s (%s)", oneLine(r.LogicalID), oneLine(r.Type))
+	where := oneLine(r.PhysicalID)
+	if r.Path != "" {
+		where += " at " + oneLine(driftedPath(r))
+	}
 	switch r.Drift {
-	case result.InSync:
-		return
 	case result.DriftDeleted:
-		t.add("  [-] %s %s: deleted", what, oneLine(r.PhysicalID))
+		t.add("  [-] %s %s: deleted", what, where)
 	case result.DriftFound:
-		t.add("  [~] %s %s", what, oneLine(r.PhysicalID))
+		t.add("  [~] %s %s", what, where)
 	default:
 		t.add("  [?] %s: %s", what, awserror.Shorten(oneLine(r.Reason)))
 		return
@@ -183,11 +288,14 @@ func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource)
 		if d.actual == nil {
 			t.add("          actual:   undefined")
 		}
+		if d.undeclared {
+			t.add("          not declared in the app")
+		}
 	}
 	for _, g := range r.Gaps {
 		t.add("      - %s: not compared: %s", oneLine(g.Path.String()), g.Why)
 	}
-	if text := driftAction(run, r); text != "" {
+	for _, text := range driftNotes(run, r) {
 		t.add("      %s", awserror.Shorten(oneLine(text)))
 	}
 }
@@ -207,67 +315,14 @@ func driftAction(run *result.DriftRun, r *result.DriftedResource) string {
 		return "would be " + verb
 	case r.Settled:
 		return verb
+	case r.Partly && run.DryRun:
+		return "would be " + verb + ", except " + r.Left
+	case r.Partly:
+		return verb + ", except " + r.Left
 	case r.Left != "":
 		return "not " + verb + ": " + r.Left
 	}
 	return ""
-}
-
-// DriftJSON renders a drift result as JSON.
-func DriftJSON(run *result.DriftRun) (string, error) {
-	o := value.NewObject("command", "drift", "outcome", string(run.Outcome), "drifted", run.Drifted())
-	setText(o, "failureReason", string(run.Reason))
-	setText(o, "message", run.Message)
-	setText(o, "remedy", run.Remedy)
-	setText(o, "page", run.Page)
-	o.Set("stacks", list(run.Stacks, func(s *result.DriftedStack) *value.Object {
-		n := value.NewObject("stackName", s.Name, "region", s.Region, "outcome", string(s.Outcome), "drifted", s.Drifted())
-		setText(n, "account", s.Account)
-		setText(n, "message", s.Message)
-		setText(n, "remedy", s.Remedy)
-		setText(n, "page", s.Page)
-		setTrue(n, "declined", s.Declined)
-		n.Set("resources", list(s.Resources, func(r result.DriftedResource) *value.Object { return driftedNode(run, r) }))
-		return n
-	}))
-	b, err := value.MarshalIndent(shownJSON(o))
-	return string(b) + "\n", err
-}
-
-func driftedNode(run *result.DriftRun, r result.DriftedResource) *value.Object {
-	n := value.NewObject("logicalId", r.LogicalID, "resourceType", r.Type, "physicalId", r.PhysicalID, "status", string(r.Drift))
-	setText(n, "reason", r.Reason)
-	if r.Drift == result.InSync || r.Drift == result.DriftFound {
-		baseline := "properties"
-		if r.Observed {
-			baseline = "observedProperties"
-		}
-		n.Set("baseline", baseline)
-	}
-	if r.Drift == result.DriftFound {
-		n.Set("differences", list(differences(view{show: run.ShowValues, verbatim: true}, &r), func(d shownDifference) *value.Object {
-			o := value.NewObject("path", d.path)
-			if d.hidden {
-				o.Set("hidden", true)
-				return o
-			}
-			if d.expected != nil {
-				o.Set("expected", d.expected)
-			}
-			if d.actual != nil {
-				o.Set("actual", d.actual)
-			}
-			return o
-		}))
-	}
-	if len(r.Gaps) > 0 {
-		n.Set("notCompared", list(r.Gaps, func(g drift.Gap) *value.Object {
-			return value.NewObject("path", g.Path.String(), "reason", string(g.Why))
-		}))
-	}
-	setTrue(n, "settled", r.Settled)
-	setText(n, "left", r.Left)
-	return n
 }
 
 // DriftMarkdown renders a full drift result for the step summary or a comment.
@@ -275,11 +330,13 @@ func DriftMarkdown(run *result.DriftRun) string {
 	p := &page{}
 	p.line("### " + sentence(driftTitle(run, code)))
 	p.message(run.Message, run.Remedy)
+	p.securityDrift(run)
 	for _, s := range run.Stacks {
 		if s.Drifted() || s.Incomparable() || len(run.Stacks) > 1 {
 			p.line("#### " + code(s.Name) + " in " + code(s.Place()))
 		}
 		p.driftedStack(run, s)
+		p.driftRemedies(s)
 	}
 	p.see(driftPages(run))
 	return p.b.String()
@@ -303,13 +360,28 @@ func DriftIssue(run *result.DriftRun, s *result.DriftedStack, runURL string) str
 	p := &page{}
 	one := &result.DriftRun{Mode: run.Mode, DryRun: run.DryRun, ShowValues: run.ShowValues, Outcome: s.Outcome, Stacks: []*result.DriftedStack{s}}
 	p.line(sentence(driftTitle(one, code)) + " in " + code(s.Place()) + by + ".")
+	p.securityDrift(one)
 	p.deployed(s.Deployments)
 	p.driftedStack(one, s)
-	revert := advice.Command("drift", s.Name, "--stack-region", s.Region, "--revert")
-	accept := advice.Command("drift", s.Name, "--stack-region", s.Region, "--accept")
-	p.line("**What to do:** run " + code(revert) + " to restore the deployed configuration, or " + code(accept) + " to save the current one " +
-		"to state and then update the app to match. This issue is updated by each run and closed when the stack is in sync.")
+	p.driftRemedies(s)
+	p.line("This issue is updated by each run and closed when the stack is in sync.")
 	return p.b.String()
+}
+
+func (p *page) securityDrift(run *result.DriftRun) {
+	if changes := securityDrift(run, code); changes != nil {
+		p.alert("CAUTION", "Security settings changed:\n\n- "+strings.Join(changes, "\n- ")+"\n")
+	}
+}
+
+func (p *page) driftRemedies(s *result.DriftedStack) {
+	for i, remedy := range s.Remedies {
+		if i == 0 {
+			p.line("**What to do**, with a role that may deploy:")
+		}
+		p.line(prose(remedy.Purpose) + ":")
+		p.line(fence("sh", oneLine(remedy.Command)))
+	}
 }
 
 // NewDriftSection renders a drift result as a comment section.
@@ -326,9 +398,8 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 		p.line(driftCounts(s))
 	}
 	var gone, found, other []*result.DriftedResource
-	for i := range s.Resources {
-		switch r := &s.Resources[i]; r.Drift {
-		case result.InSync:
+	for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return r.Drift != result.InSync }) {
+		switch r.Drift {
 		case result.DriftDeleted:
 			gone = append(gone, r)
 		case result.DriftFound:
@@ -340,7 +411,7 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 	if len(gone) > 0 {
 		var rows [][]string
 		for _, r := range gone {
-			rows = append(rows, []string{code(r.LogicalID), code(r.Type), code(r.PhysicalID), prose(driftAction(run, r))})
+			rows = append(rows, []string{cmp.Or(code(driftedPath(r)), code(r.LogicalID)), code(r.Type), code(r.PhysicalID), prose(driftAction(run, r))})
 		}
 		p.alert("CAUTION", "Deleted outside of a deploy:\n\n"+table([]string{"Resource", "Type", "Physical ID", ""}, rows))
 	}
@@ -348,11 +419,18 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 		p.line("Changed outside of a deploy, expected (−) and actual (+):")
 	}
 	for _, r := range found {
-		p.line("**" + code(r.LogicalID) + "** (" + code(r.Type) + physical(r.PhysicalID) + ")")
+		name := "**" + code(r.LogicalID) + "** ("
+		if r.Path != "" {
+			name = "**" + code(driftedPath(r)) + "** (" + code(r.LogicalID) + ", "
+		}
+		p.line(name + code(r.Type) + physical(r.PhysicalID) + ")")
 		p.line(fence("diff", driftLines(run, r)))
-		if text := driftAction(run, r); text != "" {
+		for _, text := range driftNotes(run, r) {
 			p.line(prose(sentence(text)))
 		}
+	}
+	if text := excusedCounts(s); text != "" {
+		p.line(sentence(text) + ".")
 	}
 	if len(other) > 0 {
 		p.folded(amount.Of(len(other), "resource")+" not compared", !slices.ContainsFunc(other, func(r *result.DriftedResource) bool { return r.Drift == result.DriftUnsupported }), func() {
@@ -373,6 +451,9 @@ func driftLines(run *result.DriftRun, r *result.DriftedResource) string {
 			fmt.Fprintf(&b, "! %s: %s\n", d.path, hiddenChanged)
 		} else {
 			b.WriteString(diffOf(d.path, d.edits()))
+		}
+		if d.undeclared {
+			fmt.Fprintf(&b, "# %s: not declared in the app\n", d.path)
 		}
 	}
 	for _, g := range r.Gaps {

@@ -37,8 +37,10 @@ func driftRun() *result.DriftRun {
 		{LogicalID: "Uploads", Type: "AWS::S3::Bucket", PhysicalID: "shop-uploads", Drift: result.DriftDeleted},
 		{LogicalID: "Seed", Type: "Custom::Seed", PhysicalID: "seed-1", Drift: result.DriftUnsupported, Reason: "Seed (Custom::Seed) cannot be read back: what it made is not known to AWS as one resource"},
 	}})
+	run.Stacks[0].Resources[2].Path = "ShopOrders/Policy/Resource"
+	run.Stacks[0].Remedies = []result.DriftRemedy{{Purpose: "Revert declared values and restorable settings", Command: "cdkd-action drift ShopOrders --exclusively --revert --declared-only"}}
 	run.Add(&result.DriftedStack{Name: "ShopData", Region: "eu-west-1", Outcome: result.NoChange, Resources: []result.DriftedResource{
-		driftResult("Table", "AWS::DynamoDB::Table", `{"BillingMode":"PAY_PER_REQUEST"}`, `{"BillingMode":"PAY_PER_REQUEST"}`),
+		driftResult("Table", "AWS::DynamoDB::Table", `{"BillingMode":"PAY_PER_REQUEST"}`, `{"BillingMode":"PAY_PER_REQUEST","FutureSetting":"Auto"}`),
 	}})
 	return run
 }
@@ -120,14 +122,14 @@ func TestDriftTitleSummarizesTheOutcome(t *testing.T) {
 // driftRunFilledWith returns a drift result with text in every text field.
 func driftRunFilledWith(text string) *result.DriftRun {
 	run := &result.DriftRun{Mode: result.DriftRevert, Message: text, Remedy: text}
-	r := result.DriftedResource{LogicalID: text, Type: text, PhysicalID: text, Reason: text, Left: text, Comparison: drift.Comparison{
+	r := result.DriftedResource{LogicalID: text, Type: text, PhysicalID: text, Reason: text, Left: text, Path: text, Unverified: text, Risks: []string{text}, Comparison: drift.Comparison{
 		Differences: []drift.Difference{
 			{Path: drift.Path{text, 0, text}, Expected: text, Actual: value.NewObject(text, []any{text})},
-			{Path: drift.Path{text}, Expected: []any{text}}, {Path: drift.Path{text}, Actual: text}, {Path: drift.Path{text}, Hidden: true},
+			{Path: drift.Path{text}, Expected: []any{text}}, {Path: drift.Path{text}, Actual: text}, {Path: drift.Path{text}, Hidden: true, Security: true, Undeclared: true},
 		},
 		Gaps: []drift.Gap{{Path: drift.Path{text}, Why: drift.Secret}},
 	}}
-	s := &result.DriftedStack{Name: text, Region: text, Outcome: result.Drifted, Message: text, Remedy: text}
+	s := &result.DriftedStack{Name: text, Region: text, Outcome: result.Drifted, Message: text, Remedy: text, Remedies: []result.DriftRemedy{{Purpose: text, Command: text}}}
 	for _, d := range []result.Drift{result.DriftFound, result.DriftDeleted, result.DriftUnsupported, result.DriftFailed} {
 		r.Drift = d
 		s.Resources = append(s.Resources, r)

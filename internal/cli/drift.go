@@ -6,13 +6,16 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
 )
 
@@ -20,6 +23,7 @@ func (s *step) drift(ctx context.Context) error {
 	opt := engine.DriftOptions{
 		Recorded: engine.RecordSelection{Stacks: s.in.Stacks, All: s.in.All, Region: strings.ToLower(s.in.StackRegion)},
 		DryRun:   s.in.DryRun, Concurrency: s.in.Concurrency, ResourceTimeout: s.in.ResourceTimeout.Each, TypeTimeouts: s.in.ResourceTimeout.Of,
+		Resources: s.in.Resources, DeclaredOnly: s.in.DeclaredOnly, Ignore: s.in.DriftIgnore,
 	}
 	question := "Update the state of stack %s to match AWS?"
 	switch {
@@ -44,13 +48,43 @@ func (s *step) drift(ctx context.Context) error {
 			opt.App = &sel
 		}
 	}
+	app := sync.OnceValue(s.lastSynthesized)
 	if !s.in.Yes {
 		opt.Consent = func(st *result.DriftedStack) bool {
+			s.nameConstructs(app, st)
 			s.surface.Print(report.DriftedStackText(&result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}, st))
 			return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(st.Name)), false)
 		}
 	}
-	return s.finishDrift(ctx, s.engine.Drift(ctx, opt))
+	run := s.engine.Drift(ctx, opt)
+	for _, st := range run.Stacks {
+		s.nameConstructs(app, st)
+		s.completeRemedies(st)
+	}
+	return s.finishDrift(ctx, run)
+}
+
+// nameConstructs sets the construct paths of a stack's drifted resources.
+func (s *step) nameConstructs(app func() []*assembly.Stack, st *result.DriftedStack) {
+	for i := range st.Resources {
+		if r := &st.Resources[i]; r.Drifted() {
+			r.Path = s.constructPath(app(), state.Ref{Stack: st.Name, Region: st.Region}, r.LogicalID)
+		}
+	}
+}
+
+// completeRemedies adds this run's flags to a stack's commands. It omits the role of a workflow,
+// which a person cannot assume and which may be read-only.
+func (s *step) completeRemedies(st *result.DriftedStack) {
+	in := s.stateInputs(st.Account)
+	in.App = s.appFlags()
+	if !s.surface.InStep() && len(s.in.RoleARNs) > 0 {
+		inAccount := func(role string) bool { return st.Account != "" && strings.Contains(role, ":"+st.Account+":") }
+		in.Role = s.in.RoleARNs[max(0, slices.IndexFunc(s.in.RoleARNs, inAccount))]
+	}
+	for i, remedy := range st.Remedies {
+		st.Remedies[i].Command = in.Complete(remedy.Command)
+	}
 }
 
 // finishDrift reports a drift check. GitHub is updated last, after the locks are released.
@@ -69,8 +103,11 @@ func (s *step) finishDrift(ctx context.Context, run *result.DriftRun) error {
 	if s.surface.InStep() || s.in.JSON {
 		s.annotateDrift(run)
 	}
-	s.commentDrift(run)
-	s.syncDriftIssues(ctx, run)
+	// A run that checked only some resources says nothing about their stacks.
+	if len(s.in.Resources) == 0 {
+		s.commentDrift(run)
+		s.syncDriftIssues(ctx, run)
+	}
 	return ended(s.in.StepCode(run.Outcome, run.Outcome.ExitCode()))
 }
 
@@ -132,7 +169,7 @@ func (s *step) syncDriftIssues(ctx context.Context, run *result.DriftRun) {
 		issue := github.Issue{
 			Subject: strings.Join([]string{"drift", cmp.Or(st.Account, account), st.Region, s.in.StatePrefix, st.Name}, "\x00"),
 			Title:   s.surface.Redact(report.DriftIssueTitle(st)), Over: clean,
-			Body: s.surface.Redact(s.stateInputs(st.Account).Complete(report.DriftIssue(run, st, s.runURL()))),
+			Body: s.surface.Redact(report.DriftIssue(run, st, s.runURL())),
 		}
 		issues = append(issues, issue)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
@@ -109,17 +110,10 @@ func (p *Plan) Replan(ctx context.Context, c *plan.Change, row *state.Resource, 
 // compareRow plans a single resource: it returns the change from the state entry row to the desired
 // resource want.
 func (p *Plan) compareRow(row *state.Resource, want plan.Resource, route plan.Route) (*plan.Change, error) {
-	current := state.NewRecord(p.target.Name, p.target.Region)
-	current.Set(want.LogicalID, row)
-	single, err := plan.Compute(plan.Input{
-		Stack: p.target.Name, Region: p.target.Region, Current: current, Desired: []plan.Resource{want},
-		Route:  func(*plan.Resource, *value.Object, *state.Resource) (plan.Route, error) { return route, nil },
-		Schema: p.cloud.Router().Schema,
-	})
-	if err != nil {
-		return nil, err
-	}
-	return single.Changes[0], nil
+	return staterow.Compare(plan.Input{
+		Stack: p.target.Name, Region: p.target.Region, Schema: p.Schema,
+		Route: func(*plan.Resource, *value.Object, *state.Resource) (plan.Route, error) { return route, nil },
+	}, row, want)
 }
 
 // CheckBound fails if the template of the stack or of a nested stack is certain to fail with the

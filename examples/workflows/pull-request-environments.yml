@@ -140,6 +140,7 @@ jobs:
           state-bucket: cdkd-state-123456789012
 
   # A pull request's first push finds only the default branch's cache. No package code runs here.
+  # Give it the synth job's Node.js version, and any token for a private registry.
   cache:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest

@@ -22,7 +22,7 @@ var (
 	ecrImage = regexp.MustCompile(`^(\d{12}|\$\{AccountId})\.dkr\.ecr\.`)
 
 	// inEveryAccount matches what AWS or bootstrapping provides, and the CDK's stand-ins for lookups.
-	inEveryAccount = regexp.MustCompile(`^default([.:]|$)|/default$|:root$|\balias/aws/|/aws-service-role/|:opsitem:|:action/actions/|` +
+	inEveryAccount = regexp.MustCompile(`^default([.:]|$)|/default$|:root$|:catalog$|\balias/aws/|/aws-service-role/|:opsitem:|:action/actions/|` +
 		`\bcdk-\w+-([\w-]*assets|[\w-]+-role)-|(?i:dummy)|^sg-12345678$`)
 	// managedPolicies has the first part of the IDs of CloudFront's managed policies.
 	managedPolicies = strings.Fields(`

@@ -54,6 +54,7 @@ func TestResourcesImportedByALiteralAreListed(t *testing.T) {
 		{"Lambda::Function", `"Code": {"S3Bucket": "company-assets"}`, ""},
 		{"CloudFront::Distribution", behavior("658327ea-f89d-4fab-a63d-7e88639e58f6"), ""},
 		{"IAM::Role", `"ManagedPolicyArns": ["arn:aws:iam::aws:policy/ReadOnlyAccess"]`, ""},
+		{"Glue::Database", `"CatalogId": ` + ownARN("glue", "catalog"), ""},
 		{"SQS::Queue", `"KmsMasterKeyId": "alias/aws/sqs"`, ""},
 		{"ECS::TaskDefinition", image("763104351884.dkr.ecr.eu-west-1.amazonaws.com/pytorch:2"), ""},
 		// AWS does not resolve these at creation.

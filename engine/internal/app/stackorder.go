@@ -91,6 +91,16 @@ func (a *AccountStacks) NameReaders(t *Target) refgraph.Graph {
 	return a.all.DeclaredReferences().OfKind(assembly.NameRead).Into(t.Node(a.Env))
 }
 
+// NestedIn returns the stacks that the app nests, at any depth, in one of its top-level stacks.
+func (a *AccountStacks) NestedIn(top refgraph.Stack) (nested []refgraph.Stack) {
+	for _, t := range withNested(a.inApp) {
+		if node := t.Node(a.Env); t.Parent != nil && top.Contains(node) {
+			nested = append(nested, node)
+		}
+	}
+	return nested
+}
+
 // UnselectedWriters returns the reads by name that t makes from stacks of the app that are not in
 // the run.
 func (a *AccountStacks) UnselectedWriters(t *Target) refgraph.Graph {

@@ -179,6 +179,10 @@ func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leavin
 	for _, r := range slices.Concat(references, shared.stacks.DeclaredReferences()).Into(self) {
 		direct = run.AppendUnique(direct, r.Consumer, r.Consumer.Top())
 	}
+	// State does not say which nested stack of a consumer has read a parameter.
+	for _, r := range shared.selected.NameReaders(d.stack.target) {
+		direct = run.AppendUnique(direct, shared.selected.NestedIn(r.Consumer)...)
+	}
 	for _, awaited := range d.before.Record.CleanupAwaits {
 		direct = run.AppendUnique(direct, refgraph.Stack(awaited))
 	}

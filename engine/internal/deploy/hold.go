@@ -173,8 +173,17 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 // rewritesNameReadBy reports whether this deploy writes a parameter or secret that a consumer
 // reads by name.
 func (d *deployer) rewritesNameReadBy(consumer refgraph.Stack) bool {
-	reads := rewritten(d.plan.Plan, d.job.session.selected.NameReaders(d.stack.target))
+	reads := rewrittenWithin(d.plan.Plan, d.job.session.selected.NameReaders(d.stack.target))
 	return slices.ContainsFunc(reads, func(r refgraph.Reference) bool { return r.Consumer == consumer })
+}
+
+// rewrittenWithin is [rewritten] for a plan and those of its nested stacks.
+func rewrittenWithin(p *plan.Plan, reads refgraph.Graph) refgraph.Graph {
+	all := rewritten(p, reads)
+	for _, child := range p.Children {
+		all = append(all, rewrittenWithin(child, reads)...)
+	}
+	return all
 }
 
 // passesNewValueTo is like rewritesNameReadBy, for a consumer that this run deploys later.

@@ -191,3 +191,61 @@ func TestImportCanBeReplacedByExistingParameterInOneRun(t *testing.T) {
 		t.Errorf("got %+v, %+v; want the import and then the export removed", run.Stacks[0], run.Stacks[1])
 	}
 }
+
+func TestWriterKeepsReplacedResourceForReaderOutsideTheRun(t *testing.T) {
+	a := startLinkedApp(t, linkedReader("/shop/topic"), linkedWriter("old"))
+	a.deploy(result.Success, result.Success)
+	a.write(linkedReader("/shop/topic"), linkedWriter("new"))
+	all := a.opt.Selection.Selection
+	a.opt.Selection.Selection = assembly.Selection{Patterns: []string{"Base"}}
+	warnings := strings.Join(a.deploy(result.Success).Stacks[0].Warnings, "\n")
+	if !strings.Contains(warnings, "deploy Base together with stack App") {
+		t.Errorf("warnings: %s; want advice to deploy the reader", warnings)
+	}
+	a.opt.Selection.Selection = all
+	a.deploy(result.Success, result.Success)
+	a.wantOrder("PutParameter /copy", "DeleteTopic old")
+}
+
+func TestRenamedSecretIsDeletedAfterItsReaderIsUpdated(t *testing.T) {
+	app := func(name string) (reader, writer string) {
+		return linkedParameter("Copy", "/copy", `"{{resolve:secretsmanager:`+name+`}}"`),
+			`"S": {"Type": "AWS::SecretsManager::Secret", "Properties": {"Name": "` + name + `", "SecretString": "value-of-` + name + `"}}`
+	}
+	enginetest.ConsentToDataLoss(t)
+	reader, writer := app("old")
+	a := startLinkedApp(t, reader, writer)
+	a.deploy(result.Success, result.Success)
+	a.write(app("new"))
+	a.deploy(result.Success, result.Success)
+	a.wantOrder("PutParameter /copy", "DeleteSecret ")
+}
+
+func TestNestedStacksThatAreLinkedByNameDeployAtFirstAttempt(t *testing.T) {
+	t.Parallel()
+	v := enginetest.NewMultiStack(t)
+	withTopic := func(topic string) enginetest.Stacks {
+		return enginetest.Stacks{
+			"App": enginetest.NestedStack("In", "App~In.json"), "App~In": linkedReader("/shop/topic"),
+			"Base": enginetest.NestedStack("In", "Base~In.json"), "Base~In": linkedWriter(topic),
+		}
+	}
+	for _, topic := range []string{"old", "new"} {
+		app := withTopic(topic)
+		v.Write(app)
+		planned := enginetest.Must(v.Engine().Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, v.Dir).Selection, StackConcurrency: 2}))
+		for _, run := range []*result.Run{planned, v.Deploy(app)} {
+			for _, s := range run.Stacks {
+				if s.Outcome != result.Success || len(s.Warnings) > 0 {
+					t.Fatalf("%s of %s with the %s topic: %+v", run.Command, s.Name, topic, s)
+				}
+			}
+		}
+	}
+	a := &linkedApp{t: t, cloud: v.AWS}
+	a.wantOrder("PutParameter /copy", "DeleteTopic old")
+
+	v.Deploy(withTopic("third"), "Base")
+	v.Deploy(withTopic("third"))
+	a.wantOrder("PutParameter /copy", "DeleteTopic new")
+}

@@ -1,7 +1,7 @@
 package app
 
 import (
-	"strings"
+	"fmt"
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/assembly"
@@ -24,14 +24,14 @@ func checkLookups(env *run.Env, a *assembly.Assembly, selected []*assembly.Stack
 	if missing := missingFor(selected); missing != nil {
 		return &assembly.MissingError{Dir: a.Dir, Missing: missing}
 	}
-	var keys []string
-	for _, m := range a.Missing {
-		keys = append(keys, m.Key)
-	}
-	if deploying && keys != nil {
+	if n := len(a.Missing); deploying && n > 0 {
+		listed := a.Missing[0].Key
+		if n > 1 {
+			listed += fmt.Sprintf(" and %d more", n-1)
+		}
 		env.WarnConfig("the app lacks the results of %s outside the selected Stages: %s; "+
 			"if the selected stacks depend on %s, synthesize the app with AWS credentials and commit cdk.context.json",
-			amount.Of(len(keys), "lookup"), strings.Join(keys, ", "), amount.Form(len(keys), "it", "them"))
+			amount.Of(n, "lookup"), listed, amount.Form(n, "it", "them"))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/refgraph"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // warnOfReaders warns of stacks outside the run that read an affected output. An output is affected
@@ -49,6 +50,10 @@ func (s *stack) warnOfReaders(ctx context.Context, p *planner.Plan) {
 		effect = "it keeps the old values until it is deployed, and the resources that they name are not deleted before that"
 	}
 	for _, c := range reads.Outside(s.session.inRun).Consumers() {
+		if c.Account == self.Account && !s.session.selected.InApp(c.Top().Name) {
+			s.warnOfReaderOutsideApp(c)
+			continue
+		}
 		s.report.Warn("stack %s is not in this run and reads outputs that this deploy removes or changes: %s; %s",
 			c.Describe(self.Account), strings.Join(c.Names, ", "), effect)
 	}
@@ -61,6 +66,23 @@ func rewritten(p *plan.Plan, reads refgraph.Graph) refgraph.Graph {
 			return planner.SendsNamedValue(c) && c.Desired.String("Name") == r.Name
 		})
 	})
+}
+
+// warnOfReaderOutsideApp warns of a reader that may have left the app, or may belong to another. The
+// text omits the outputs that the CDK generated, so that it is the same for each stack that the
+// reader uses, and reports show it once.
+func (s *stack) warnOfReaderOutsideApp(c refgraph.Consumer) {
+	names := slices.DeleteFunc(c.Names, func(name string) bool {
+		_, generated := plan.GeneratedOutput(name)
+		return generated
+	})
+	outputs := ""
+	if len(names) > 0 {
+		outputs = ": " + strings.Join(names, ", ")
+	}
+	s.report.Warn("stack %s is deployed but is not in this app, and keeps the old values of outputs that this deploy removes or changes%s. "+
+		"If another app has it, deploy that app next. If you removed it from this app, delete it with its resources: %s",
+		c.Top().Describe(c.Account), outputs, advice.Command("state destroy", c.Top().Name, "--stack-region", c.Region))
 }
 
 // hasResources reports whether the referring stack may have resources. It has none if all were

@@ -139,10 +139,10 @@ func TestDestroyOrdersStacksByReferencesRecordedInState(t *testing.T) {
 	wantRun(t, sweep(), result.Success)
 }
 
-func TestDeployWarnsIfUnselectedStackReadsAChangedOutput(t *testing.T) {
+func TestDeployWarnsIfAStackOutsideTheAppReadsAChangedOutput(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
-	const warning = "stack Web in us-east-1 is not in this run and reads outputs that this deploy removes or changes: Url"
+	const warning = "stack Web in us-east-1 is deployed but is not in this app, and keeps the old values of outputs that this deploy removes or changes: Url"
 	for name, data := range map[string]string{"removed": queueNamed("other"), "replaced": sharedQueue("Shared", "new")} {
 		v := enginetest.NewMultiStack(t)
 		wantRun(t, v.Deploy(enginetest.Stacks{"Data": sharedQueue("Shared", "jobs"), "Web": enginetest.UserOf(readURL)}), result.Success)

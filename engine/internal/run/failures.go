@@ -26,7 +26,7 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	}
 	failure := result.Failure{
 		LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: c.Action, PhysicalID: physicalID, Refused: refused,
-		Message: r.env.Mask(err.Error()), Remedy: cmp.Or(Remedy(err), r.providerFaultRemedy(c, err)),
+		Message: r.env.Mask(err.Error()), Remedy: cmp.Or(Remedy(err), r.rejectionRemedy(c, err)),
 		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version),
 	}
 	// No ResourceFailed event has been emitted yet if the resource failed before its first request,
@@ -48,6 +48,15 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 		r.onFailure()
 	}
 	return err
+}
+
+// rejectionRemedy returns the advice for a create or update that AWS rejected, or "". The error's
+// page covers the rare case that the provider is at fault.
+func (r *Reporter) rejectionRemedy(c *plan.Change, err error) string {
+	if c.Gone() || r.env.Page(err) != guide.AWSRefused {
+		return ""
+	}
+	return "check the properties, then deploy again"
 }
 
 // OnFailure sets a function that [Reporter.Fail] calls to stop the work in progress; nil removes

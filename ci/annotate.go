@@ -17,6 +17,7 @@ func (s *Surface) Annotate(run *result.Run) {
 		return
 	}
 	s.AnnotateErrors(run)
+	warned := map[string]bool{}
 	for _, st := range run.Stacks {
 		page := ""
 		// If the stack has an error message, st.Page is the help page for that error, so the
@@ -41,7 +42,10 @@ func (s *Surface) Annotate(run *result.Run) {
 			})
 		}
 		for _, w := range st.Warnings {
-			s.Warning(Annotation{Title: report.Clean(st.Name), Message: report.Clean(w)})
+			if !warned[w] {
+				s.Warning(Annotation{Title: report.Clean(st.Name), Message: report.Clean(w)})
+			}
+			warned[w] = true
 		}
 	}
 }
@@ -59,7 +63,7 @@ func (s *Surface) AnnotateErrors(run *result.Run) {
 	for _, st := range run.Stacks {
 		fail(st.Name+" in "+st.Place(), st.Message, st.Remedy, Annotation{Page: st.Page})
 		for _, f := range st.Failures {
-			fail(fmt.Sprintf("%s: %s of %s %s", st.Name, f.Action, f.LogicalID, f.Verb()), f.Type+": "+f.Message, f.Remedy, Annotation{File: f.File, Line: f.Line, Page: f.Page})
+			fail(fmt.Sprintf("%s: %s of %s %s", st.Name, f.Action, cmp.Or(report.ConstructName(f.Path), f.LogicalID), f.Verb()), f.Type+": "+f.Message, f.Remedy, Annotation{File: f.File, Line: f.Line, Page: f.Page})
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // acceptCDKFlags accepts and ignores the AWS CDK CLI's flags that would not affect the result, such
-// as --no-color. They are hidden from the help.
+// as --no-notices. They are hidden from the help.
 func acceptCDKFlags(flags *pflag.FlagSet, command Name) {
 	ignored := pflag.NewFlagSet("cdk", pflag.ContinueOnError)
 	names := []string{"ci", "color", "notices"}

@@ -24,6 +24,7 @@ type Surface struct {
 	token   func() string
 	outlet  *outlet // buffers out and err; nil if they are unbuffered
 	live    *live   // nil if the terminal cannot show a progress table
+	columns int     // of standard output; 0 if it is not a terminal
 
 	mu      sync.Mutex
 	step    bool
@@ -47,7 +48,7 @@ func FromEnv(cancelled <-chan struct{}) *Surface {
 	o := newOutlet(cancelled, maxBytes)
 	s := New(os.Environ(), o.stream(os.Stdout), o.stream(os.Stderr))
 	s.outlet = o
-	s.live = newLive(s)
+	s.live, s.columns = newLive(s), terminalColumns()
 	if isatty.IsTerminal(os.Stdin.Fd()) && isatty.IsTerminal(os.Stderr.Fd()) && !s.InStep() {
 		s.in = os.Stdin
 	}

@@ -353,7 +353,7 @@ var table = slices.Concat(
 			Details:     "JSON if the name ends in `.json`, otherwise Markdown. Relative to the workspace."},
 		{Name: "show-values", Field: func(in *Inputs) any { return &in.ShowValues }, Commands: slices.Concat(onApp, []Name{Drift}),
 			Description: "Property paths to show in reports although they may be sensitive.",
-			Details:     "For example `LogicalId:Environment.Variables.LOG_LEVEL`. A resource type or `Outputs` can replace the logical ID, and `*` matches one name. Known secrets and values that look like credentials stay hidden."},
+			Details:     "For example `LogicalId:Environment.Variables.LOG_LEVEL`. A construct path, a resource type, `Outputs` or `*` can replace the logical ID, and `*` matches one name. Known secrets and values that look like credentials stay hidden."},
 		{Name: "show-nested", Field: func(in *Inputs) any { return &in.ShowNested }, Default: "false", Commands: []Name{StateShow},
 			Description: "Include nested stacks."},
 		{Name: "show-dependencies", short: "d", Field: func(in *Inputs) any { return &in.ShowDependencies }, Default: "false", Commands: []Name{List},

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -25,6 +26,13 @@ func diffRunOf(c *plan.Change) *result.Run {
 	run := &result.Run{Command: "diff"}
 	run.Add(&result.Stack{Name: "S", Outcome: result.Success, Changed: true, Plan: &plan.Plan{Stack: "S", Changes: []*plan.Change{c}}})
 	return run
+}
+
+var arrowLine = regexp.MustCompile(`(?m)^( +)(.+?): (.+) → (.+)$`)
+
+// diffOfChange returns the lines of the diff of one change.
+func diffOfChange(c *plan.Change) string {
+	return outlineOf(diffRunOf(c), plainStyle).listings()[0].rows[0].diff
 }
 
 func TestDiffOfALongValueShowsThePartThatChanged(t *testing.T) {
@@ -70,13 +78,15 @@ func TestDiffOfALongValueShowsThePartThatChanged(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := &plan.Change{LogicalID: "R", Type: "Custom::X", Action: plan.Update, Properties: []plan.PropertyChange{changed("P", tt.old, strings.ReplaceAll(tt.old, tt.from, tt.to))}}
-			if d := cmp.Diff(tt.want[1:]+"\n", difference(view{}.change(c))); d != "" {
+			if d := cmp.Diff(tt.want[1:]+"\n", diffOfChange(c)); d != "" {
 				t.Fatalf("(-want +got)\n%s", d)
 			}
 			if got := Markdown(diffRunOf(c)); !strings.Contains(got, tt.want) {
 				t.Errorf("Markdown lacks the difference:\n%s", got)
 			}
-			if got := Text(diffRunOf(c)); !strings.Contains(got, strings.ReplaceAll(tt.want, "\n", "\n          ")) {
+			// The log has an old and a new value on one line if they fit.
+			got := arrowLine.ReplaceAllString(Text(diffRunOf(c)), "$1- $2: $3\n$1+ $2: $4")
+			if !strings.Contains(got, strings.ReplaceAll(tt.want, "\n", "\n"+detailIndent)) {
 				t.Errorf("the log lacks the difference:\n%s", got)
 			}
 		})

@@ -97,7 +97,8 @@ func resultCountsText(c result.Counts) string {
 }
 
 // reasons explains why a change deletes, retains or replaces a resource.
-func reasons(run *result.Run, pl *plan.Plan, c *plan.Change, quote func(string) string) []string {
+func reasons(run *result.Run, pl *plan.Plan, c *plan.Change, st style) []string {
+	quote, dataAtRisk := st.quote, st.strong("may contain data")
 	switch c.Action {
 	case plan.Delete:
 		gone := []string{"removed from the template"}
@@ -110,7 +111,7 @@ func reasons(run *result.Run, pl *plan.Plan, c *plan.Change, quote func(string) 
 		case c.DeletionPolicy == "Snapshot" && plan.TakesFinalSnapshot(c.Type):
 			gone = append(gone, "a final snapshot is taken")
 		case c.HoldsData():
-			gone = append(gone, "**may contain data**")
+			gone = append(gone, dataAtRisk)
 		}
 		return gone
 	case plan.Retain:
@@ -153,10 +154,10 @@ func reasons(run *result.Run, pl *plan.Plan, c *plan.Change, quote func(string) 
 	case plan.Keeps(c.UpdateReplacePolicy):
 		why = append(why, "the replaced resource is retained")
 	case c.HoldsData():
-		why = append(why, "**may contain data**")
+		why = append(why, dataAtRisk)
 	}
 	if c.Exchange != "" {
-		why = append(why, "**the new one starts empty**")
+		why = append(why, st.strong("the new one starts empty"))
 	}
 	return why
 }

@@ -13,8 +13,9 @@ import (
 // NewResultSection renders the outcome of a deploy and any errors, for posting on the pull requests
 // whose changes it deployed. It omits the plan and the outputs, which are in the job summary.
 func NewResultSection(run *result.Run) Section {
-	p := &page{run: shown(run)}
-	heading := title(p.run, code)
+	o := outlineOf(run, markdownStyle)
+	p := &page{run: o.run}
+	heading := o.headline
 	if laterCommitDeployed(run) {
 		heading = "Included in the deploy of a later commit"
 		p.line("### " + heading)
@@ -24,9 +25,12 @@ func NewResultSection(run *result.Run) Section {
 		if run.HeldBack() {
 			p.line("The deploy was refused.")
 		}
-		p.message(run.Message, run.Remedy)
-		for _, s := range p.run.Stacks {
-			p.problems(s)
+		for _, note := range o.notes {
+			p.line(note)
+		}
+		p.problems(o)
+		if !planned(run) {
+			p.warnings(o)
 		}
 	}
 	p.see(pagesOf(run))

@@ -2,38 +2,177 @@ package report
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/value"
 )
 
-// propertyEdits returns the differences in a property, and the notes to print after its name, such
-// as " [requires replacement]".
-func propertyEdits(c *plan.Change, p plan.PropertyChange) (edits []edit, marks string) {
-	marks = propertyMarks(p)
-	if p.NoEcho {
-		return nil, marks + " (NoEcho, cannot be compared)"
+// A detail is the change of one property, attribute or output.
+type detail struct {
+	path     string
+	marks    string // notes such as " [requires replacement]", each with a leading space
+	replaces bool
+	edits    []edit
+	follows  []string // the resources whose changes are the only cause of this one
+}
+
+// details returns what changes in a resource. source is c before redaction.
+func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
+	for i, p := range c.Properties {
+		d := detail{path: oneLine(p.Path), marks: propertyMarks(p), replaces: p.Replaces || p.MayReplace}
+		if p.Propagated || p.Carried {
+			d.follows = in.causes(source.Properties[i])
+		}
+		switch {
+		case d.follows != nil:
+			d.marks = " follows " + plainStyle.each(d.follows) + d.marks
+		case p.NoEcho:
+			d.marks += " (NoEcho, cannot be compared)"
+		case o.access.explains(in.plan, c, p.Path):
+			d.marks += " see the access changes"
+		default:
+			if d.edits = propertyEdits(c, p); d.edits == nil && d.marks == "" {
+				d.marks = " " + noVisibleDifference
+			}
+			d = in.named(d)
+			o.noteHidden(source, i, d)
+		}
+		all = append(all, d)
 	}
+	for _, a := range c.Attributes {
+		name := oneLine(a.Name)
+		all = append(all, detail{path: name, marks: metadataOnly, edits: []edit{{path: name, old: orUnset(a.Old), new: orUnset(a.New)}}})
+	}
+	return all
+}
+
+// causes names the changing resources that a property refers to.
+func (in *scope) causes(p plan.PropertyChange) (names []string) {
+	pending := p.Partial
+	if pending == nil {
+		pending = p.New
+	}
+	for _, id := range graph.Mentioned(pending) {
+		if c := in.changes[id]; c != nil && c.Action != plan.NoChange {
+			names = append(names, in.name(id))
+		}
+	}
+	return distinct(names)
+}
+
+// named rewrites the references in a detail to construct paths, unless that hides the difference.
+func (in *scope) named(d detail) detail {
+	for i := range d.edits {
+		e := &d.edits[i]
+		if old, new := in.references(e.old), in.references(e.new); old != strings.TrimSuffix(new, " "+knownAfterDeploy) {
+			e.old, e.new = old, new
+		}
+		for j, line := range e.lines {
+			e.lines[j] = in.references(line)
+		}
+	}
+	return d
+}
+
+var (
+	listIndex  = regexp.MustCompile(`\[[^\]]*\]`)
+	simplePath = regexp.MustCompile(`^[\w/-]+$`)
+)
+
+// noteHidden remembers the show-values entry for the first hidden value that this input can reveal.
+func (o *outline) noteHidden(source *plan.Change, property int, d detail) {
+	isHidden := func(e edit) bool { return strings.HasPrefix(e.new, "(hidden") }
+	i := slices.IndexFunc(d.edits, isHidden)
+	if i < 0 || o.hidden != "" {
+		return
+	}
+	subject := source.LogicalID
+	if path := ConstructName(source.Path); simplePath.MatchString(path) {
+		subject = path
+	}
+	entry := subject + ":" + listIndex.ReplaceAllString(d.edits[i].path, "")
+	revealed := view{show: []string{entry}}.change(source)
+	stillHidden := slices.ContainsFunc(propertyEdits(revealed, revealed.Properties[property]), func(e edit) bool {
+		return e.path == d.edits[i].path && isHidden(e)
+	})
+	if !stillHidden {
+		o.hidden = entry
+	}
+}
+
+// propertyEdits returns the differences in a property, and what becomes of its removed parts in AWS.
+func propertyEdits(c *plan.Change, p plan.PropertyChange) []edit {
 	var shape *schema.Property
 	if t, ok := schema.Lookup(c.Type); ok {
 		shape = t.Properties[p.Path]
 	}
-	if edits = compare(shape, p); edits == nil && marks == "" {
-		marks = " " + noVisibleDifference
-	}
-	return edits, marks
-}
-
-func outputEdits(o plan.OutputChange) []edit {
-	edits := compare(nil, plan.PropertyChange{Path: o.Name, Old: o.Old, New: o.New, HasOld: o.HasOld && !o.OldRedacted, HasNew: o.HasNew && !o.Unresolved})
-	if o.OldRedacted {
-		edits = append([]edit{{path: oneLine(o.Name), old: legacyPlaintext}}, edits...)
-	}
-	if o.Unresolved {
-		edits = append(edits, edit{path: oneLine(o.Name), new: knownAfterDeploy})
+	edits := compare(shape, p)
+	for _, r := range c.Removals(p) {
+		if path := oneLine(r.Path); r.Kept || r.Value == nil {
+			edits = append(edits, edit{lines: []string{"# " + path + ": " + removalOutcome(r)}})
+		} else {
+			edits = withNewValue(edits, path, removalOutcome(r))
+		}
 	}
 	return edits
+}
+
+// withNewValue adds the new value at path, to the edit that removes the old one if there is one.
+func withNewValue(edits []edit, path, text string) []edit {
+	i := slices.IndexFunc(edits, func(e edit) bool { return e.path == path && e.new == "" })
+	if i < 0 {
+		return append(edits, edit{path: path, new: text})
+	}
+	edits[i].new = text
+	return edits
+}
+
+func outputDetail(o plan.OutputChange) detail {
+	d := detail{path: oneLine(o.Name)}
+	d.edits = compare(nil, plan.PropertyChange{Path: o.Name, Old: o.Old, New: o.New, HasOld: o.HasOld && !o.OldRedacted, HasNew: o.HasNew && !o.Unresolved})
+	if o.OldRedacted {
+		d.edits = append([]edit{{path: d.path, old: legacyPlaintext}}, d.edits...)
+	}
+	if o.Unresolved {
+		d.edits = withNewValue(d.edits, d.path, knownAfterDeploy)
+	}
+	if o.Export {
+		d.marks = " [export]"
+	}
+	if d.edits == nil {
+		d.marks += " " + noVisibleDifference
+	}
+	return d
+}
+
+// declared returns the properties of a new resource, redacted.
+func (w view) declared(c *plan.Change) (all []detail) {
+	r := w.resourceRedactor(c)
+	for name, v := range c.Desired.All() {
+		edits := compare(nil, plan.PropertyChange{Path: name, New: r.property(c.Type, name, v, false), HasNew: true})
+		all = append(all, detail{path: name, edits: edits})
+	}
+	return all
+}
+
+// diffText renders details as the lines of a diff. A heading line states the effect of a change, and
+// starts with "!" if it may replace the resource.
+func diffText(details ...detail) string {
+	var b strings.Builder
+	for _, d := range details {
+		if d.replaces {
+			fmt.Fprintf(&b, "! %s:%s\n", d.path, d.marks)
+		} else if d.marks != "" {
+			fmt.Fprintf(&b, "# %s:%s\n", d.path, d.marks)
+		}
+		b.WriteString(diffLines(d.edits...))
+	}
+	return b.String()
 }
 
 // diffLines renders edits as the lines of a diff.
@@ -61,38 +200,18 @@ func diffOf(path string, edits []edit) string {
 	return diffLines(edits...)
 }
 
-// difference renders the property changes of a resource as the lines of a diff. A heading line
-// states the effect of a property's change, and starts with "!" if it may replace the resource.
-func difference(c *plan.Change) string {
-	var b strings.Builder
-	for _, p := range c.Properties {
-		edits, marks := propertyEdits(c, p)
-		if p.Replaces || p.MayReplace {
-			fmt.Fprintf(&b, "! %s:%s\n", oneLine(p.Path), marks)
-		} else if marks != "" {
-			fmt.Fprintf(&b, "# %s:%s\n", oneLine(p.Path), marks)
-		}
-		b.WriteString(diffLines(edits...))
-		for _, r := range c.Removals(p) {
-			if r.Kept {
-				fmt.Fprintf(&b, "# %s: %s\n", oneLine(r.Path), removalOutcome(r))
-			} else if r.Value != nil {
-				fmt.Fprintf(&b, "+ %s: %s\n", oneLine(r.Path), removalOutcome(r))
-			}
-		}
+// arrow renders an edit of a single value as "path: old → new". ok is false for any other edit.
+func (e edit) arrow() (text string, ok bool) {
+	if e.old == "" || e.new == "" || strings.Contains(e.old+e.new, "\n") {
+		return "", false
 	}
-	for _, a := range c.Attributes {
-		name := oneLine(a.Name)
-		fmt.Fprintf(&b, "# %s:%s\n- %s: %s\n+ %s: %s\n", name, metadataOnly, name, orUnset(a.Old), name, orUnset(a.New))
-	}
-	return b.String()
+	return printable(e.path) + ": " + e.old + " → " + e.new, true
 }
 
-// outputDifference renders the change of a stack output as the lines of a diff.
-func outputDifference(o plan.OutputChange) string {
-	text := diffOf(o.Name, outputEdits(o))
-	if o.Export {
-		return "# " + oneLine(o.Name) + ": [export]\n" + text
+func outputValue(v any) string {
+	text, ok := value.Text(v)
+	if !ok {
+		text = value.JSON(v)
 	}
-	return text
+	return unmark(text)
 }

@@ -1,10 +1,10 @@
 // Package report renders plans and results as Markdown for pull request comments and step
 // summaries, as text for terminals, and as JSON.
 //
-// It is pure: it takes a [result.Run] and returns text. All formats use the same markers and
-// counts. A Markdown report starts with a one-line summary, the counts, and any deletes and
-// replacements with their reasons. The rest follows in order of importance, so that truncation
-// loses the least. Long sections are collapsed, and empty ones are omitted.
+// It is pure: it takes a [result.Run] and returns text. An outline decides what a run has to say,
+// and names resources by construct path. Text and Markdown only lay it out. Markdown starts with the
+// verdict and continues in order of importance, so that truncation loses the least. Text ends with
+// the verdict, because a terminal shows the last lines.
 //
 // Two rules apply to all untrusted text, such as names, values and messages.
 //

@@ -185,3 +185,23 @@ func shownJSON(v any) any {
 	}
 	return v
 }
+
+// rulesOf returns the IAM and network rule changes of each plan. It computes them from run, which
+// is unredacted, and keys them by the corresponding plan in shown, the redacted copy.
+func rulesOf(run, shown *result.Run) map[*plan.Plan][]exposure.Rule {
+	out := map[*plan.Plan][]exposure.Rule{}
+	var both func(a, b *plan.Plan)
+	both = func(a, b *plan.Plan) {
+		if a == nil {
+			return
+		}
+		out[b] = exposure.Of(a)
+		for i, child := range a.Children {
+			both(child, b.Children[i])
+		}
+	}
+	for i, s := range run.Stacks {
+		both(s.Plan, shown.Stacks[i].Plan)
+	}
+	return out
+}

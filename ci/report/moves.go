@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/plan"
@@ -32,10 +31,12 @@ func movesOf(run *result.Run) (moves []plan.Move) {
 	return moves
 }
 
-func (p *page) moves() {
+func (p *page) moves(o *outline) {
 	var rows [][]string
 	for _, m := range movesOf(p.run) {
-		rows = append(rows, []string{code(m.From.String()), code(m.To.String()), code(m.Type)})
+		i := slices.IndexFunc(o.scopes, func(in *scope) bool { return slices.Contains(in.plan.Moves, m) })
+		from, to := o.scopes[i].move(m)
+		rows = append(rows, []string{code(from), code(to), code(m.Type)})
 	}
 	summary := "<b>Moved in state:</b> "
 	if planned(p.run) {
@@ -46,88 +47,6 @@ func (p *page) moves() {
 			p.line(table([]string{"From", "To", "Type"}, rows))
 		})
 	}
-}
-
-func (p *page) possibleMoves() {
-	for _, block := range moveAdvice(p.run, code, func(json string) string { return fence("json", json) }) {
-		p.line(block)
-	}
-}
-
-func possibleMovesText(run *result.Run) (text string) {
-	for _, block := range moveAdvice(run, oneLine, Clean) {
-		text += "\n" + block + "\n"
-	}
-	return text
-}
-
-// moveAdvice returns paragraphs that tell the user how to keep resources that appear to have been
-// renamed or moved. The suggested entry for the mapping file names no account or region, so that it
-// also applies to environments that this run did not plan.
-func moveAdvice(run *result.Run, quote, block func(string) string) (paragraphs []string) {
-	join := func(locations []plan.Location) string {
-		var names []string
-		for _, l := range locations {
-			names = append(names, quote(l.String()))
-		}
-		return strings.Join(names, ", ")
-	}
-	paragraphs = emptyStores(run, quote)
-	entries := value.NewObject()
-	var guessed, ambiguous []string
-	for _, m := range run.PossibleMoves {
-		line := "- " + quote(m.Type) + ": from " + join(m.From) + " to " + join(m.To)
-		switch {
-		case m.Ambiguous():
-			if !slices.Contains(ambiguous, line) {
-				ambiguous = append(ambiguous, line)
-			}
-		case !entries.Has(m.From[0].String()):
-			entries.Set(m.From[0].String(), m.To[0].String())
-			if m.Guess {
-				guessed = append(guessed, line)
-			}
-		}
-	}
-	file := "the mapping file (" + quote(MappingFile) + " by default)"
-	if entries.Len() > 0 {
-		json, _ := value.MarshalIndent(value.NewObject("environments", []any{value.NewObject("resources", entries)})) // encoding strings cannot fail
-		paragraphs = append(paragraphs, "Detected "+amount.Of(entries.Len(), "renamed or moved resource")+
-			". To keep the existing resources instead of creating new ones, add this to "+file+":", block(string(json)))
-	}
-	if guessed != nil {
-		paragraphs = append(paragraphs, "These entries are guesses. Leave out any that pairs two different resources:", strings.Join(guessed, "\n"))
-	}
-	if ambiguous != nil {
-		paragraphs = append(paragraphs, "These resources may have been renamed or moved, but the match is ambiguous. To keep them, add the correct pairs to "+file+":",
-			strings.Join(ambiguous, "\n"))
-	}
-	if left := stillDeleted(run, quote); left != nil && entries.Len() > 0 {
-		paragraphs = append(paragraphs, "These resources have no match, and are deleted even with the entries above:", strings.Join(left, "\n"))
-	}
-	return paragraphs
-}
-
-// stillDeleted lists the resources that the plan deletes even if the user accepts all suggested
-// moves. It covers only the stacks that resources would move out of. It omits old Lambda versions
-// and API Gateway deployments, which are routinely deleted on each release.
-func stillDeleted(run *result.Run, quote func(string) string) (lines []string) {
-	sources, covered := map[string]bool{}, map[plan.Location]bool{}
-	for _, m := range run.PossibleMoves {
-		for _, l := range m.From {
-			sources[l.TopStack()], covered[l] = true, true
-		}
-	}
-	for _, s := range run.Stacks {
-		eachPlan(s.Plan, func(p *plan.Plan) {
-			for _, c := range p.Changes {
-				if l := (plan.Location{Stack: p.Stack, LogicalID: c.LogicalID}); c.Action == plan.Delete && sources[s.Name] && !covered[l] && !plan.HasHashedLogicalID(c.Type) {
-					covered[l], lines = true, append(lines, "- "+quote(c.Type)+": "+quote(l.String()))
-				}
-			}
-		})
-	}
-	return lines
 }
 
 func moveNode(m plan.Move) *value.Object {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,11 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/org/cdkd-action/engine/amount"
-	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/awserror"
 )
 
 // Comment renders a run for a pull request: [Markdown], truncated to limit bytes. rest is a
@@ -41,36 +37,37 @@ func footer(run *result.Run) string {
 }
 
 func body(run *result.Run) string {
-	all := run
-	run = shown(run)
-	p := &page{run: run, listed: map[*plan.Change]bool{}, rules: rulesOf(all, run)}
-	p.line("### " + title(run, code))
+	o := outlineOf(run, markdownStyle)
+	p := &page{run: o.run}
+	p.line("### " + o.headline)
 	if fromTemplates(run) {
 		p.alert("IMPORTANT", onlyTemplates)
 	}
-	p.counts()
-	p.message(run.Message, run.Remedy)
-	for _, s := range run.Stacks {
-		p.problems(s)
+	p.verdict(o)
+	p.refusals(o)
+	p.problems(o)
+	renames := renameAdviceMarkdown(run)
+	if len(o.refusals) > 0 { // the advice is their remedy
+		p.block(renames)
+		renames = ""
 	}
 	p.see(pagesOf(run))
-	if planned(run) {
-		p.risks()
-		p.destructive()
-		p.possibleMoves()
-		p.deletions()
-		p.exposures()
-		p.warnings(run.Stacks...)
-	} else {
-		p.possibleMoves()
-		p.deletions()
-		p.kept()
-		p.unawaited()
+	p.risks(o)
+	p.destructive(o)
+	p.block(renames)
+	p.block(o.access.markdown())
+	p.warnings(o)
+	if !planned(run) {
+		p.kept(o)
+		p.unawaited(o)
 	}
-	p.appWarnings(all.AppWarnings)
-	p.moves()
-	for _, s := range run.Stacks {
-		p.stack(s)
+	p.appWarnings(run.AppWarnings)
+	p.moves(o)
+	for _, l := range o.listings() {
+		p.listing(o, l)
+	}
+	if o.hidden != "" && planned(run) {
+		p.line("To see a hidden value, add " + code(o.hidden) + " to `show-values`.")
 	}
 	p.outputs()
 	return p.b.String()
@@ -78,10 +75,15 @@ func body(run *result.Run) string {
 
 // A page is Markdown under construction: blocks with a blank line between.
 type page struct {
-	run    *result.Run
-	b      strings.Builder
-	listed map[*plan.Change]bool // changes already listed in the alert on destructive changes
-	rules  map[*plan.Plan][]exposure.Rule
+	run *result.Run
+	b   strings.Builder
+}
+
+// block writes Markdown that may be empty.
+func (p *page) block(markdown string) {
+	if markdown != "" {
+		p.line(markdown)
+	}
 }
 
 func (p *page) line(text string) {
@@ -145,164 +147,30 @@ func (p *page) folded(summary string, open bool, body func()) {
 	p.line("</details>")
 }
 
-// counts writes the line of figures below the title, such as the number of unchanged resources and
-// the duration.
-func (p *page) counts() {
-	var parts []string
-	switch {
-	case planned(p.run):
-		parts = outputsToDo(p.run)
-		if n := PlannedCounts(p.run)[plan.NoChange]; n > 0 && p.run.Changed() {
-			parts = append(parts, fmt.Sprintf("%d unchanged", n))
-		}
-		if idle := unchanged(p.run); len(idle) > 0 && p.run.Changed() {
-			parts = append(parts, "no changes in "+idle)
-		}
-		longest := time.Duration(0)
-		for _, s := range p.run.Stacks {
-			longest = max(longest, chainTime(s))
-		}
-		if longest >= minShownEstimate {
-			parts = append(parts, "estimated time: "+estimateText(longest)+" or more")
-		}
-		if p.run.DryRun {
-			parts = append(parts, "dry run: nothing was written")
-		}
-	case p.run.Outcome == result.NoChange:
-	default:
-		c := p.run.Counts()
-		if p.run.Outcome == result.Success {
-			c = result.Counts{Unchanged: c.Unchanged} // the title already has the other counts
-		}
-		if text := resultCountsText(c); text != "" {
-			parts = append(parts, text)
-		}
-		if d := p.run.Duration.Round(100 * time.Millisecond); d > 0 {
-			parts = append(parts, "took "+d.String())
-		}
+// verdict writes the notes and figures below the headline.
+func (p *page) verdict(o *outline) {
+	p.block(strings.Join(o.notes, " "))
+	figures := o.figures
+	finished := !planned(p.run) && p.run.Outcome != result.NoChange
+	if d := p.run.Duration.Round(100 * time.Millisecond); d > 0 && finished {
+		figures = append(slices.Clip(figures), "took "+d.String())
 	}
-	if len(parts) > 0 {
-		p.line(strings.Join(parts, " · "))
-	}
-}
-
-// unchanged lists the names of the stacks without changes. Naming them tells readers that these
-// stacks were checked, and not merely left out of the run.
-func unchanged(run *result.Run) string {
-	var names []string
-	for _, s := range run.Stacks {
-		if s.Outcome == result.NoChange && !s.Changed {
-			names = append(names, code(s.Name+run.Apart(s)))
-		}
-	}
-	return abridged(names)
-}
-
-// message writes an error message and the advice on how to fix it.
-func (p *page) message(message, remedy string) {
-	if message != "" {
-		p.line(fence("text", wrap(shorten(awserror.Shorten(Clean(message)), maxValueLength), 100)))
-	}
-	if remedy != "" {
-		p.line("**What to do:** " + prose(remedy))
-	}
-}
-
-// problems writes everything about a stack that needs attention.
-func (p *page) problems(s *result.Stack) {
-	// The report of a plan shows warnings later, after the destructive changes.
-	warned := len(s.Warnings) > 0 && !planned(p.run)
-	if s.Message == "" && s.Remedy == "" && s.Lock == nil && len(s.Failures) == 0 && len(s.Unaddressed) == 0 && len(s.Pending) == 0 && !warned {
-		return
-	}
-	heading, message := "#### "+code(s.Name)+" in "+code(s.Place())+outcomeSuffix(s), s.Message
-	switch short := message != "" && len(message) <= 120 && !strings.Contains(message, "\n"); {
-	// Put the short message in the heading, because the failures below give the details.
-	case short && len(s.Failures) > 0:
-		p.line(heading + ": " + prose(message))
-		message = ""
-	case short:
-		p.line(heading)
-		p.line(sentence(prose(message)))
-		message = ""
-	default:
-		p.line(heading)
-	}
-	p.message(message, s.Remedy)
-	if l := s.Lock; l != nil {
-		text := "The lock is held by " + code(l.Owner) + " for " + code(l.Operation)
-		if l.ExpiresAt > 0 {
-			text += ", until " + time.UnixMilli(l.ExpiresAt).UTC().Format("2006-01-02 15:04:05 UTC") + " unless it is renewed"
-		}
-		p.line(text + ".")
-		if l.RunURL != "" {
-			p.line("Workflow run: " + code(l.RunURL))
-		}
-	}
-	for _, f := range s.FailuresBesideLeft() {
-		p.line("**" + label(f.Action) + " " + f.Verb() + ":** " + resource(f.Path, f.LogicalID, f.Type) + physical(f.PhysicalID))
-		p.message(f.Message, f.Remedy)
-	}
-	if len(s.Unaddressed) > 0 {
-		var b strings.Builder
-		for _, u := range s.Unaddressed {
-			if u.LogicalID == "" {
-				b.WriteString("- The stack")
-			} else {
-				fmt.Fprintf(&b, "- %s (%s)%s", code(u.PathIn(s.Name)), code(u.Type), physical(u.PhysicalID))
-			}
-			if u.Reason != "" {
-				b.WriteString(": " + prose(u.Reason))
-			}
-			if u.Remedy != "" {
-				b.WriteString(". **What to do:** " + prose(u.Remedy))
-			}
-			b.WriteByte('\n')
-		}
-		p.line("**Needs attention**")
-		p.line(b.String())
-	}
-	if len(s.Pending) > 0 {
-		var b strings.Builder
-		for _, o := range s.Pending {
-			fmt.Fprintf(&b, "- %s (%s)%s: %s\n", code(o.LogicalID), code(o.Type), physical(o.PhysicalID), prose(pendingStatus(o)))
-		}
-		p.line("**Pending operations**, resumed by the next run")
-		p.line(b.String())
-	}
-	if warned {
-		p.warnings(s)
-	}
-}
-
-// warnings writes the stacks' warnings, with stack names if there are several.
-func (p *page) warnings(stacks ...*result.Stack) {
-	var b strings.Builder
-	for _, s := range stacks {
-		for _, w := range s.Warnings {
-			stack := ""
-			if len(stacks) > 1 && !strings.Contains(w, s.Name) {
-				stack = code(s.Name+p.run.Apart(s)) + ": "
-			}
-			b.WriteString("- " + stack + prose(w) + "\n")
-		}
-	}
-	if b.Len() > 0 {
-		p.alert("WARNING", b.String())
+	if len(figures) > 0 {
+		p.line(sentence(strings.Join(figures, " · ")))
 	}
 }
 
 // kept lists the resources that successful stacks retained in AWS, usually because of a
 // DeletionPolicy. They still cost money and are no longer managed.
-func (p *page) kept() {
+func (p *page) kept(o *outline) {
 	var rows [][]string
-	p.eachPlan(func(s *result.Stack, pl *plan.Plan) {
-		for _, c := range pl.Changes {
-			if s.Outcome == result.Success && c.Action == plan.Retain {
-				rows = append(rows, []string{code(pl.Stack + p.run.Apart(s)), code(c.LogicalID), code(c.Type), code(c.PhysicalID)})
+	for _, in := range o.scopes {
+		for _, c := range in.plan.Changes {
+			if in.stack.Outcome == result.Success && c.Action == plan.Retain {
+				rows = append(rows, []string{code(in.plan.Stack + p.run.Apart(in.stack)), code(in.name(c.LogicalID)), code(c.Type), code(c.PhysicalID)})
 			}
 		}
-	})
+	}
 	if len(rows) > 0 {
 		p.folded("<b>Retained by DeletionPolicy:</b> "+amount.Of(len(rows), "resource"), len(rows) <= maxExpandedLines, func() {
 			p.line(table([]string{"Stack", "Resource", "Type", "Physical ID"}, rows))
@@ -311,11 +179,11 @@ func (p *page) kept() {
 }
 
 // unawaited lists the resources that may not be ready yet, with commands to check them.
-func (p *page) unawaited() {
+func (p *page) unawaited(o *outline) {
 	var rows [][]string
 	for _, s := range p.run.Stacks {
 		for _, u := range s.Unawaited {
-			rows = append(rows, []string{code(u.Stack), code(u.LogicalID), code(u.Type), code(u.Command)})
+			rows = append(rows, []string{code(u.Stack), code(o.scopeOf(s).nameBelow(u.LogicalID)), code(u.Type), code(u.Command)})
 		}
 	}
 	if len(rows) > 0 {
@@ -325,59 +193,10 @@ func (p *page) unawaited() {
 	}
 }
 
-func outcomeSuffix(s *result.Stack) string {
-	if s.NotStarted {
-		return " was skipped"
-	}
-	switch s.Outcome {
-	case result.Success, result.NoChange, "":
-		return ""
-	case result.Failed:
-		switch {
-		case s.RollbackIncomplete:
-			return " failed, and its rollback is incomplete"
-		case s.RolledBack:
-			return " failed and was rolled back"
-		}
-		return " failed"
-	case result.Cancelled:
-		return " was cancelled"
-	case result.Locked:
-		return " is locked"
-	case result.Partial:
-		if refused(&result.Run{Stacks: []*result.Stack{s}}) {
-			return " was rejected"
-		}
-		return ": partially completed"
-	}
-	return " (" + string(s.Outcome) + ")"
-}
-
 // sentence capitalizes the first letter of text.
 func sentence(text string) string {
 	r, n := utf8.DecodeRuneInString(text)
 	return string(unicode.ToUpper(r)) + text[n:]
-}
-
-// construct renders a construct path without the trailing "/Resource" that the CDK adds for a
-// construct's main resource.
-func construct(path string) string { return code(strings.TrimSuffix(path, "/Resource")) }
-
-// resource names a resource in a sentence. A deleted resource has no construct path,
-// because the state does not store it.
-func resource(path, logicalID, resourceType string) string {
-	if path == "" {
-		return code(logicalID) + " (" + code(resourceType) + ")"
-	}
-	return construct(path) + " (" + code(logicalID) + ", " + code(resourceType) + ")"
-}
-
-// resourceCell names a resource in a table.
-func resourceCell(c *plan.Change) string {
-	if c.Path == "" {
-		return code(c.LogicalID)
-	}
-	return construct(c.Path) + " (" + code(c.LogicalID) + ")"
 }
 
 func physical(id string) string {
@@ -420,25 +239,8 @@ func (p *page) outputs() {
 	})
 }
 
-// madeByCDK reports whether the CDK generated an output for a cross-stack reference. Such outputs
-// are numerous and not written by the user.
-func madeByCDK(name string) bool {
-	if _, export, ok := strings.Cut(name, ":"); ok {
-		name = export
-	}
-	return strings.HasPrefix(name, "ExportsOutput") || strings.HasPrefix(name, "PublishOutputRef") || strings.HasPrefix(name, "PublishOutputFnGetAtt")
-}
-
 func (p *page) madeByCDK(n int) {
 	if n > 0 {
-		p.line("Not shown: " + amount.Of(n, "output") + " generated by the CDK for cross-stack references.")
+		p.line("Not shown: " + generatedOutputs(n) + ".")
 	}
-}
-
-func outputValue(v any) string {
-	text, ok := value.Text(v)
-	if !ok {
-		text = value.JSON(v)
-	}
-	return unmark(text)
 }

@@ -14,27 +14,29 @@ func newResources(run *result.Run) string {
 	if !planned(run) {
 		return ""
 	}
-	p := &page{run: run}
-	p.eachPlan(func(s *result.Stack, pl *plan.Plan) {
+	var p page
+	for _, in := range scopesOf(run) {
 		var blocks []string
-		for _, c := range pl.Changes {
-			if c.Action != plan.Create || c.Desired.Len() == 0 {
+		for _, c := range in.plan.Changes {
+			if c.Action != plan.Create {
 				continue
 			}
 			var b strings.Builder
-			r := view{show: run.ShowValues}.redactor(c.LogicalID, c.Type)
-			for name, v := range c.Desired.All() {
-				edits := compare(nil, plan.PropertyChange{Path: name, New: r.property(c.Type, name, v, false), HasNew: true})
-				b.WriteString(shorten(strings.TrimSuffix(diffLines(edits...), "\n"), maxValueLength) + "\n")
+			for _, d := range (view{show: run.ShowValues}).declared(c) {
+				b.WriteString(shorten(strings.TrimSuffix(diffText(in.named(d)), "\n"), maxValueLength) + "\n")
 			}
-			blocks = append(blocks, resource(c.Path, c.LogicalID, c.Type)+"\n\n"+fence("diff", b.String()))
+			if b.Len() > 0 {
+				blocks = append(blocks, in.resource(c)+"\n\n"+fence("diff", b.String()))
+			} else if c.Path != "" {
+				blocks = append(blocks, in.resource(c)+" has no properties.\n")
+			}
 		}
 		if len(blocks) > 0 {
-			p.folded("Properties of "+amount.Of(len(blocks), "new resource")+" in "+htmlCode(pl.Stack+run.Apart(s)), false, func() {
+			p.folded("Properties of "+amount.Of(len(blocks), "new resource")+" in "+htmlCode(in.plan.Stack+run.Apart(in.stack)), false, func() {
 				p.line(strings.Join(blocks, "\n"))
 			})
 		}
-	})
+	}
 	if p.b.Len() == 0 {
 		return ""
 	}

@@ -7,206 +7,148 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/amount"
-	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/result"
 )
 
-// destructive writes an alert that lists the changes that can lose data or interrupt service. If
-// there are too many, the rest appear only in each stack's table of changes.
-func (p *page) destructive() {
-	byAction := map[plan.Action][]*plan.Change{}
-	lines := map[*plan.Change]string{}
-	p.eachPlan(func(s *result.Stack, pl *plan.Plan) {
-		in := ""
-		if len(p.run.Stacks) > 1 || pl != s.Plan {
-			in = " in " + code(pl.Stack+p.run.Apart(s))
-		}
-		destructive := loss.Destructive(pl, loss.ForAlert)
-		for _, c := range pl.AllChanges() {
-			if losses, ok := destructive[c]; ok {
-				byAction[c.Action] = append(byAction[c.Action], c)
-				lines[c] = fmt.Sprintf("- **%s** %s%s%s%s\n", labelsOf[c.Action], resource(c.Path, c.LogicalID, c.Type), in, note(c), why(p.run, pl, c, losses))
-			}
-		}
-	})
-	var b strings.Builder
-	for _, action := range actions {
-		for _, c := range byAction[action] {
-			if len(p.listed) < 2*maxExpandedLines {
-				p.listed[c] = true
-				b.WriteString(lines[c])
-			}
-		}
+// listing writes a stack's plan: its resources, property changes and outputs.
+func (p *page) listing(o *outline, l listing) {
+	if len(l.rows)+len(l.plan.Outputs) == 0 {
+		return // only moves, which have their own table
 	}
-	if more := len(lines) - len(p.listed); more > 0 {
-		fmt.Fprintf(&b, "- and %d more, in the lists below\n", more)
+	show := func() {
+		p.rows(o, l)
+		p.properties(l)
+		p.outputChanges(l)
 	}
-	if b.Len() > 0 {
-		p.alert("CAUTION", b.String())
-	}
-}
-
-func why(run *result.Run, pl *plan.Plan, c *plan.Change, losses []string) string {
-	if len(losses) > 0 {
-		return ": " + prose(strings.Join(losses, "; "))
-	}
-	if reasons := reasons(run, pl, c, code); len(reasons) > 0 {
-		return ": " + strings.Join(reasons, "; ")
-	}
-	return ""
-}
-
-// note returns a change's annotation as a code span with a leading space.
-func note(c *plan.Change) string {
-	if a := annotation(c); a != "" {
-		return " " + code(a)
-	}
-	return ""
-}
-
-// stack writes a stack's plan: its resources, property changes and outputs.
-func (p *page) stack(s *result.Stack) {
-	eachPlan(s.Plan, func(pl *plan.Plan) {
-		changes := destructiveFirst(pl)
-		nothingMore := func(c *plan.Change) bool { return p.listed[c] && len(c.Properties)+len(c.Attributes) == 0 }
-		if len(pl.Outputs) == 0 && !slices.ContainsFunc(changes, func(c *plan.Change) bool { return !nothingMore(c) }) {
-			return
-		}
-		show := func() {
-			p.rows(changes)
-			p.properties(changes)
-			p.outputChanges(pl)
-		}
-		if !planned(p.run) {
-			p.folded("Plan for "+htmlCode(pl.Stack+p.run.Apart(s))+": "+cmp.Or(plannedCountsText(pl.Counts()), "only outputs"), false, show)
-			return
-		}
-		heading := "#### " + code(pl.Stack) + " in " + code(s.Place())
-		if pl != s.Plan {
-			heading = "#### Nested stack " + code(pl.Stack)
-		}
-		p.line(heading)
-		if pl == s.Plan {
-			p.deployed(s.Deployments)
-			p.chain(s)
-		}
-		show()
-	})
-}
-
-// rows writes the table of resource changes, collapsed if it is long.
-func (p *page) rows(changes []*plan.Change) {
-	var rows [][]string
-	n := plan.Counts{}
-	for _, c := range changes {
-		if !p.listed[c] {
-			n[c.Action]++
-			note := annotation(c)
-			if onlyPropagated(c) {
-				note += " " + strings.Join(names(c), ", ") + ":" + replacementPropagated
-			}
-			rows = append(rows, []string{labelsOf[c.Action], resourceCell(c), code(c.Type), code(note)})
-		}
-	}
-	show := func() { p.line(table([]string{"", "Resource", "Type", "Note"}, rows)) }
 	switch {
-	case len(rows) > maxExpandedLines && planned(p.run):
-		p.folded(amount.Of(len(rows), "resource")+": "+plannedCountsText(n), false, show)
-	case len(rows) > 0:
+	case !planned(p.run):
+		p.folded("Plan for "+htmlCode(l.plan.Stack+p.run.Apart(l.stack))+": "+cmp.Or(plannedCountsText(l.plan.Counts()), "only outputs"), false, show)
+		return
+	case l.plan == l.stack.Plan:
+		p.line("#### " + code(l.plan.Stack) + " in " + code(l.stack.Place()))
+		p.deployed(l.stack.Deployments)
+		p.chain(l.scope)
+	default:
+		p.line("#### Nested stack " + code(l.plan.Stack))
+	}
+	show()
+}
+
+// rows writes the table of all resource changes, collapsed if it is long.
+func (p *page) rows(o *outline, l listing) {
+	var cells [][]string
+	resources := 0
+	for _, r := range l.rows {
+		resources += len(r.changes)
+		cells = append(cells, []string{labelsOf[r.action], resourceCell(o, l, r), typeCell(r), changeCell(o, r)})
+	}
+	show := func() { p.line(table([]string{"", "Resource", "Type", "Change"}, cells)) }
+	switch {
+	case len(cells) > maxExpandedLines && planned(p.run):
+		p.folded(amount.Of(resources, "resource")+": "+plannedCountsText(l.plan.Counts()), false, show)
+	case len(cells) > 0:
 		show()
 	}
 }
 
-// onlyPropagated reports whether a resource changes only because one that it references is
-// replaced. Its table row then explains the change.
-func onlyPropagated(c *plan.Change) bool {
-	return c.Action == plan.Update && len(c.Properties) > 0 && len(c.Attributes) == 0 &&
-		!slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return propertyMarks(p) != replacementPropagated })
+func resourceCell(o *outline, l listing, r row) string {
+	switch c := r.changes[0]; {
+	case len(r.changes) > maxNamed:
+		return fmt.Sprintf("%s and %d more, named under Property changes", code(l.name(c.LogicalID)), len(r.changes)-1)
+	case c.Gone() && l.name(c.LogicalID) != c.LogicalID:
+		return code(l.name(c.LogicalID)) + " (" + code(c.LogicalID) + ")"
+	}
+	return o.each(l.names(r))
 }
 
-func names(c *plan.Change) []string {
-	var names []string
-	for _, p := range c.Properties {
-		names = append(names, p.Path)
+func typeCell(r row) string {
+	types := map[string]bool{}
+	for _, c := range r.changes {
+		types[c.Type] = true
 	}
-	return names
+	if len(types) > 1 {
+		return amount.Of(len(types), "type")
+	}
+	return code(r.changes[0].Type)
+}
+
+// changeCell names the properties that change, or the change that causes them to.
+func changeCell(o *outline, r row) string {
+	var properties []string
+	for _, d := range r.details {
+		properties = append(properties, d.path)
+	}
+	text := o.each(properties)
+	if causes := r.causes(); causes != nil {
+		text = "follows " + o.each(causes)
+	}
+	return strings.TrimSpace(text + " " + code(r.annotation))
+}
+
+// resource names a resource with its logical ID, which inputs and the mapping file need.
+func (in *scope) resource(c *plan.Change) string {
+	if name := in.name(c.LogicalID); name != c.LogicalID {
+		return code(name) + " (" + code(c.LogicalID) + ", " + code(c.Type) + ")"
+	}
+	return code(c.LogicalID) + " (" + code(c.Type) + ")"
 }
 
 // properties writes the property diffs, expanded if they are short.
-func (p *page) properties(changes []*plan.Change) {
-	var blocks []string
-	lines := 0
-	for _, c := range changes {
-		if len(c.Properties)+len(c.Attributes) == 0 || onlyPropagated(c) {
-			continue
-		}
-		text := difference(c)
-		lines += strings.Count(text, "\n")
-		blocks = append(blocks,
-			"**"+labelsOf[c.Action]+"** "+resource(c.Path, c.LogicalID, c.Type)+note(c), fence("diff", text))
-	}
-	if len(blocks) == 0 {
+func (p *page) properties(l listing) {
+	rows := slices.DeleteFunc(slices.Clone(l.rows), func(r row) bool { return r.diff == "" })
+	if len(rows) == 0 {
 		return
 	}
-	p.folded("Property changes", planned(p.run) && lines <= 2*maxExpandedLines, func() {
-		for _, b := range blocks {
-			p.line(b)
+	lines, hasValues := 0, false
+	for _, r := range rows {
+		lines += strings.Count(r.diff, "\n")
+		hasValues = hasValues || r.hasValues()
+	}
+	p.folded("Property changes", planned(p.run) && hasValues && lines <= 2*maxExpandedLines, func() {
+		for _, r := range rows {
+			p.rowDiff(l, r)
 		}
 	})
 }
 
-func (p *page) outputChanges(pl *plan.Plan) {
-	var b strings.Builder
-	n, made := 0, 0
-	for _, o := range pl.Outputs {
-		if madeByCDK(o.Name) {
-			// An exported output has a second entry for its export, which is not counted.
-			if !o.Export {
-				made++
-			}
-			continue
+func (r row) hasValues() bool {
+	return slices.ContainsFunc(r.details, func(d detail) bool { return d.edits != nil })
+}
+
+// rowDiff names each resource of a row, and writes their differences.
+func (p *page) rowDiff(l listing, r row) {
+	members := make([]string, len(r.changes))
+	for i, c := range r.changes {
+		members[i] = l.resource(c)
+	}
+	var notes []string
+	if !r.hasValues() {
+		for _, d := range r.details {
+			notes = append(notes, d.path+":"+d.marks)
 		}
-		n++
-		b.WriteString(outputDifference(o))
 	}
-	if n > 0 {
+	note := strings.Join(notes, "; ")
+	if len(members) == 1 {
+		p.line("**" + labelsOf[r.action] + "** " + members[0] + " " + code(note))
+	} else {
+		summary := fmt.Sprintf("<b>%s</b> %s and %d more", labelsOf[r.action], htmlCode(l.name(r.changes[0].LogicalID)), len(members)-1)
+		if note != "" {
+			summary += " " + htmlCode(note)
+		}
+		p.folded(summary, false, func() { p.line("- " + strings.Join(members, "\n- ")) })
+	}
+	if note == "" {
+		p.line(fence("diff", r.diff))
+	}
+}
+
+func (p *page) outputChanges(l listing) {
+	show := func() { p.line(fence("diff", diffText(l.outputs...))) }
+	if n := len(l.outputs); n > maxExpandedLines {
+		p.folded("<b>Outputs:</b> "+amount.Of(n, "change"), false, show)
+	} else if n > 0 {
 		p.line("**Outputs**")
-	}
-	show := func() { p.line(fence("diff", b.String())) }
-	switch {
-	case n > maxExpandedLines:
-		p.folded(amount.Of(n, "output"), false, show)
-	case n > 0:
 		show()
 	}
-	p.madeByCDK(made)
-}
-
-// changing returns a plan's changes without the NoChange entries.
-func changing(p *plan.Plan) []*plan.Change {
-	return slices.DeleteFunc(p.AllChanges(), func(c *plan.Change) bool { return c.Action == plan.NoChange })
-}
-
-// destructiveFirst is like changing, with destructive changes first.
-func destructiveFirst(p *plan.Plan) []*plan.Change {
-	return slices.SortedStableFunc(slices.Values(changing(p)), func(a, b *plan.Change) int {
-		return cmp.Compare(slices.Index(actions, a.Action), slices.Index(actions, b.Action))
-	})
-}
-
-func (p *page) eachPlan(do func(*result.Stack, *plan.Plan)) {
-	for _, s := range p.run.Stacks {
-		eachPlan(s.Plan, func(pl *plan.Plan) { do(s, pl) })
-	}
-}
-
-func eachPlan(p *plan.Plan, do func(*plan.Plan)) {
-	if p == nil {
-		return
-	}
-	do(p)
-	for _, child := range p.Children {
-		eachPlan(child, do)
-	}
+	p.madeByCDK(l.generated)
 }

@@ -4,93 +4,196 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
 )
 
 // PlanText renders a plan for the log, its nested stacks after it. It starts
 // with an empty line when there are changes, and ends with a line break.
-func PlanText(p *plan.Plan) string { return planText(view{}.plan(p)) }
+func PlanText(p *plan.Plan) string { return TextOptions{}.PlanText(p) }
 
-func planText(p *plan.Plan) string {
+// PlanText is like the function [PlanText].
+func (opt TextOptions) PlanText(p *plan.Plan) string {
 	if !p.Changed() {
-		return "✓ No changes detected for stack " + oneLine(p.Stack) + "\n"
+		return noChangesText(p.Stack)
 	}
-	var t lines
-	t.tree(p, "Stack ")
-	return string(t)
+	t := opt.layout(&result.Run{Command: "diff", Stacks: []*result.Stack{{Name: p.Stack, Region: p.Region, Plan: p}}})
+	t.plans()
+	if len(t.access.gainers())+len(t.access.described) > 0 {
+		t.paragraph(t.access.text())
+	}
+	return t.b.String()
+}
+
+func noChangesText(stack string) string {
+	return "✓ No changes detected for stack " + oneLine(stack) + "\n"
+}
+
+// plans writes the changes of each stack. On a terminal, only the verdict names the stacks without changes.
+func (t *layout) plans() {
+	idle := ""
+	for _, s := range t.run.Stacks {
+		if s.Plan != nil && !s.Plan.Changed() && !onlyResumes(s) && !t.Terminal {
+			idle += noChangesText(s.Plan.Stack + t.run.Apart(s))
+		}
+	}
+	var stacks []string
+	for _, l := range t.listings() {
+		stacks = append(stacks, t.listing(l))
+	}
+	t.paragraph(idle + strings.Join(stacks, "\n"))
+}
+
+func (t *layout) listing(l listing) string {
+	var b strings.Builder
+	if l.plan == l.stack.Plan {
+		b.WriteString("Stack " + oneLine(l.plan.Stack+t.run.Apart(l.stack)) + ":\n")
+	} else {
+		b.WriteString("Nested stack: " + oneLine(l.plan.Stack) + ":\n")
+	}
+	if t.Terminal {
+		t.terminalRows(&b, l)
+	} else {
+		t.pipeRows(&b, l)
+	}
+	if len(l.outputs) > 0 {
+		b.WriteString("  Outputs:\n" + t.detailLines(detailIndent, l.outputs))
+	}
+	switch {
+	case !t.Terminal:
+		b.WriteString(totals(l))
+	case l.generated > 0:
+		b.WriteString("  Not shown: " + generatedOutputs(l.generated) + "\n")
+	}
+	return b.String()
+}
+
+const detailIndent = "      "
+
+// pipeRows writes a line for each changed resource. Scripts rely on how these lines begin.
+func (t *layout) pipeRows(b *strings.Builder, l listing) {
+	for _, m := range l.plan.Moves {
+		fmt.Fprintf(b, "  [>] %s -> %s (%s)\n", oneLine(m.From.String()), oneLine(m.To.String()), oneLine(m.Type))
+	}
+	for _, r := range l.rows {
+		for _, c := range r.changes {
+			more := ConstructName(c.Path)
+			if c.Action == plan.Replace || c.Action == plan.MayReplace {
+				more = labelsOf[c.Action] + " " + more
+			}
+			line := fmt.Sprintf("  %s %s (%s)%s  %s", sign(c.Action), oneLine(c.LogicalID), oneLine(c.Type), r.annotation, oneLine(more))
+			b.WriteString(strings.TrimRight(line, " ") + "\n")
+		}
+		details := t.detailLines(detailIndent, r.details)
+		if len(r.changes) > 1 {
+			each := fmt.Sprintf("%sall %d above:", detailIndent, len(r.changes))
+			if len(r.changes) == 2 {
+				each = detailIndent + "both:"
+			}
+			if joined := each + " " + strings.TrimSpace(details); !strings.Contains(joined, "\n") && columns(joined) <= t.Width {
+				details = joined + "\n"
+			} else {
+				details = each + "\n" + details
+			}
+		}
+		b.WriteString(details)
+	}
+}
+
+// terminalRows writes the action and construct path of each row, in columns.
+func (t *layout) terminalRows(b *strings.Builder, l listing) {
+	width := len("update")
+	for _, r := range l.rows {
+		width = max(width, len(labelsOf[r.action]))
+	}
+	indent := strings.Repeat(" ", width+4)
+	write := func(action, text string) { b.WriteString(t.fill(fmt.Sprintf("  %-*s  ", width, action), indent, text)) }
+	shortType := func(typ string) string { return " (" + oneLine(strings.TrimPrefix(typ, "AWS::")) + ")" }
+	for _, m := range l.plan.Moves {
+		from, to := l.move(m)
+		write("move", oneLine(from)+" → "+oneLine(to)+shortType(m.Type))
+	}
+	for _, r := range l.rows {
+		text := t.each(l.names(r)) + shortType(r.changes[0].Type)
+		if len(r.changes) > 1 {
+			text = amount.Of(len(r.changes), "resource") + ": " + t.each(l.names(r))
+		}
+		write(labelsOf[r.action], text+r.annotation)
+		b.WriteString(t.detailLines(indent+"  ", r.details))
+	}
+}
+
+func (l listing) names(r row) []string {
+	names := make([]string, len(r.changes))
+	for i, c := range r.changes {
+		names[i] = l.name(c.LogicalID)
+	}
+	return names
+}
+
+// detailLines writes details like a diff, with one line for what fits on one.
+func (t *layout) detailLines(indent string, details []detail) string {
+	var b strings.Builder
+	fits := func(text string) bool { return len(indent)+columns(text) <= t.Width }
+	for _, d := range details {
+		var all []string
+		for _, e := range d.edits {
+			if text, ok := e.arrow(); ok && fits(text+d.marks) {
+				all = append(all, text)
+			} else {
+				all = append(all, strings.Split(strings.TrimSuffix(diffLines(e), "\n"), "\n")...)
+			}
+		}
+		switch {
+		case d.marks == "":
+		case len(d.edits) == 1 && len(all) <= 2 && fits(all[len(all)-1]+d.marks):
+			all[len(all)-1] += d.marks
+		default:
+			b.WriteString(t.fill(indent, indent+"  ", d.path+":"+d.marks))
+		}
+		for _, line := range all {
+			b.WriteString(indent + line + "\n")
+		}
+	}
+	return b.String()
+}
+
+// totals returns a plan's lines of totals. Scripts rely on how they begin, and on replacements
+// counting as updates.
+func totals(l listing) string {
+	p := l.plan
+	n := p.Counts()
+	text := fmt.Sprintf("%d to create, %d to update, %d to delete", n[plan.Create], n[plan.Update]+n[plan.Replace]+n[plan.MayReplace], n[plan.Delete])
+	if n[plan.Retain] > 0 {
+		text += fmt.Sprintf(", %d to keep in AWS", n[plan.Retain])
+	}
+	if len(p.Moves) > 0 {
+		text += fmt.Sprintf(", %d to move", len(p.Moves))
+	}
+	var replacements []string
+	if n[plan.Replace] > 0 {
+		replacements = append(replacements, amount.Of(n[plan.Replace], "replacement"))
+	}
+	if n[plan.MayReplace] > 0 {
+		replacements = append(replacements, amount.Of(n[plan.MayReplace], "possible replacement"))
+	}
+	if replacements != nil {
+		text += " (updates include " + strings.Join(replacements, " and ") + ")"
+	}
+	if len(p.Outputs) > 0 {
+		o := p.OutputCounts()
+		text += fmt.Sprintf("\n%d output(s) to add, %d to change, %d to remove", o[plan.Create], o[plan.Update], o[plan.Delete])
+	}
+	if l.generated > 0 {
+		text += " (not shown: " + amount.Of(l.generated, "output") + " generated by the CDK)"
+	}
+	return text + "\n"
 }
 
 type lines []byte
 
 func (t *lines) add(format string, args ...any) { *t = fmt.Appendf(*t, format+"\n", args...) }
-
-func (t *lines) tree(p *plan.Plan, kind string) {
-	if changes := changing(p); len(changes)+len(p.Outputs)+len(p.Moves) > 0 {
-		t.add("")
-		t.add("%s%s:", kind, oneLine(p.Stack))
-		for _, m := range p.Moves {
-			t.add("  [>] %s -> %s (%s)", oneLine(m.From.String()), oneLine(m.To.String()), oneLine(m.Type))
-		}
-		for _, c := range changes {
-			t.row(c)
-		}
-		t.outputs(p.Outputs)
-		t.counts(p)
-	}
-	for _, child := range p.Children {
-		t.tree(child, "Nested stack: ")
-	}
-}
-
-// counts writes the totals. Replacements count as updates.
-func (t *lines) counts(p *plan.Plan) {
-	n, kept := p.Counts(), ""
-	if n[plan.Retain] > 0 {
-		kept = fmt.Sprintf(", %d to keep in AWS", n[plan.Retain])
-	}
-	if len(p.Moves) > 0 {
-		kept += fmt.Sprintf(", %d to move", len(p.Moves))
-	}
-	t.add("")
-	t.add("%d to create, %d to update, %d to delete%s",
-		n[plan.Create], n[plan.Update]+n[plan.Replace]+n[plan.MayReplace], n[plan.Delete], kept)
-	if len(p.Outputs) > 0 {
-		o := p.OutputCounts()
-		t.add("%d output(s) to add, %d to change, %d to remove", o[plan.Create], o[plan.Update], o[plan.Delete])
-	}
-}
-
-func (t *lines) row(c *plan.Change) {
-	t.add("  %s %s (%s)%s", sign(c.Action), oneLine(c.LogicalID), oneLine(c.Type), annotation(c))
-	for _, p := range c.Properties {
-		t.property(c, p)
-	}
-	for _, a := range c.Attributes {
-		t.add("      - %s:%s", oneLine(a.Name), metadataOnly)
-		t.add("          old: %s", orUnset(a.Old))
-		t.add("          new: %s", orUnset(a.New))
-	}
-}
-
-func (t *lines) property(c *plan.Change, p plan.PropertyChange) {
-	edits, marks := propertyEdits(c, p)
-	t.add("      - %s:%s", oneLine(p.Path), marks)
-	if !p.HasOld && edits != nil {
-		t.add("          old: undefined")
-	}
-	t.edits(p.Path, edits, "old:", "new:")
-	removals := c.Removals(p)
-	if !p.HasNew {
-		outcome := "(not set)"
-		if len(removals) > 0 && removals[0].Path == p.Path {
-			outcome, removals = removalOutcome(removals[0]), nil
-		}
-		t.add("          new: %s", outcome)
-	}
-	for _, r := range removals {
-		t.add("          %s: %s", oneLine(r.Path), removalOutcome(r))
-	}
-}
 
 // edits renders the differences in the value at path. An edit that replaces the whole value is
 // shown with oldLabel and newLabel.
@@ -111,21 +214,5 @@ func (t *lines) edits(path string, edits []edit, oldLabel, newLabel string) {
 		if e.new != "" {
 			write(newLabel + " " + e.new)
 		}
-	}
-}
-
-func (t *lines) outputs(outputs []plan.OutputChange) {
-	if len(outputs) == 0 {
-		return
-	}
-	t.add("")
-	t.add("  Outputs:")
-	for _, o := range outputs {
-		export := ""
-		if o.Export {
-			export = " [export]"
-		}
-		t.add("    %s %s%s", sign(o.Action), oneLine(o.Name), export)
-		t.edits(o.Name, outputEdits(o), "old:", "new:")
 	}
 }

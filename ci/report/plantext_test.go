@@ -57,46 +57,25 @@ func everyKindOfChange(t testing.TB) plan.Input {
 // reference is the exact text expected for the plan of everyKindOfChange.
 const reference = `
 Stack S:
-  [~] Q (AWS::SQS::Queue)
-      - QueueName: [requires replacement]
-          old: "a"
-          new: "b"
-      - Tags:
-          - Tags["k"].Value: "1"
-          + Tags["k"].Value: "2"
-      - DeletionPolicy: [metadata only, no AWS API call]
-          old: Delete
-          new: Retain
-  [~] P (AWS::SQS::QueuePolicy)
-      - Queues: [replacement propagated]
-          - Queues[0]: "https://q"
-          + Queues[0]: {"Ref":"Q"} (known after deploy)
-  [~] M (AWS::SSM::Parameter)
-      - UpdateReplacePolicy: [metadata only, no AWS API call]
-          old: (unset)
-          new: Retain
-  [~] F (AWS::Lambda::Function) [via CC API: sticky]
-      - Environment:
-          - Environment.Variables.B: "2"
-          + Environment.Variables.B: "3"
-          - Environment.Variables.C: "https://q"
-          + Environment.Variables.C: {"Ref":"Q"} (known after deploy)
-      - Description:
-          old: "x"
-          new: (not set)
-  [+] N (AWS::S3::Bucket) [via CC API: ObjectLockX, Other]
   [-] D (AWS::SNS::Topic)
-
+  [~] Q (AWS::SQS::Queue)  replace
+      QueueName: "a" → "b" [requires replacement]
+      Tags["k"].Value: "1" → "2"
+      DeletionPolicy: Delete → Retain [metadata only, no AWS API call]
+  [~] M (AWS::SSM::Parameter)
+      UpdateReplacePolicy: (unset) → Retain [metadata only, no AWS API call]
+  [~] F (AWS::Lambda::Function) [via CC API: sticky]
+      Environment.Variables.B: (hidden) → (hidden, changed)
+      Environment.Variables.C: (hidden) → {"Ref":"Q"} (known after deploy)
+      - Description: "x"
+  [+] N (AWS::S3::Bucket) [via CC API: ObjectLockX, Other]
+  [~] P (AWS::SQS::QueuePolicy)
+      Queues: follows Q [replacement propagated]
   Outputs:
-    [~] Url
-          old: "old"
-          new: "new"
-    [+] Exp [export]
-          new: "e"
-    [-] Gone
-          old: "g"
-
-1 to create, 4 to update, 1 to delete
+      Url: "old" → "new"
+      + Exp: "e" [export]
+      - Gone: "g"
+1 to create, 4 to update, 1 to delete (updates include 1 replacement)
 1 output(s) to add, 1 to change, 1 to remove
 `
 
@@ -104,12 +83,7 @@ func TestPlanTextShowsEveryKindOfChange(t *testing.T) {
 	in := everyKindOfChange(t)
 	in.Current.Outputs.Set("Kept", "e")
 	p := compute(t, in)
-	if d := cmp.Diff(reference, planText(p)); d != "" {
-		t.Errorf("(-want +got)\n%s", d)
-	}
-	// Values of environment variables are hidden.
-	shown := strings.NewReplacer(`B: "2"`, `B: (hidden)`, `B: "3"`, `B: (hidden, changed)`, `C: "https://q"`, `C: (hidden)`).Replace(reference)
-	if d := cmp.Diff(shown, PlanText(p)); d != "" {
+	if d := cmp.Diff(reference, PlanText(p)); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
 	}
 }

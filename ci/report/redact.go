@@ -32,6 +32,10 @@ func (w view) redactor(subjects ...string) *redactor {
 	return &redactor{permitted: permitted(w.show, subjects...), inStrings: !w.verbatim}
 }
 
+func (w view) resourceRedactor(c *plan.Change) *redactor {
+	return w.redactor(c.LogicalID, c.Type, ConstructName(c.Path))
+}
+
 func (w view) run(run *result.Run) *result.Run {
 	out := *run
 	out.Stacks = make([]*result.Stack, len(run.Stacks))
@@ -74,10 +78,15 @@ func (w view) plan(p *plan.Plan) *plan.Plan {
 
 func (w view) change(c *plan.Change) *plan.Change {
 	out := *c
-	out.Desired = nil // drop the unredacted properties, so that nothing can render them
+	// Drop the unredacted properties, so that nothing can render them. A load balancer's type decides
+	// the defaults that its removed attributes return to.
+	out.Desired = nil
+	if typ := c.Desired.String("Type"); typ != "" && c.Type == "AWS::ElasticLoadBalancingV2::LoadBalancer" {
+		out.Desired = value.NewObject("Type", typ)
+	}
 	out.Properties = slices.Clone(c.Properties)
 	for i := range out.Properties {
-		p, r := &out.Properties[i], w.redactor(c.LogicalID, c.Type)
+		p, r := &out.Properties[i], w.resourceRedactor(c)
 		if p.Partial != nil && !w.verbatim {
 			p.New = p.Partial
 		}
@@ -293,5 +302,8 @@ func anyForm(kind string) *regexp.Regexp {
 
 // unmark replaces the [redactor]'s internal placeholders with "(hidden)" or "(hidden, changed)".
 func unmark(text string) string {
+	if !strings.Contains(text, "hidden:") && !strings.Contains(text, "changed:") {
+		return text
+	}
 	return markedChanged.ReplaceAllString(markedHidden.ReplaceAllString(text, hidden), hiddenChanged)
 }

@@ -87,7 +87,7 @@ func TestDiffShowsWhetherAHiddenValueChanged(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			got := difference(view{}.change(&plan.Change{Type: "AWS::X::Y", Properties: []plan.PropertyChange{changed("Environment", tt.old, tt.new)}}))
+			got := diffOfChange(&plan.Change{Type: "AWS::X::Y", Properties: []plan.PropertyChange{changed("Environment", tt.old, tt.new)}})
 			if got != tt.want {
 				t.Errorf("want\n%sgot\n%s", tt.want, got)
 			}
@@ -95,7 +95,7 @@ func TestDiffShowsWhetherAHiddenValueChanged(t *testing.T) {
 	}
 	p := changed("Anything", `{"a":"one"}`, `{"a":"two"}`)
 	p.Secret = true // a NoEcho parameter
-	if got := difference(view{}.change(&plan.Change{Type: "T", Properties: []plan.PropertyChange{p}})); got != "- Anything: (hidden)\n+ Anything: (hidden, changed)\n" {
+	if got := diffOfChange(&plan.Change{Type: "T", Properties: []plan.PropertyChange{p}}); got != "- Anything: (hidden)\n+ Anything: (hidden, changed)\n" {
 		t.Errorf("NoEcho: want hidden values, got\n%s", got)
 	}
 }

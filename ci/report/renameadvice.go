@@ -21,11 +21,11 @@ func MoveAdvice(run *result.Run) string { return renameAdviceText(run) }
 
 // MovesText describes possible moves by construct path, for a prompt. It ends with a line break.
 func MovesText(run *result.Run, moves []plan.PossibleMove) string {
-	return newRenameAdvice(run, textStyle).describe(moves, len(moves)) + "\n"
+	return newRenameAdvice(run, textAdvice).describe(moves, len(moves)) + "\n"
 }
 
 func renameAdviceText(run *result.Run) string {
-	if paragraphs := newRenameAdvice(run, textStyle).paragraphs(); paragraphs != nil {
+	if paragraphs := newRenameAdvice(run, textAdvice).paragraphs(); paragraphs != nil {
 		return strings.Join(paragraphs, "\n") + "\n"
 	}
 	return ""
@@ -33,7 +33,7 @@ func renameAdviceText(run *result.Run) string {
 
 func renameAdviceMarkdown(run *result.Run) string {
 	var p page
-	for _, paragraph := range newRenameAdvice(run, markdownStyle).paragraphs() {
+	for _, paragraph := range newRenameAdvice(run, markdownAdvice).paragraphs() {
 		p.line(paragraph)
 	}
 	return p.b.String()
@@ -58,11 +58,11 @@ type adviceStyle struct {
 }
 
 var (
-	textStyle = adviceStyle{
+	textAdvice = adviceStyle{
 		quote: oneLine, bullet: "  ", width: 100,
 		block: func(_, text string) string { return "\n" + indented(Clean(text)) },
 	}
-	markdownStyle = adviceStyle{
+	markdownAdvice = adviceStyle{
 		quote: code, bullet: "- ", width: math.MaxInt,
 		block: func(language, text string) string { return "\n\n" + fence(language, Clean(text)) },
 		manualEdit: func(edit string) string {

@@ -1,110 +1,148 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/loss"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 )
 
-var riskKinds = []result.RiskKind{result.LikelyToFail, result.Adopts}
-
-// riskTitle returns the heading of a kind of risk.
-func riskTitle(kind result.RiskKind) string {
-	if kind == result.Adopts {
-		return "Adopts an existing resource"
-	}
-	return "Likely to fail"
+// A riskList holds the warnings of one kind about planned changes.
+type riskList struct {
+	title string
+	risks []problem
 }
 
-// risksOf returns a run's risks (warnings about planned changes) of one kind. If the run has only
-// one stack, it clears that stack's name from the risks, so that reports do not repeat it.
-func risksOf(run *result.Run, kind result.RiskKind) (all []result.Risk) {
-	for _, s := range run.Stacks {
-		for _, r := range s.Risks {
-			if r.Stack += run.Apart(s); len(run.Stacks) == 1 && r.Stack == s.Name {
-				r.Stack = ""
-			}
-			if strings.Contains(s.Remedy, r.Remedy) { // the stack's error already gives this advice
-				r.Remedy = ""
-			}
-			if r.Kind == kind {
-				all = append(all, r)
+func (o *outline) findRisks() {
+	for _, kind := range []struct {
+		result.RiskKind
+		title string
+	}{{result.LikelyToFail, "Likely to fail"}, {result.Adopts, "Adopts an existing resource"}} {
+		list := riskList{title: kind.title}
+		for _, s := range o.run.Stacks {
+			for _, r := range s.Risks {
+				if r.Kind == kind.RiskKind {
+					list.risks = append(list.risks, o.risk(s, r))
+				}
 			}
 		}
+		if list.risks != nil {
+			o.risks = append(o.risks, list)
+		}
 	}
-	return all
 }
 
-// riskPlace formats the stack and source line that declare the resource that r warns about.
-func riskPlace(r result.Risk, quote func(string) string) (text string) {
-	if r.Stack != "" {
-		text = " in " + quote(r.Stack)
+func (o *outline) risk(s *result.Stack, r result.Risk) problem {
+	in, name, apart := o.scopeOf(s), cmp.Or(ConstructName(r.Path), r.LogicalID), o.run.Apart(s)
+	if in != nil && r.Path == "" {
+		name = cmp.Or(in.other(r.Stack, in.plan.Region), in).name(r.LogicalID)
+	}
+	p := problem{subject: o.quote(name) + " (" + o.quote(r.Type) + ")", message: in.message(r.Message)}
+	alone := len(o.run.Stacks) == 1 && r.Stack == s.Name
+	inName := apart == "" && name != r.LogicalID
+	if !alone && !inName {
+		p.subject += " in " + o.quote(r.Stack+apart)
 	}
 	if r.File != "" {
-		text += " at " + quote(strings.TrimSuffix(fmt.Sprintf("%s:%d", r.File, r.Line), ":0"))
+		p.subject += " at " + o.quote(strings.TrimSuffix(fmt.Sprintf("%s:%d", r.File, r.Line), ":0"))
 	}
-	return text
+	if !strings.Contains(s.Remedy, r.Remedy) { // otherwise the stack's error gives this advice
+		p.remedy = r.Remedy
+	}
+	return p
 }
 
 // unchecked lists, without duplicates, the checks that could not run for some stack.
-func unchecked(run *result.Run) string {
+func (o *outline) unchecked() string {
 	var all []string
-	for _, s := range run.Stacks {
+	for _, s := range o.run.Stacks {
 		all = append(all, s.Unchecked...)
 	}
 	slices.Sort(all)
-	return strings.Join(slices.Compact(all), "; ")
+	return o.prose(strings.Join(slices.Compact(all), "; "))
 }
 
-// risks writes the warnings about planned changes, such as "Likely to fail". It shows only the
-// first few of each kind, to leave room for the plan in a pull request comment.
-func (p *page) risks() {
-	for _, kind := range riskKinds {
-		all := risksOf(p.run, kind)
-		if all == nil {
-			continue
-		}
-		var b strings.Builder
-		b.WriteString("**" + riskTitle(kind) + "**\n")
-		for _, r := range all[:min(len(all), maxExpandedLines)] {
-			fmt.Fprintf(&b, "- %s%s: %s\n", resource(r.Path, r.LogicalID, r.Type), riskPlace(r, code), prose(shorten(r.Message, maxValueLength)))
-			if r.Remedy != "" {
-				b.WriteString("  - **What to do:** " + prose(r.Remedy) + "\n")
-			}
-		}
-		if len(all) > maxExpandedLines {
-			fmt.Fprintf(&b, "- %d more are in the log\n", len(all)-maxExpandedLines)
-		}
-		p.alert("WARNING", b.String())
-	}
-	if text := unchecked(p.run); text != "" {
-		p.line("**Not checked:** " + prose(text))
-	}
+// A danger is a planned change that can lose data or interrupt service.
+type danger struct {
+	in     *scope
+	change *plan.Change
+	losses []string // nil if the action itself is the danger
 }
 
-func risksText(run *result.Run) string {
-	var t lines
-	for _, kind := range riskKinds {
-		for i, r := range risksOf(run, kind) {
-			if i == 0 {
-				t.add("\n%s:", riskTitle(kind))
+// maxDangers is the number of dangers that are explained. The listings have the rest.
+const maxDangers = 30
+
+func (o *outline) findDangers() {
+	for i, source := range scopesOf(o.source) {
+		in, destructive := o.scopes[i], loss.Destructive(source.plan, loss.ForAlert)
+		redacted := in.plan.AllChanges()
+		for j, c := range source.plan.AllChanges() {
+			if losses, ok := destructive[c]; ok {
+				o.dangers = append(o.dangers, danger{in, redacted[j], losses})
 			}
-			name := r.LogicalID + " ("
-			if r.Path != "" {
-				name = strings.TrimSuffix(r.Path, "/Resource") + " (" + r.LogicalID + ", "
-			}
-			t.add("  %s)%s", oneLine(name+r.Type), riskPlace(r, oneLine))
-			t = append(t, indented(indented(messageText(oneLine(r.Message), r.Remedy, "")))...)
 		}
 	}
-	if text := unchecked(run); text != "" {
-		t.add("\nNot checked: %s", oneLine(text))
-	}
-	return string(t)
+	slices.SortStableFunc(o.dangers, func(a, b danger) int { return cmp.Compare(a.rank(), b.rank()) })
 }
+
+// rank puts the changes that concern data first.
+func (d danger) rank() int {
+	rank := slices.Index(actions, d.change.Action)
+	if d.losses == nil && !d.change.HoldsData() {
+		rank += len(actions)
+	}
+	return rank
+}
+
+// why explains a danger, with the values that cause it.
+func (o *outline) why(d danger) string {
+	c := d.change
+	var parts []string
+	if d.losses == nil || c.Action == plan.Retain {
+		parts = reasons(o.run, d.in.plan, c, o.style)
+	}
+	for _, reason := range d.losses {
+		text, property := loss.Explain(c, reason)
+		parts = append(parts, o.prose(text)+o.values(d, property))
+	}
+	if c.Refused != "" {
+		parts = append(parts, o.strong("refused"))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// values returns the differences in a property on one line, or "".
+func (o *outline) values(d danger, property string) string {
+	i := slices.IndexFunc(d.change.Properties, func(p plan.PropertyChange) bool { return p.Path == property })
+	if i < 0 {
+		return ""
+	}
+	p := d.change.Properties[i]
+	if _, isObject := p.New.(*value.Object); isObject && !p.HasOld && !plan.Intrinsic(p.New) {
+		p.Old, p.HasOld = value.NewObject(), true // list the members, since the reason names the property
+	}
+	var parts []string
+	for _, e := range d.in.named(detail{edits: propertyEdits(d.change, p)}).edits {
+		e.path = cmp.Or(strings.TrimPrefix(e.path, property+"."), e.path)
+		text, ok := e.arrow()
+		if !ok {
+			text = strings.TrimPrefix(continuation.Replace(strings.TrimSpace(diffLines(e))), "+ ")
+		}
+		parts = append(parts, oneLine(text))
+	}
+	if parts == nil {
+		return ""
+	}
+	return ": " + o.quote(shorten(strings.Join(parts, ", "), maxCellLength))
+}
+
+// continuation removes the signs from the further lines of a value in a diff.
+var continuation = strings.NewReplacer("\n+  ", " ", "\n-  ", " ", "\n+ }", " }", "\n- }", " }", "\n+ ]", " ]", "\n- ]", " ]")
 
 // setRisks adds the warnings about a stack's planned changes, and the checks that could not run, to
 // the stack's JSON object.

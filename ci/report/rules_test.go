@@ -31,9 +31,9 @@ func TestPlanShowsPolicyConditionsAndPropertiesButNoSecrets(t *testing.T) {
 		create("Ingress", "AWS::EC2::SecurityGroupIngress", `{"GroupId": "sg-1", "SourceSecurityGroupId": {"Fn::GetAtt": ["Web", "GroupId"]}, "IpProtocol": "-1"}`),
 	}}})
 	for name, text := range map[string]string{"comment": Markdown(run), "summary": StepSummary(run), "log": Text(run)} {
-		want := []string{"repo:other-org/*", "0.0.0.0/0", "${Shop/Web}", "${Shop/Db}"}
+		want := []string{"repo:other-org/*", "0.0.0.0/0", "Shop/Web", "Shop/Db"}
 		if name != "log" {
-			want = append(want, "(`Open`, `AWS::SQS::QueuePolicy`) allows **public access**", "+ MemorySize: 512", `"debug"`)
+			want = append(want, "`Shop/Open` allows **public access**", "+ MemorySize: 512", `"debug"`)
 		}
 		for _, w := range want {
 			if !strings.Contains(text, w) {

@@ -54,9 +54,8 @@ type Section struct {
 // NewSection renders a run as a section. The caller sets the fields that identify the job and
 // commit. The body omits the properties of new resources, which could overflow a shared comment.
 func NewSection(run *result.Run) Section {
-	seen := shown(run)
 	return Section{
-		Title: title(seen, code), Outcome: run.Outcome, Planned: planned(run), Changed: run.Changed(),
+		Title: title(run, code), Outcome: run.Outcome, Planned: planned(run), Changed: run.Changed(),
 		Counts: PlannedCounts(run), Moves: len(movesOf(run)), Stacks: len(run.Stacks), Templates: fromTemplates(run), Body: body(run) + footer(run),
 	}
 }

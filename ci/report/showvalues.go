@@ -7,8 +7,9 @@ import (
 )
 
 // Users can reveal values at sensitive paths with the input show-values, whose entries have the
-// form Subject:Path. The subject is a logical ID, a resource type or "Outputs". The path is a
-// dotted list of member names, in which * matches any one name, and covers everything below it.
+// form Subject:Path. The subject is a construct path, a logical ID, a resource type, "Outputs" or
+// * for any of them. The path is a dotted list of member names, in which * matches any one name, and
+// covers everything below it.
 //
 // Known secrets and apparent credentials stay hidden.
 
@@ -31,12 +32,13 @@ func parseShowValue(entry string) (subject string, path []string) {
 	return entry[:i], strings.Split(entry[i+1:], ".")
 }
 
-// permitted returns the paths of the show-values entries whose subject (a logical ID, a resource
-// type or "Outputs") is one of subjects.
+// permitted returns the paths of the show-values entries that apply to one of subjects.
 func permitted(entries []string, subjects ...string) [][]string {
 	var paths [][]string
 	for _, e := range entries {
-		if subject, path := parseShowValue(e); subject != "" && slices.Contains(subjects, subject) {
+		subject, path := parseShowValue(e)
+		named := subject != "" && slices.Contains(subjects, subject)
+		if named || subject == "*" {
 			paths = append(paths, path)
 		}
 	}

@@ -1,103 +1,299 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
+	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/awserror"
 )
 
-// Text renders a run for the end of a log: the plans of a diff or dry run, otherwise the results.
-func Text(run *result.Run) string {
-	all := run
-	run = shown(run)
-	advice := possibleMovesText(run) + deletionsText(run) // must precede the loop below, which changes the plans' stack names
-	var b strings.Builder
-	if planned(run) {
-		b.WriteString(risksText(run))
-		for i, s := range run.Stacks {
-			if s.Plan != nil && !onlyResumes(s) {
-				s.Plan.Stack += run.Apart(s)
-				b.WriteString(planText(s.Plan) + exposureText(all.Stacks[i].Plan))
-			}
-		}
-	}
-	b.WriteString(advice)
-	if fromTemplates(run) {
-		b.WriteString("\n" + onlyTemplates + "\n")
-	}
-	details := messageText(run.Message, run.Remedy, "")
-	for _, s := range run.Stacks {
-		details += stackText(s)
-	}
-	details += seeText(pagesOf(run))
-	if details != "" {
-		b.WriteString("\n" + details)
-	}
-	if planned(run) && details == "" {
-		return b.String()
-	}
-	b.WriteString("\n" + Title(run))
-	if run.Duration > 0 {
-		fmt.Fprintf(&b, " (%s)", run.Duration.Round(100*time.Millisecond))
-	}
-	b.WriteByte('\n')
-	return b.String()
+// TextOptions adapt a text report to its reader. The zero value is for a pipe or a log, in which each
+// changed resource has a line that starts with its marker, logical ID and type.
+type TextOptions struct {
+	// Terminal selects the layout for a person, with construct paths instead of logical IDs.
+	Terminal bool
+	// Width is the number of columns to which sentences are wrapped. Default: [DefaultWidth].
+	Width int
+	// Deploy is the command that applies a plan. If it is "", the report suggests none.
+	Deploy string
 }
 
-func stackText(s *result.Stack) string {
-	var b strings.Builder
-	name := oneLine(s.Name) + " in " + oneLine(s.Place())
-	b.WriteString(messageText(s.Message, s.Remedy, name+": "))
-	unlessGiven := func(remedy string) string {
-		if remedy == s.Remedy {
-			return ""
+// DefaultWidth is the default of [TextOptions.Width].
+const DefaultWidth = 100
+
+// Text renders a run for the end of a log: the plans of a diff or dry run, otherwise the results.
+func Text(run *result.Run) string { return TextOptions{}.Text(run) }
+
+// Text is like the function [Text].
+func (opt TextOptions) Text(run *result.Run) string {
+	t := opt.layout(run)
+	renames, links := renameAdviceText(run), seeText(pagesOf(run))
+	if len(t.refusals) > 0 {
+		t.paragraph(t.refused() + renames + links)
+		renames, links = "", ""
+	}
+	if planned(run) {
+		t.plans()
+		t.paragraph(t.access.text())
+		t.paragraph(t.likelyProblems())
+		if fromTemplates(run) {
+			t.paragraph(t.fill("", "", onlyTemplates))
 		}
-		return remedy
 	}
-	for _, f := range s.FailuresBesideLeft() {
-		fmt.Fprintf(&b, "%s: %s of %s (%s) %s\n", name, strings.ToLower(label(f.Action)), oneLine(f.LogicalID), oneLine(f.Type), f.Verb())
-		b.WriteString(indented(messageText(f.Message, unlessGiven(f.Remedy), "")))
+	t.paragraph(t.results())
+	t.paragraph(t.destructive())
+	if len(run.PossibleMoves) == 0 { // only a notice, which must not separate an error from its link
+		t.paragraph(renames)
+		renames = ""
 	}
-	for _, u := range s.Unaddressed {
-		if u.LogicalID == "" { // the problem concerns the whole stack
-			b.WriteString(messageText(u.Reason, unlessGiven(u.Remedy), name+": "))
+	t.paragraph(t.errors() + renames + links)
+	t.paragraph(t.verdict())
+	if planned(run) { // no progress precedes it
+		return strings.TrimPrefix(t.b.String(), "\n")
+	}
+	return t.b.String()
+}
+
+// A layout is a text report under construction: paragraphs with a blank line between.
+type layout struct {
+	*outline
+	TextOptions
+	b strings.Builder
+	// lastRemedy is the run's only remedy, which ends the report. It is "" if there are several.
+	lastRemedy string
+}
+
+func (opt TextOptions) layout(run *result.Run) *layout {
+	opt.Width = cmp.Or(opt.Width, DefaultWidth)
+	t := &layout{outline: outlineOf(run, plainStyle), TextOptions: opt}
+	if remedies := t.remedies(); len(remedies) == 1 && renameCommand(run) == "" {
+		t.lastRemedy = remedies[0]
+	}
+	return t
+}
+
+func (t *layout) paragraph(text string) {
+	if text != "" {
+		t.b.WriteString("\n" + text)
+	}
+}
+
+// unbreakable matches the words of a sentence. A command counts as one, so that it can be copied.
+var unbreakable = regexp.MustCompile("\\S*`[^`]*`\\S*|aws [a-z0-9-]+ .*|cdkd(?:-action)? [a-z][^;`]*?(?:[;.,] |$)|\\S+")
+
+// fill wraps text. Its first line starts with first, and the others with rest.
+func (t *layout) fill(first, rest, text string) string {
+	var b strings.Builder
+	for line := range strings.SplitSeq(text, "\n") {
+		if columns(first)+columns(line) <= t.Width {
+			b.WriteString(first + line + "\n")
+			first = rest
 			continue
 		}
-		fmt.Fprintf(&b, "%s: left %s (%s) %s\n", name, oneLine(u.PathIn(s.Name)), oneLine(u.Type), oneLine(u.PhysicalID))
-		b.WriteString(indented(messageText(u.Reason, unlessGiven(u.Remedy), "")))
+		current, empty := first, true
+		for _, word := range unbreakable.FindAllString(line, -1) {
+			word = strings.TrimSpace(word)
+			switch {
+			case empty:
+				current, empty = current+word, false
+			case columns(current)+1+columns(word) > t.Width:
+				b.WriteString(current + "\n")
+				current = rest + word
+			default:
+				current += " " + word
+			}
+		}
+		b.WriteString(current + "\n")
+		first = rest
 	}
-	for _, o := range s.Pending {
-		fmt.Fprintf(&b, "%s: pending: %s (%s): %s; the next run resumes it\n",
-			name, oneLine(o.LogicalID), oneLine(o.Type), oneLine(pendingStatus(o)))
+	return b.String()
+}
+
+func columns(text string) int { return utf8.RuneCountInString(text) }
+
+// say writes a message after a prefix. The results of a run are wrapped only on a terminal, so that
+// a search of the log finds an error from AWS.
+func (t *layout) say(indent, prefix, message string) string {
+	if message == "" {
+		return ""
 	}
-	for _, u := range s.Unawaited {
-		fmt.Fprintf(&b, "%s: not waited for: %s (%s); see: %s\n", name, oneLine(u.LogicalID), oneLine(u.Type), oneLine(u.Command))
+	text := prefix + strings.TrimSpace(awserror.Shorten(Clean(message)))
+	if planned(t.run) || t.Terminal {
+		return t.fill(indent, indent+"  ", text)
 	}
-	for _, w := range s.Warnings {
-		fmt.Fprintf(&b, "%s: warning: %s\n", name, awserror.Shorten(oneLine(w)))
+	return indent + strings.ReplaceAll(text, "\n", "\n"+indent) + "\n"
+}
+
+const whatToDo = "what to do: "
+
+func (t *layout) advise(indent, remedy string) string {
+	if remedy == t.lastRemedy {
+		return ""
 	}
-	if names := slices.DeleteFunc(slices.Clone(s.Outputs.Keys()), madeByCDK); len(names) > 0 {
-		fmt.Fprintf(&b, "%s: outputs\n", name)
-		for _, n := range names {
-			fmt.Fprintf(&b, "  %s = %s\n", oneLine(n), oneLine(shorten(outputValue(s.Outputs.Value(n)), maxValueLength)))
+	return t.say(indent, whatToDo, remedy)
+}
+
+func (t *layout) refused() (text string) {
+	for _, r := range t.refusals {
+		text += t.say("", "Refused: "+labelsOf[r.action]+" "+r.subject+": ", r.message) + t.say("  ", whatToDo, r.remedy)
+	}
+	return text
+}
+
+func (t *layout) likelyProblems() string {
+	var b strings.Builder
+	for _, list := range t.risks {
+		b.WriteString(list.title + ":\n")
+		for _, r := range list.risks {
+			b.WriteString("  " + r.subject + "\n" + t.say("    ", "", oneLine(r.message)) + t.say("    ", whatToDo, r.remedy))
+		}
+	}
+	return b.String() + t.say("", "Not checked: ", t.unchecked())
+}
+
+// destructive lists the dangers. Those with the same action and reason share an entry.
+func (t *layout) destructive() string {
+	if len(t.dangers) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("Destructive changes:\n")
+	shown := t.dangers[:min(len(t.dangers), maxDangers)]
+	for len(shown) > 0 {
+		first, why := shown[0], t.why(shown[0])
+		var names []string
+		shown = slices.DeleteFunc(slices.Clone(shown), func(d danger) bool {
+			same := d.change.Action == first.change.Action && t.why(d) == why
+			if same {
+				names = append(names, t.quote(d.in.name(d.change.LogicalID))+t.place(d.in, d.change))
+			}
+			return same
+		})
+		if len(names) == 1 {
+			names[0] = t.subject(first.in, first.change)
+		}
+		b.WriteString(t.fill("  ", "    ", strings.TrimSuffix(labelsOf[first.change.Action]+" "+strings.Join(names, ", ")+": "+why, ": ")))
+	}
+	if more := len(t.dangers) - maxDangers; more > 0 {
+		fmt.Fprintf(&b, "  and %d more, in the lists above\n", more)
+	}
+	return b.String()
+}
+
+func stackPlace(s *result.Stack) string { return oneLine(s.Name) + " in " + oneLine(s.Place()) }
+
+// results writes the outputs, the resources that may not be ready, and the warnings.
+func (t *layout) results() string {
+	var b strings.Builder
+	for _, s := range t.run.Stacks {
+		if names := slices.DeleteFunc(slices.Clone(s.Outputs.Keys()), madeByCDK); len(names) > 0 {
+			fmt.Fprintf(&b, "%s: outputs\n", stackPlace(s))
+			for _, n := range names {
+				fmt.Fprintf(&b, "  %s = %s\n", oneLine(n), oneLine(shorten(outputValue(s.Outputs.Value(n)), maxValueLength)))
+			}
+		}
+		for _, u := range s.Unawaited {
+			fmt.Fprintf(&b, "%s: not waited for: %s (%s); see: %s\n", stackPlace(s), oneLine(t.scopeOf(s).nameBelow(u.LogicalID)), oneLine(u.Type), oneLine(u.Command))
+		}
+	}
+	for _, w := range t.warnings {
+		stacks := stackPlace(w.stacks[0])
+		if len(w.stacks) > 1 {
+			stacks = t.stackNames(w.stacks)
+		}
+		b.WriteString(t.say("", stacks+": warning: ", w.text))
+	}
+	return b.String()
+}
+
+func (t *layout) errors() string {
+	var b strings.Builder
+	b.WriteString(t.say("", "", t.run.Message) + t.advise("", t.run.Remedy))
+	for _, tr := range t.troubles {
+		name := stackPlace(tr.stack) + ": "
+		b.WriteString(t.say("", name, tr.message) + t.advise("", tr.remedy))
+		for _, f := range tr.failures {
+			fmt.Fprintf(&b, "%s%s of %s %s\n", name, strings.ToLower(label(f.action)), f.subject, f.verb)
+			b.WriteString(t.say("  ", "", f.message))
+			if f.settings != nil {
+				b.WriteString("  this deploy set:\n" + firstLines(t.detailLines("    ", f.settings), "    "))
+			}
+			b.WriteString(t.advise("  ", f.remedy))
+		}
+		for _, l := range tr.left {
+			if l.subject == "" {
+				b.WriteString(t.say("", name, l.message) + t.advise("", l.remedy))
+				continue
+			}
+			fmt.Fprintf(&b, "%sleft %s %s\n", name, l.subject, oneLine(l.physicalID))
+			b.WriteString(t.say("  ", "", l.message) + t.advise("  ", l.remedy))
+		}
+		for _, op := range tr.pending {
+			fmt.Fprintf(&b, "%spending: %s: %s; the next run resumes it\n", name, op.subject, oneLine(op.message))
 		}
 	}
 	return b.String()
 }
 
-// pendingStatus describes how far a pending operation got.
-func pendingStatus(o result.Pending) string {
-	switch o.Stage {
-	case "sent":
-		return o.Change + " sent, outcome unknown"
-	case "settling":
-		return o.Change + " accepted by AWS, not yet complete"
+// firstLines shortens a diff to the number of lines that are shown without collapsing.
+func firstLines(diff, indent string) string {
+	all := slices.Collect(strings.Lines(diff))
+	if len(all) <= maxExpandedLines {
+		return diff
 	}
-	return o.Change + " " + o.Stage
+	return strings.Join(all[:maxExpandedLines], "") + indent + "and " + amount.Of(len(all)-maxExpandedLines, "more line") + ", in the template\n"
+}
+
+// verdict returns the block that ends every report: what changed, what did not, and what to do next.
+func (t *layout) verdict() string {
+	headline := t.headline
+	if d := t.run.Duration.Round(100 * time.Millisecond); d > 0 && !planned(t.run) {
+		headline += " (" + d.String() + ")"
+	}
+	text := t.fill("", "  ", headline)
+	for _, note := range t.notes {
+		text += t.fill("", "  ", note)
+	}
+	if len(t.figures) > 0 {
+		text += t.fill("", "  ", sentence(strings.Join(t.figures, " · ")))
+	}
+	if t.hidden != "" {
+		text += t.fill("", "  ", "To see a hidden value, pass --show-values"+advice.Words(oneLine(t.hidden)))
+	}
+	if t.lastRemedy != "" {
+		return text + t.say("", whatToDo, t.lastRemedy)
+	}
+	if next := t.next(); next != "" {
+		text += "Next: " + next + "\n"
+	}
+	return text
+}
+
+func (t *layout) next() string {
+	run, rename := t.run, renameCommand(t.source)
+	switch {
+	case rename != "":
+		return oneLine(rename)
+	case len(t.refusals) > 0:
+		return "resolve what is refused above, then run the same command again"
+	case len(t.remedies()) > 0:
+		return "follow the advice for each error above"
+	case run.Outcome == result.Cancelled:
+		return "run the same command again"
+	case failed(run):
+		return "fix the error above, then run the same command again"
+	case planned(run) && run.Changed() && !fromTemplates(run):
+		return oneLine(t.Deploy)
+	}
+	return ""
 }
 
 func messageText(message, remedy, prefix string) string {
@@ -106,7 +302,7 @@ func messageText(message, remedy, prefix string) string {
 		text = prefix + strings.TrimSpace(awserror.Shorten(Clean(message))) + "\n"
 	}
 	if remedy != "" {
-		text += "what to do: " + strings.TrimSpace(Clean(remedy)) + "\n"
+		text += whatToDo + strings.TrimSpace(Clean(remedy)) + "\n"
 	}
 	return text
 }

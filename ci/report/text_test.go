@@ -16,11 +16,11 @@ func TestPermissionTableListsEveryAction(t *testing.T) {
 		actions = append(actions, fmt.Sprintf("dynamodb:Action%02d", i))
 	}
 	statement := value.NewObject("Effect", "Allow", "Action", actions, "Resource", "*")
-	text := exposureText(&plan.Plan{Changes: []*plan.Change{{
+	text := PlanText(&plan.Plan{Changes: []*plan.Change{{
 		LogicalID: "Policy", Type: "AWS::IAM::Policy", Action: plan.Create,
 		Desired: value.NewObject("Roles", []any{"worker"}, "PolicyDocument", value.NewObject("Statement", []any{statement})),
 	}}})
-	if got := strings.Count(text, "dynamodb:Action"); got != len(actions) {
+	if got := strings.Count(text, "Action"); got != len(actions) {
 		t.Errorf("got %d actions, want %d:\n%s", got, len(actions), text)
 	}
 }

@@ -234,7 +234,8 @@ func shortDuration(d time.Duration) string {
 }
 
 // chain writes the expected critical path.
-func (p *page) chain(s *result.Stack) {
+func (p *page) chain(in *scope) {
+	s := in.stack
 	expected := chainTime(s)
 	if len(s.Chain) == 0 || expected < minShownEstimate {
 		return
@@ -244,7 +245,7 @@ func (p *page) chain(s *result.Stack) {
 	for i, l := range s.Chain {
 		switch {
 		case len(s.Chain) <= 2*ends || i < ends || i >= len(s.Chain)-ends:
-			text := code(l.LogicalID)
+			text := code(in.name(l.LogicalID))
 			if l.Expected >= minShownEstimate {
 				text += " (" + estimateText(l.Expected) + ")"
 			}

@@ -51,16 +51,19 @@ func title(run *result.Run, name func(string) string) string {
 	case result.Drifted:
 		return capital(subject) + " drifted"
 	case result.Failed:
+		if onlyRefused(run) && planned(run) {
+			return "A deploy of " + failedStacksText(run, subject, name) + " would be refused"
+		} else if onlyRefused(run) {
+			return command + " of " + failedStacksText(run, subject, name) + " was refused"
+		}
 		if planned(run) && run.Command == "diff" && !failed(run) {
 			// The diff itself had no error. It failed only because the "fail" or "fail-on" input
 			// rejects its changes, so use the normal title of a plan.
 			break
 		}
-		switch some := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return s.Outcome != result.Failed || s.NotStarted }); {
-		case len(some) == 1:
-			subject, run = name(some[0].Name+run.Apart(some[0])), &result.Run{Stacks: some}
-		case len(some) > 1 && len(some) < len(run.Stacks):
-			subject = fmt.Sprintf("%d of %s", len(some), subject)
+		subject = failedStacksText(run, subject, name)
+		if some := failedStacks(run); len(some) == 1 {
+			run = &result.Run{Stacks: some}
 		}
 		return command + " of " + subject + " failed" + rolledBack(run)
 	case result.Partial:
@@ -91,6 +94,31 @@ func title(run *result.Run, name func(string) string) string {
 		return capital(subject) + ": no changes"
 	}
 	return did + " " + subject
+}
+
+func failedStacks(run *result.Run) []*result.Stack {
+	return slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return s.Outcome != result.Failed || s.NotStarted })
+}
+
+// failedStacksText names the failed stacks in a title, as in "2 of 5 stacks".
+func failedStacksText(run *result.Run, all string, name func(string) string) string {
+	switch some := failedStacks(run); {
+	case len(some) == 1:
+		return name(some[0].Name + run.Apart(some[0]))
+	case len(some) > 1 && len(some) < len(run.Stacks):
+		return fmt.Sprintf("%d of %s", len(some), all)
+	}
+	return all
+}
+
+// onlyRefused reports whether a run failed for no other reason than refused changes.
+func onlyRefused(run *result.Run) bool {
+	some := failedStacks(run)
+	return run.Message == "" && len(some) > 0 && !slices.ContainsFunc(some, func(s *result.Stack) bool {
+		attempted := s.Changed || s.RolledBack || slices.ContainsFunc(s.Failures, func(f result.Failure) bool { return !f.Refused })
+		refused := len(s.Failures) > 0 && !attempted
+		return !refused && !predictsRefusal(s)
+	})
 }
 
 // retained counts the resources that successful stacks left in AWS instead of deleting them.

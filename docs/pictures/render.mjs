@@ -1,5 +1,5 @@
 // Renders reports as GitHub would: GitHub Flavored Markdown with alerts, and
-// Mermaid diagrams, in Chromium.
+// Mermaid diagrams, in Chromium. An .ansi file is rendered as a terminal.
 //
 //   apt-get install chromium
 //   npm install --no-save --prefix docs/pictures marked@18.2.1 marked-alert@2.1.2 \
@@ -30,6 +30,12 @@ const marked = new Marked({ gfm: true }).use(markedAlert()).use({
   },
 });
 
+const colors = { 1: 'font-weight:bold', 2: 'opacity:.6', 31: 'color:#cf222e', 32: 'color:#116329', 33: 'color:#9a6700' };
+const terminal = (text) =>
+  `<pre>${escape(text).replace(/\x1b\[([\d;]+)m/g, (_, codes) =>
+    codes === '0' ? '</span>' : `<span style="${codes.split(';').map((code) => colors[code]).join(';')}">`)}</pre>`;
+
+const source = readFileSync(from, 'utf8');
 const page = `<!doctype html><meta charset="utf-8">
 <style>${readFileSync(require.resolve('github-markdown-css/github-markdown-light.css'))}
 body { margin: 0; background: #fff }
@@ -38,7 +44,7 @@ pre.mermaid { background: none }
 .dnew { color: #116329; background: #dafbe1 } .dold { color: #82071e; background: #ffebe9 }
 .dloud { color: #953800; background: #ffd8b5 } .dnote { color: #59636e }
 </style>
-<article class="markdown-body">${marked.parse(readFileSync(from, 'utf8').replace(/^<!--.*-->\n/gm, ''))}</article>`;
+<article class="markdown-body">${from.endsWith('.ansi') ? terminal(source) : marked.parse(source.replace(/^<!--.*-->\n/gm, ''))}</article>`;
 
 const browser = await puppeteer.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] });
 try {

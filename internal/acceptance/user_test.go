@@ -101,7 +101,7 @@ func (u *user) release(c commit, routine bool) bool {
 		if routine {
 			u.wantQuiet(output)
 		}
-		amended := u.follow(c, output+mappingEdits(comment), code != 0)
+		amended := u.follow(c, unwrap(output)+mappingEdits(comment), code != 0)
 		if !amended && code == 0 {
 			break
 		} else if !amended || attempt == 8 {
@@ -124,6 +124,11 @@ func (u *user) release(c commit, routine bool) bool {
 	return code == 0
 }
 
+var continuedLine = regexp.MustCompile(`\n +([^\s\[])`)
+
+// unwrap joins each sentence of a plan with the indented lines that continue it.
+func unwrap(output string) string { return continuedLine.ReplaceAllString(output, " $1") }
+
 var jsonBlock = regexp.MustCompile("(?s)```json\n.*?```")
 
 // mappingEdits returns the edits of the mapping file that a plan's comment gives, and removes the comment.
@@ -137,9 +142,9 @@ const location = `[\w~-]+\.\w+`
 
 var (
 	moveAdvice    = regexp.MustCompile(`(?m)^ +"(` + location + `)": "(` + location + `)",?$`)
-	removeAdvice  = regexp.MustCompile(`cannot move (` + location + `) to .*\n.*remove (?:the entry|it)|list matches (` + location + `), which the app still|entry for (` + location + `) is ignored`)
+	removeAdvice  = regexp.MustCompile(`cannot move (` + location + `) to (?s:.*?)what to do: .*remove (?:the entry|it)|list matches (` + location + `), which the app still|entry for (` + location + `) is ignored`)
 	deleteAdvice  = regexp.MustCompile(`"delete": \[([^\]]*)\]`)
-	forceAdvice   = regexp.MustCompile(`(` + location + `): .*list the resource in force-stateful-recreation`)
+	forceAdvice   = regexp.MustCompile(`(?m)^Refused: .*?(` + location + `)\b.*list the resource in force-stateful-recreation`)
 	commandAdvice = regexp.MustCompile("cdkd-action (import [^`;\n]+)")
 	destroyAdvice = regexp.MustCompile(`state destroy '?([\w-]+)`)
 	warning       = regexp.MustCompile(`(?m)^.*\b(?:WARN|warning)\b.*(?:\n *cdkd-action .*)?`)
@@ -217,7 +222,7 @@ func (u *user) wantQuiet(output string) {
 	if strings.Contains(output, "renamed or moved") || strings.Contains(output, "refactor --write") {
 		u.t.Error("the commit renames nothing, but got mapping advice")
 	}
-	for _, line := range warning.FindAllString(output, -1) {
+	for _, line := range warning.FindAllString(unwrap(output), -1) {
 		if !commandAdvice.MatchString(line) && !removeAdvice.MatchString(line) {
 			u.t.Errorf("a routine commit got a warning: %s", line)
 		}

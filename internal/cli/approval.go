@@ -161,7 +161,7 @@ func (s *step) confirmChanges(ctx context.Context, run *result.Run) error {
 	}
 	if s.surface.Interactive() {
 		for _, st := range run.Stacks {
-			s.surface.Print(report.PlanText(st.Plan))
+			s.printPlan(st.Plan)
 		}
 		s.surface.Print("This needs approval:\n" + strings.Join(needs, "\n"))
 		if s.confirm(ctx, "Deploy this?", false) {

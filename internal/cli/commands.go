@@ -188,7 +188,7 @@ func (s *step) confirmDestroy(ctx context.Context, stack string) bool {
 // consent prints a stack's plan, and then asks for confirmation.
 func (s *step) consent(ask func(stack string) bool) func(string, *plan.Plan) bool {
 	return func(stack string, p *plan.Plan) bool {
-		s.surface.Print(report.PlanText(p))
+		s.printPlan(p)
 		return ask(stack)
 	}
 }
@@ -232,7 +232,7 @@ func (s *step) reportLocally(run *result.Run) ci.Ending {
 			s.surface.AnnotateErrors(run)
 		}
 	} else {
-		s.surface.Print(report.Text(s.withoutRepeats(run)))
+		s.printRun(s.withoutRepeats(run))
 	}
 	for _, message := range s.in.FailOn.Findings(run) {
 		s.surface.Error(ci.Annotation{Title: "fail-on", Message: message})

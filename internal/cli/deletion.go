@@ -26,7 +26,7 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 		}
 		preview.Mapping = s.mappingAdvice()
 		if !s.in.JSON {
-			s.surface.Print(report.Text(preview))
+			s.printRun(preview)
 		}
 		return s.confirm(ctx, "Delete "+strings.Join(names, ", ")+", including the data?"+note, false)
 	}

@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"strings"
+
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/progress"
+	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
 )
@@ -15,7 +18,7 @@ func (s *step) showsTable() bool {
 
 // follow updates the progress table from an event.
 func (s *step) follow(ev engine.Event) {
-	t, k := s.table, key(ev)
+	t, k := s.table, s.key(ev)
 	stack := progress.Key{Stack: ev.Stack, Region: ev.Region, Account: ev.Account}
 	switch ev.Kind {
 	case engine.StackStarted:
@@ -23,7 +26,7 @@ func (s *step) follow(ev engine.Event) {
 	case engine.LockWaiting:
 		t.Note(stack, ev.Text)
 	case engine.StackPlanned:
-		t.Expect(stack, changedIDs(ev.Plan))
+		t.Expect(stack, s.notePlanned(ev))
 	case engine.ResourceStarted:
 		t.Begin(k, ev.Type, verb(ev), ev.Time)
 	case engine.ResourceAwaits:
@@ -42,16 +45,40 @@ func (s *step) follow(ev engine.Event) {
 	}
 }
 
-func key(ev engine.Event) progress.Key {
+func resourceKey(ev engine.Event) progress.Key {
 	return progress.Key{Stack: ev.Stack, Region: ev.Region, Account: ev.Account, LogicalID: ev.LogicalID}
 }
 
-// changedIDs returns the logical IDs of the resources that a plan changes.
-func changedIDs(p *plan.Plan) (ids []string) {
-	for _, c := range p.Changes {
-		if c.Action != plan.NoChange {
-			ids = append(ids, c.LogicalID)
-		}
+// plannedPath returns the path by which a terminal names an event's resource, or "".
+func (s *step) plannedPath(ev engine.Event) string {
+	stored, _ := s.paths.Load(resourceKey(ev))
+	path, _ := stored.(string)
+	return path
+}
+
+// key returns the row of an event's resource in the progress table, which has a column for the stack.
+func (s *step) key(ev engine.Event) progress.Key {
+	k := resourceKey(ev)
+	if path := s.plannedPath(ev); path != "" {
+		k.LogicalID = strings.TrimPrefix(path, ev.Stack+"/")
 	}
-	return ids
+	return k
+}
+
+// notePlanned remembers the construct paths in a stack's plan if the output goes to a terminal. It
+// returns the table's names of the resources that change.
+func (s *step) notePlanned(ev engine.Event) (names []string) {
+	taken := map[string]bool{} // resources that a macro expands share their path
+	for _, c := range ev.Plan.Changes {
+		if c.Action == plan.NoChange {
+			continue
+		}
+		ev.LogicalID = c.LogicalID
+		if path := report.ConstructName(c.Path); s.surface.Terminal() && !taken[path] {
+			s.paths.LoadOrStore(resourceKey(ev), path)
+			taken[path] = true
+		}
+		names = append(names, s.key(ev).LogicalID)
+	}
+	return names
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/awserror"
 	"github.com/org/cdkd-action/internal/requestlog"
 )
@@ -44,13 +45,16 @@ func (s *step) observe(ev engine.Event) {
 	}
 	s.follow(ev)
 	log, line := s.log.Info(), ""
+	if s.uneventful(ev) {
+		log = s.log.Debug()
+	}
 	switch ev.Kind {
 	case engine.StackStarted:
 		line = "started in " + ev.Region
 		if bucket := report.Line(s.engine.StateBucket(ev.Account)); ev.Account != "" {
 			line += " of account " + ev.Account + "; using state bucket " + bucket
 		} else {
-			s.logBucketOnce.Do(func() { log.Msg("looking for state in bucket " + bucket); log = s.log.Info() })
+			s.logBucketOnce.Do(func() { s.logBucket(bucket) })
 		}
 	case engine.StackPlanned:
 		line = cmp.Or(ev.Text, report.Summary(ev.Plan))
@@ -74,7 +78,7 @@ func (s *step) observe(ev engine.Event) {
 	case engine.ResourceStarted:
 		line = verb(ev) + " started"
 	case engine.ResourceWaiting:
-		if s.table.Shows(key(ev)) {
+		if s.table.Shows(s.key(ev)) {
 			return
 		}
 		if line = ev.Text; line == "" {
@@ -137,7 +141,34 @@ func (s *step) observe(ev engine.Event) {
 	log.Msg(s.logLine(ev, line))
 }
 
+// uneventful reports whether an event is logged only with --verbose, because the final report or
+// the progress table says the same.
+func (s *step) uneventful(ev engine.Event) bool {
+	switch ev.Kind {
+	case engine.StackStarted:
+		return s.onlyPlans() || ev.Account == ""
+	case engine.StackPlanned:
+		return ev.Text == "" && (s.onlyPlans() || !ev.Plan.Changed())
+	case engine.StackFinished:
+		return s.onlyPlans() || ev.Result.Outcome == result.NoChange || ev.Result.NotStarted
+	case engine.AssetPublished:
+		return s.in.Command != ci.Publish
+	}
+	return false
+}
+
+func (s *step) logBucket(bucket string) {
+	log := s.log.Info()
+	if s.onlyPlans() {
+		log = s.log.Debug()
+	}
+	log.Msg("looking for state in bucket " + bucket)
+}
+
 func (s *step) logLine(ev engine.Event, line string) string {
+	if path := s.plannedPath(ev); path != "" {
+		return report.Line(path + s.stackQualifier(ev) + " (" + ev.Type + ") " + awserror.Shorten(line))
+	}
 	subject := ""
 	if ev.Stack != "" {
 		subject = ev.Stack + s.stackQualifier(ev) + ": "

@@ -99,6 +99,9 @@ func (s *step) command(args []string) (code int) {
 	program := ci.Program{Surface: surface, Run: s.run, Version: version, Without: without}
 	command := program.Command()
 	command.SetArgs(args)
+	if chosen, _, err := command.Find(args); err == nil {
+		s.flags = chosen.Flags()
+	}
 	err := checkFlagValues(command, args)
 	if err == nil {
 		err = command.ExecuteContext(context.Background())

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 
-	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 )
@@ -25,7 +24,7 @@ func (s *step) refactor(ctx context.Context) error {
 	}
 	if !s.in.Yes && !s.in.Force {
 		opt.Consent = func(preview *result.Run) bool {
-			s.surface.Print(report.Text(preview))
+			s.printRun(preview)
 			return s.confirm(ctx, "Move these resources in state?", false)
 		}
 	}

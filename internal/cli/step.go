@@ -10,6 +10,7 @@ import (
 
 	"github.com/gofrs/flock"
 	"github.com/rs/zerolog"
+	"github.com/spf13/pflag"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
@@ -33,6 +34,7 @@ type step struct {
 	surface *ci.Surface
 
 	in          *ci.Inputs
+	flags       *pflag.FlagSet // of the command line; nil if it names no command
 	log         zerolog.Logger
 	secrets     *secret.Set
 	children    *children        // output of child processes
@@ -54,6 +56,7 @@ type step struct {
 	// firstRegion maps "account/stack" to the first region logged for that stack. See
 	// [step.stackQualifier].
 	firstRegion sync.Map
+	paths       sync.Map        // the construct path of each planned resource, by progress.Key
 	table       *progress.Table // live progress; nil if not displayed
 }
 

@@ -141,9 +141,11 @@ func replay(t *testing.T, stack outside.Stack, tally *tally) {
 }
 
 var (
-	removedLine = regexp.MustCompile(`(?m)^ {10}(?:-|old:) (.*)$`)
-	addedLine   = regexp.MustCompile(`(?m)^ {10}(?:\+|new:) (.*)$`)
-	signedLine  = regexp.MustCompile(`(?m)^ {10}([-+] .*)$`)
+	arrowLine   = regexp.MustCompile(`(?m)^ {6}([^-+ ].*?): (.+) → (.+)$`)
+	annotations = regexp.MustCompile(`(?m)( \[[a-z][^\]]*\])+$`)
+	removedLine = regexp.MustCompile(`(?m)^ {6}- (.*)$`)
+	addedLine   = regexp.MustCompile(`(?m)^ {6}\+ (.*)$`)
+	signedLine  = regexp.MustCompile(`(?m)^ {6}([-+] .*)$`)
 )
 
 // checkDifferences checks that the plan shows each changed property readably. The old and new
@@ -151,11 +153,21 @@ var (
 // same diff lines as the text plan.
 func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 	markdown := report.Markdown(run)
+	// The other resources stay in the plan without changes, so that references keep their names.
+	var unchanged []*plan.Change
 	for _, c := range run.Stacks[0].Plan.Changes {
+		unchanged = append(unchanged, &plan.Change{LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: plan.NoChange})
+	}
+	for i, c := range run.Stacks[0].Plan.Changes {
 		for _, property := range c.Properties {
-			alone := *c
-			alone.Properties, alone.Attributes = []plan.PropertyChange{property}, nil
-			text := report.PlanText(&plan.Plan{Changes: []*plan.Change{&alone}})
+			alone, changes := *c, slices.Clone(unchanged)
+			alone.Properties, alone.Attributes, changes[i] = []plan.PropertyChange{property}, nil, &alone
+			text, access, _ := strings.Cut(report.PlanText(&plan.Plan{Changes: changes}), "\nAccess changes:\n")
+			tally.add("changed properties")
+			if strings.Contains(text, "see the access changes") && access != "" {
+				continue
+			}
+			text = arrowLine.ReplaceAllString(annotations.ReplaceAllString(text, ""), "      - $1: $2\n      + $1: $3")
 			lines := func(pattern *regexp.Regexp) (all []string) {
 				for _, m := range pattern.FindAllStringSubmatch(text, -1) {
 					all = append(all, m[1])
@@ -166,13 +178,11 @@ func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 				t.Errorf("the difference is not shown:%s", text)
 			}
 			for _, line := range lines(signedLine) {
-				// The Markdown report may omit the values of a property that changes only because a
-				// referenced resource is replaced.
-				if !property.Propagated && !strings.Contains(markdown, line) {
+				// The whole plan names the cause of a change that only follows from another, and no values.
+				if !property.Propagated && !property.Carried && !strings.Contains(markdown, line) {
 					t.Errorf("%s: the Markdown report lacks %s", c.LogicalID, line)
 				}
 			}
-			tally.add("changed properties")
 		}
 	}
 }

@@ -1,0 +1,49 @@
+package ci
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+
+	"github.com/mattn/go-isatty"
+
+	"github.com/org/cdkd-action/ci/progress"
+	"github.com/org/cdkd-action/ci/report"
+)
+
+// terminalColumns returns the width of standard output, or 0 if it is not a terminal.
+func terminalColumns() int {
+	if !isatty.IsTerminal(os.Stdout.Fd()) {
+		return 0
+	}
+	width, _ := progress.TTY{File: os.Stdout}.Size()
+	return width
+}
+
+// Terminal reports whether results go to a terminal, and not to a pipe, a file or the log of a
+// workflow step.
+func (s *Surface) Terminal() bool { return s.columns > 0 && !s.step }
+
+// TextOptions returns the layout for standard output. The variable COLUMNS overrides its width.
+func (s *Surface) TextOptions() report.TextOptions {
+	opt := report.TextOptions{Terminal: s.Terminal()}
+	if opt.Terminal {
+		opt.Width = min(s.columns, report.DefaultWidth)
+	}
+	if n, err := strconv.Atoi(s.Getenv("COLUMNS")); err == nil && n > 0 {
+		opt.Width = n
+	}
+	return opt
+}
+
+// PrintColored is like [Surface.Print] for a text report. On a terminal it adds colors, unless
+// NO_COLOR is set.
+func (s *Surface) PrintColored(text string) {
+	if !s.Terminal() || s.Getenv("NO_COLOR") != "" || s.Getenv("TERM") == "dumb" {
+		s.Print(text)
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	fmt.Fprint(s.out, report.Colored(s.scrubAndEscape(text)))
+}

@@ -1,0 +1,53 @@
+package report
+
+import (
+	"regexp"
+	"strings"
+)
+
+// ANSI graphic renditions.
+const (
+	bold      = "1"
+	faint     = "2"
+	red       = "31"
+	green     = "32"
+	yellow    = "33"
+	boldRed   = "1;31"
+	boldAmber = "1;33"
+)
+
+// palette gives the color of the submatch of the first pattern that a line matches.
+var palette = []struct {
+	pattern *regexp.Regexp
+	color   string
+}{
+	{regexp.MustCompile(`^(Refused:|Destructive changes:|(?:A deploy|Deploy|Destroy|Rollback|Diff|Check) of .*)`), boldRed},
+	{regexp.MustCompile(`^(Likely to fail:|Adopts an existing resource:|Not checked:)`), boldAmber},
+	{regexp.MustCompile(`^((?:Stack|Nested stack:) .*:$|Access changes:|(?:This would|No changes in|Deployed|Destroyed|Rolled back) .*|Next:)`), bold},
+	{regexp.MustCompile(`^ *(what to do:)`), bold},
+	{regexp.MustCompile(`^\S.*?: (warning:)`), yellow},
+	{regexp.MustCompile(`^  (delete|replace|may replace|\[-\]) `), boldRed},
+	{regexp.MustCompile(`^  (update|retain|move|\[~\]) `), yellow},
+	{regexp.MustCompile(`^  (create|\[\+\]) `), green},
+	{regexp.MustCompile(`^ {4,}.*(\[(?:requires|may require) replacement\])`), red},
+	{regexp.MustCompile(`^ {4,}(\+ .*)`), green},
+	{regexp.MustCompile(`^ {4,}(- .*)`), red},
+	{regexp.MustCompile(`^ {4,}(! .*)`), boldRed},
+	{regexp.MustCompile(`^(see https://.*|  Not shown: .*)`), faint},
+}
+
+// Colored adds terminal colors to a text report. Call it last, after secrets are masked and control
+// characters escaped.
+func Colored(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		for _, entry := range palette {
+			if at := entry.pattern.FindStringSubmatchIndex(strings.TrimSuffix(line, "\n")); at != nil {
+				line = line[:at[2]] + "\x1b[" + entry.color + "m" + line[at[2]:at[3]] + "\x1b[0m" + line[at[3]:]
+				break
+			}
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}

@@ -1,0 +1,208 @@
+package report
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// A scope names the resources of one stack or nested stack by their construct paths.
+type scope struct {
+	stack   *result.Stack
+	plan    *plan.Plan
+	prefix  string // precedes the name of a resource without a path
+	changes map[string]*plan.Change
+	all     map[string][]*scope // the run's scopes, by stack name
+}
+
+// scopesOf returns the scope of each plan of a run, parents first.
+func scopesOf(run *result.Run) (scopes []*scope) {
+	all := map[string][]*scope{}
+	for _, s := range run.Stacks {
+		eachPlan(s.Plan, func(p *plan.Plan) {
+			in := &scope{stack: s, plan: p, prefix: p.Stack, changes: make(map[string]*plan.Change, len(p.Changes)), all: all}
+			if p == s.Plan {
+				in.prefix = cmp.Or(s.DisplayName, p.Stack)
+			}
+			for _, c := range p.Changes {
+				in.changes[c.LogicalID] = c
+			}
+			all[p.Stack], scopes = append(all[p.Stack], in), append(scopes, in)
+		})
+	}
+	return scopes
+}
+
+// ConstructName returns a construct path without the "/Resource" that the CDK adds for a construct's
+// main resource.
+func ConstructName(path string) string { return strings.TrimSuffix(path, "/Resource") }
+
+// hashedID matches a logical ID that the CDK derived from a construct path.
+var hashedID = regexp.MustCompile(`^(.+)[0-9A-F]{8}(?:[0-9a-f]{16}){0,2}$`)
+
+// name returns a resource's construct path. State stores no paths, so a removed resource is named
+// by its logical ID without the CDK's hash.
+func (in *scope) name(logicalID string) string {
+	if c := in.changes[logicalID]; c != nil && c.Path != "" {
+		return ConstructName(c.Path)
+	}
+	if m := hashedID.FindStringSubmatch(logicalID); m != nil {
+		return in.prefix + "/" + m[1]
+	}
+	return logicalID
+}
+
+// other returns the scope of another stack of the run, or nil. It prefers the same account.
+func (in *scope) other(stack, region string) (found *scope) {
+	for _, o := range in.all[stack] {
+		if o.plan.Region == region && (found == nil || o.plan.Account == in.plan.Account) {
+			found = o
+		}
+	}
+	return found
+}
+
+// at names a resource in any stack of the region.
+func (in *scope) at(l plan.Location) string {
+	if name := cmp.Or(in.other(l.Stack, in.plan.Region), &scope{prefix: l.Stack}).name(l.LogicalID); name != l.LogicalID {
+		return name
+	}
+	return l.String()
+}
+
+// move names the two ends of a move.
+func (in *scope) move(m plan.Move) (from, to string) {
+	if from, to = in.at(m.From), in.at(m.To); from == to {
+		return m.From.String(), m.To.String()
+	}
+	return from, to
+}
+
+// child returns the scope and logical ID of a resource that is given as Nested/Resource.
+func (in *scope) child(id string) (*scope, string) {
+	i := strings.LastIndexByte(id, '/')
+	if i < 0 {
+		return in, id
+	}
+	stack := in.plan.Stack + "~" + strings.ReplaceAll(id[:i], "/", "~")
+	if nested := in.other(stack, in.plan.Region); nested != nil {
+		return nested, id[i+1:]
+	}
+	return in, id
+}
+
+// The forms that references take in a formatted value.
+var (
+	localCall        = regexp.MustCompile(`\{"(?:Ref|Fn::GetAtt)":\[?"(\w+)(?:(?:\.|",")([\w.]+))?"\]?\}`)
+	localPlaceholder = regexp.MustCompile(`\$\{(\w+)(?:\.([\w.]+))?\}`)
+	outputRead       = regexp.MustCompile(`\$\{([\w-]+)\.(\w+)(?: in ([\w-]+))?`)
+	exportRead       = regexp.MustCompile(`\$\{Fn::ImportValue ([\w-]+):(\w+)\}|\{"Fn::ImportValue":"([\w-]+):(\w+)"\}`)
+)
+
+// references rewrites the references in a formatted value to the form ${Data/Table.Arn}.
+func (in *scope) references(text string) string {
+	if !strings.Contains(text, "{") {
+		return text
+	}
+	local := func(m []string) string {
+		if c := in.changes[m[1]]; c != nil && c.Path != "" {
+			return "${" + attributeOf(oneLine(ConstructName(c.Path)), m[2]) + "}"
+		}
+		return m[0]
+	}
+	text = replaceMatches(localCall, replaceMatches(localPlaceholder, text, local), local)
+	text = replaceMatches(outputRead, text, func(m []string) string {
+		region := cmp.Or(m[3], in.plan.Region)
+		source, ok := in.published(m[1], region, m[2])
+		switch {
+		case !ok:
+			return m[0]
+		case region != in.plan.Region:
+			source += " in " + region
+		}
+		return "${" + source
+	})
+	return replaceMatches(exportRead, text, func(m []string) string {
+		if source, ok := in.published(m[1]+m[3], in.plan.Region, m[2]+m[4]); ok {
+			return "${" + source + "}"
+		}
+		return m[0]
+	})
+}
+
+// publishedSource splits the source of a generated output into logical ID and attribute.
+var publishedSource = regexp.MustCompile(`^(.+[0-9A-F]{8})([A-Z].*|)[0-9A-F]{8}$`)
+
+// published names the resource and attribute behind an output that the CDK generated.
+func (in *scope) published(stack, region, output string) (string, bool) {
+	source, ok := plan.GeneratedOutput(output)
+	if !ok {
+		return "", false
+	}
+	producer := cmp.Or(in.other(stack, region), &scope{prefix: stack})
+	const hashLength = 8
+	source, hash := source[:max(0, len(source)-hashLength)], source[max(0, len(source)-hashLength):]
+	for end := len(source); end > 0; end-- {
+		if c := producer.changes[source[:end]]; c != nil && c.Path != "" {
+			return attributeOf(oneLine(ConstructName(c.Path)), source[end:]), true
+		}
+	}
+	if m := publishedSource.FindStringSubmatch(source + hash); m != nil {
+		return attributeOf(oneLine(producer.name(m[1])), m[2]), true
+	}
+	return "", false
+}
+
+func attributeOf(resource, attribute string) string {
+	if attribute == "" {
+		return resource
+	}
+	return resource + "." + attribute
+}
+
+// mention matches the form in which the engine's messages name a resource. Commands and entries for
+// the mapping file, which need the logical ID, have no type after it.
+var mention = regexp.MustCompile(`\b(?:([\w~-]+)\.)?(\w+) \((?:AWS|Custom)::`)
+
+// message rewrites the resources that a message mentions to their construct paths.
+func (in *scope) message(text string) string {
+	if in == nil {
+		return text
+	}
+	return replaceMatches(mention, text, func(m []string) string {
+		owner := in
+		if m[1] != "" {
+			owner = in.other(m[1], in.plan.Region)
+		}
+		if owner == nil || owner.changes[m[2]] == nil || owner.name(m[2]) == m[2] {
+			return m[0]
+		}
+		return owner.name(m[2]) + m[0][strings.LastIndex(m[0], " ("):]
+	})
+}
+
+var location = regexp.MustCompile(`\b([\w~-]+)\.(\w+)\b`)
+
+// reason is like message for a text without commands, in which any Stack.LogicalID can be rewritten.
+func (in *scope) reason(text string) string {
+	return replaceMatches(location, in.message(text), func(m []string) string {
+		if owner := in.other(m[1], in.plan.Region); owner != nil && owner.changes[m[2]] != nil {
+			return in.at(plan.Location{Stack: m[1], LogicalID: m[2]})
+		}
+		return m[0]
+	})
+}
+
+func replaceMatches(pattern *regexp.Regexp, text string, with func(submatches []string) string) string {
+	return pattern.ReplaceAllStringFunc(text, func(match string) string { return with(pattern.FindStringSubmatch(match)) })
+}
+
+// madeByCDK reports whether the CDK generated an output for a cross-stack reference. Such outputs
+// are numerous and not written by the user.
+func madeByCDK(name string) bool {
+	_, generated := plan.GeneratedOutput(name)
+	return generated
+}

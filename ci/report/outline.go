@@ -1,0 +1,188 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/awserror"
+)
+
+// A style marks up the parts of a sentence for one format.
+type style struct{ quote, prose, strong func(string) string }
+
+var (
+	plainStyle = style{
+		quote:  oneLine,
+		prose:  func(text string) string { return awserror.Shorten(oneLine(text)) },
+		strong: func(text string) string { return text },
+	}
+	markdownStyle = style{quote: code, prose: prose, strong: func(text string) string { return "**" + text + "**" }}
+)
+
+// An outline holds everything that a report says about a run. The text and Markdown renderers only
+// lay it out. Its sentences are already marked up in its style.
+type outline struct {
+	style
+	run    *result.Run // redacted
+	scopes []*scope    // of the redacted plans
+	access access
+
+	headline string
+	figures  []string // short facts that follow the headline, such as the unchanged stacks
+	notes    []string // sentences that follow them, such as the stacks that stay deployed
+
+	refusals []refusal // the changes that a deploy of the plan would refuse
+	troubles []trouble
+	warnings []warning
+	risks    []riskList
+	dangers  []danger // most serious first
+
+	hidden string // a show-values entry for the first hidden value of the listings, or ""
+	source *result.Run
+}
+
+func outlineOf(run *result.Run, st style) *outline {
+	o := &outline{style: st, source: run, run: shown(run)}
+	o.scopes, o.headline = scopesOf(o.run), title(o.run, st.quote)
+	if planned(run) {
+		o.access = accessOf(run)
+		o.findRefusals()
+		o.findRisks()
+		o.findDangers()
+	}
+	o.findTroubles()
+	o.findWarnings()
+	o.sumUp()
+	return o
+}
+
+// scopeOf returns the scope of a top-level stack, or nil if it has no plan.
+func (o *outline) scopeOf(s *result.Stack) *scope {
+	if i := slices.IndexFunc(o.scopes, func(in *scope) bool { return in.stack == s }); i >= 0 {
+		return o.scopes[i]
+	}
+	return nil
+}
+
+// subject names a resource in a sentence, with its type, and its stack unless the name implies it.
+func (o *outline) subject(in *scope, c *plan.Change) string {
+	return o.quote(in.name(c.LogicalID)) + " (" + o.quote(c.Type) + ")" + o.place(in, c)
+}
+
+func (o *outline) place(in *scope, c *plan.Change) string {
+	apart := o.run.Apart(in.stack)
+	alone := len(o.run.Stacks) == 1 && in.plan == in.stack.Plan
+	inName := apart == "" && in.name(c.LogicalID) != c.LogicalID
+	if alone || inName {
+		return ""
+	}
+	return " in " + o.quote(in.plan.Stack+apart)
+}
+
+// A listing holds the changes of one stack or nested stack.
+type listing struct {
+	*scope
+	rows      []row
+	outputs   []detail
+	generated int // the changed outputs that the CDK generated, which are only counted
+}
+
+// A row is one change, or several updates that show the same differences.
+type row struct {
+	action     plan.Action
+	annotation string
+	changes    []*plan.Change
+	details    []detail
+	diff       string // details as the lines of a diff
+}
+
+// listings returns the changes of each plan that has any.
+func (o *outline) listings() (all []listing) {
+	for i, source := range scopesOf(o.source) {
+		l := listing{scope: o.scopes[i]}
+		l.rows = o.rows(l.scope, source)
+		generated := map[string]bool{}
+		for _, output := range l.plan.Outputs {
+			if name, ok := plan.GeneratedOutput(output.Name); ok {
+				generated[name] = true // an export counts with its output
+			} else {
+				l.outputs = append(l.outputs, l.named(outputDetail(output)))
+			}
+		}
+		if l.generated = len(generated); len(l.rows)+len(l.plan.Outputs)+len(l.plan.Moves) > 0 {
+			all = append(all, l)
+		}
+	}
+	return all
+}
+
+// rows returns a plan's changes, most destructive first. Updates that only follow from other changes
+// come last. source is the same plan before redaction.
+func (o *outline) rows(in, source *scope) (rows []row) {
+	dangerous := map[*plan.Change]bool{}
+	for _, d := range o.dangers {
+		dangerous[d.change] = true
+	}
+	position := map[[2]string]int{}
+	for _, c := range changing(in.plan) {
+		r := row{action: c.Action, annotation: annotation(c), changes: []*plan.Change{c}}
+		r.details = o.details(in, c, source.changes[c.LogicalID])
+		r.diff = diffText(r.details...)
+		if c.Action == plan.Update && r.diff != "" && !dangerous[c] {
+			key := [2]string{r.annotation, r.diff}
+			if i, seen := position[key]; seen {
+				rows[i].changes = append(rows[i].changes, c)
+				continue
+			}
+			position[key] = len(rows)
+		}
+		rows = append(rows, r)
+	}
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank(), b.rank()) })
+	return rows
+}
+
+func (r row) rank() int {
+	if r.action == plan.Update && r.causes() != nil {
+		return len(actions)
+	}
+	return slices.Index(actions, r.action)
+}
+
+// causes returns the resources from whose changes a row follows, or nil if it has differences of its own.
+func (r row) causes() (names []string) {
+	for _, d := range r.details {
+		if d.follows == nil {
+			return nil
+		}
+		names = append(names, d.follows...)
+	}
+	return distinct(names)
+}
+
+// each quotes names and joins them with commas.
+func (st style) each(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = st.quote(name)
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// changing returns a plan's changes without the NoChange entries.
+func changing(p *plan.Plan) []*plan.Change {
+	return slices.DeleteFunc(p.AllChanges(), func(c *plan.Change) bool { return c.Action == plan.NoChange })
+}
+
+func eachPlan(p *plan.Plan, do func(*plan.Plan)) {
+	if p == nil {
+		return
+	}
+	do(p)
+	for _, child := range p.Children {
+		eachPlan(child, do)
+	}
+}

@@ -1,0 +1,182 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/awserror"
+)
+
+// message writes an error message and the advice on how to fix it.
+func (p *page) message(message, remedy string) {
+	if message != "" {
+		p.line(fence("text", wrap(shorten(awserror.Shorten(Clean(message)), maxValueLength), 100)))
+	}
+	if remedy != "" {
+		p.line("**What to do:** " + prose(remedy))
+	}
+}
+
+// item renders a problem as a list item.
+func (pr problem) item(prefix string) string {
+	text := "- " + prefix + pr.subject + ": " + prose(shorten(pr.message, maxValueLength)) + "\n"
+	if pr.remedy != "" {
+		text += "  - **What to do:** " + prose(pr.remedy) + "\n"
+	}
+	return text
+}
+
+func (p *page) refusals(o *outline) {
+	if len(o.refusals) == 0 {
+		return
+	}
+	var b strings.Builder
+	b.WriteString("**Refused**\n")
+	for _, r := range o.refusals {
+		b.WriteString(r.item(labelsOf[r.action] + " "))
+	}
+	p.alert("CAUTION", b.String())
+}
+
+// problems writes the errors of the run and of each stack.
+func (p *page) problems(o *outline) {
+	p.message(o.run.Message, o.run.Remedy)
+	for _, t := range o.troubles {
+		p.trouble(t)
+	}
+}
+
+func (p *page) trouble(t trouble) {
+	s := t.stack
+	heading, message := "#### "+code(s.Name)+" in "+code(s.Place())+outcomeSuffix(s), t.message
+	switch short := message != "" && len(message) <= 120 && !strings.Contains(message, "\n"); {
+	// Put the short message in the heading, because the failures below give the details.
+	case short && len(s.Failures) > 0:
+		p.line(heading + ": " + prose(message))
+		message = ""
+	case short:
+		p.line(heading)
+		p.line(sentence(prose(message)))
+		message = ""
+	default:
+		p.line(heading)
+	}
+	p.message(message, t.remedy)
+	if l := s.Lock; l != nil {
+		text := "The lock is held by " + code(l.Owner) + " for " + code(l.Operation)
+		if l.ExpiresAt > 0 {
+			text += ", until " + time.UnixMilli(l.ExpiresAt).UTC().Format("2006-01-02 15:04:05 UTC") + " unless it is renewed"
+		}
+		p.line(text + ".")
+		if l.RunURL != "" {
+			p.line("Workflow run: " + code(l.RunURL))
+		}
+	}
+	for _, f := range t.failures {
+		p.line("**" + label(f.action) + " " + f.verb + ":** " + f.subject + physical(f.physicalID))
+		p.message(f.message, "")
+		if f.settings != nil {
+			p.line("This deploy set:")
+			p.line(fence("diff", firstLines(diffText(f.settings...), "# ")))
+		}
+		p.message("", f.remedy)
+	}
+	if len(t.left) > 0 {
+		p.line("**Needs attention**")
+		p.leftovers(t.left)
+	}
+	if len(t.pending) > 0 {
+		p.line("**Pending operations**, resumed by the next run")
+		p.leftovers(t.pending)
+	}
+}
+
+func (p *page) leftovers(all []leftover) {
+	var b strings.Builder
+	for _, l := range all {
+		if l.subject += physical(l.physicalID); l.subject == "" {
+			l.subject = "The stack"
+		}
+		b.WriteString(l.item(""))
+	}
+	p.line(b.String())
+}
+
+// risks writes the warnings about planned changes, such as "Likely to fail". It shows only the
+// first few of each kind, to leave room for the plan in a pull request comment.
+func (p *page) risks(o *outline) {
+	for _, list := range o.risks {
+		var b strings.Builder
+		b.WriteString("**" + list.title + "**\n")
+		for _, r := range list.risks[:min(len(list.risks), maxExpandedLines)] {
+			b.WriteString(r.item(""))
+		}
+		if more := len(list.risks) - maxExpandedLines; more > 0 {
+			fmt.Fprintf(&b, "- %d more are in the log\n", more)
+		}
+		p.alert("WARNING", b.String())
+	}
+	if text := o.unchecked(); text != "" && planned(o.run) {
+		p.line("**Not checked:** " + text)
+	}
+}
+
+// destructive writes an alert that lists the changes that can lose data or interrupt service.
+func (p *page) destructive(o *outline) {
+	var b strings.Builder
+	for _, d := range o.dangers[:min(len(o.dangers), maxDangers)] {
+		b.WriteString(strings.TrimSuffix("- **"+labelsOf[d.change.Action]+"** "+o.subject(d.in, d.change)+": "+o.why(d), ": ") + "\n")
+	}
+	if more := len(o.dangers) - maxDangers; more > 0 {
+		fmt.Fprintf(&b, "- and %d more, in the lists below\n", more)
+	}
+	if b.Len() > 0 {
+		p.alert("CAUTION", b.String())
+	}
+}
+
+// warnings writes the stacks' warnings, with stack names if there are several.
+func (p *page) warnings(o *outline) {
+	var b strings.Builder
+	for _, w := range o.warnings {
+		stacks := ""
+		named := len(w.stacks) == 1 && strings.Contains(w.text, w.stacks[0].Name)
+		if len(o.run.Stacks) > 1 && !named {
+			stacks = o.stackNames(w.stacks) + ": "
+		}
+		b.WriteString("- " + stacks + w.text + "\n")
+	}
+	if b.Len() > 0 {
+		p.alert("WARNING", b.String())
+	}
+}
+
+func outcomeSuffix(s *result.Stack) string {
+	if s.NotStarted {
+		return " was skipped"
+	}
+	switch s.Outcome {
+	case result.Success, result.NoChange, "":
+		return ""
+	case result.Failed:
+		switch {
+		case s.RollbackIncomplete:
+			return " failed, and its rollback is incomplete"
+		case s.RolledBack:
+			return " failed and was rolled back"
+		}
+		return " failed"
+	case result.Cancelled:
+		return " was cancelled"
+	case result.Locked:
+		return " is locked"
+	case result.Partial:
+		if refused(&result.Run{Stacks: []*result.Stack{s}}) {
+			return " was rejected"
+		}
+		return ": partially completed"
+	}
+	return " (" + string(s.Outcome) + ")"
+}

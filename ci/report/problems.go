@@ -1,0 +1,255 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// A problem is an error or risk that concerns one resource.
+type problem struct {
+	subject         string // marked up
+	message, remedy string // not marked up
+}
+
+// A refusal is a planned change that a deploy would refuse. Its message is the cause.
+type refusal struct {
+	problem
+	action plan.Action
+}
+
+// A failure is an operation that failed or was refused.
+type failure struct {
+	problem
+	verb       string // "failed" or "refused"
+	action     plan.Action
+	physicalID string
+	settings   []detail // what the rejected request set
+}
+
+// A leftover is a resource that needs the user's attention. One without a subject is the whole stack.
+type leftover struct {
+	problem
+	physicalID string
+}
+
+// A trouble holds everything about one stack that needs attention.
+type trouble struct {
+	stack           *result.Stack
+	message, remedy string
+	failures        []failure
+	left            []leftover
+	pending         []leftover // the message says how far the operation got
+}
+
+// refusalPrefix starts the error of a stack whose plan has refused changes. The stack's remedy then
+// has a line for each, which starts with its location.
+const refusalPrefix = "a deploy would refuse to change "
+
+func predictsRefusal(s *result.Stack) bool { return strings.HasPrefix(s.Message, refusalPrefix) }
+
+func (o *outline) findRefusals() {
+	for _, in := range o.scopes {
+		for _, c := range in.plan.AllChanges() {
+			if c.Refused == "" {
+				continue
+			}
+			r := refusal{problem{subject: o.subject(in, c), message: in.reason(c.Refused)}, c.Action}
+			if !o.seemsRenamed(in, c) {
+				r.remedy = remedyFor(in.stack, plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID})
+				r.subject = o.withLocation(in, c)
+			}
+			o.refusals = append(o.refusals, r)
+		}
+	}
+}
+
+// withLocation names a refused resource with its location, which the remedy may ask for.
+func (o *outline) withLocation(in *scope, c *plan.Change) string {
+	at, apart := o.quote(plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID}.String()), o.prose(o.run.Apart(in.stack))
+	if name := in.name(c.LogicalID); name != c.LogicalID {
+		return strings.TrimSpace(o.quote(name) + " (" + at + ", " + o.quote(c.Type) + ") " + apart)
+	}
+	return strings.TrimSpace(at + " (" + o.quote(c.Type) + ") " + apart)
+}
+
+// seemsRenamed reports whether a data store only seems to have left the app. The advice on renames
+// then has the remedy.
+func (o *outline) seemsRenamed(in *scope, c *plan.Change) bool {
+	at := plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID}
+	return c.Needs == plan.ConsentToDelete && slices.ContainsFunc(o.run.PossibleMoves, func(m plan.PossibleMove) bool { return slices.Contains(m.From, at) })
+}
+
+func remedyFor(s *result.Stack, at plan.Location) string {
+	_, rest, _ := strings.Cut("\n"+s.Remedy, "\n"+at.String()+": ")
+	for name := range strings.SplitSeq(strings.TrimPrefix(s.Message, refusalPrefix), ", ") {
+		rest, _, _ = strings.Cut(rest, "\n"+name+": ")
+	}
+	return rest
+}
+
+// listsRefusals reports whether the refusals say all that a stack's error says.
+func (o *outline) listsRefusals(s *result.Stack) bool {
+	if !planned(o.run) || !predictsRefusal(s) {
+		return false
+	}
+	listed := map[string]bool{}
+	eachPlan(s.Plan, func(p *plan.Plan) {
+		for _, c := range p.AllChanges() {
+			if c.Refused != "" {
+				listed[plan.Location{Stack: p.Stack, LogicalID: c.LogicalID}.String()] = true
+			}
+		}
+	})
+	return !slices.ContainsFunc(strings.Split(strings.TrimPrefix(s.Message, refusalPrefix), ", "), func(name string) bool { return !listed[name] })
+}
+
+func (o *outline) findTroubles() {
+	for i, s := range o.run.Stacks {
+		in, t := o.scopeOf(s), trouble{stack: s}
+		if !o.listsRefusals(s) && !onlySkipped(s) {
+			t.message, t.remedy = in.message(s.Message), s.Remedy
+		}
+		unlessGiven := func(remedy string) string {
+			if remedy == s.Remedy {
+				return ""
+			}
+			return remedy
+		}
+		for _, f := range s.FailuresBesideLeft() {
+			f.Remedy = unlessGiven(f.Remedy)
+			t.failures = append(t.failures, o.failure(in, o.source.Stacks[i].Plan, f))
+		}
+		for _, u := range s.Unaddressed {
+			l := leftover{problem{message: in.message(u.Reason), remedy: unlessGiven(u.Remedy)}, u.PhysicalID}
+			if u.LogicalID != "" {
+				l.subject = o.quote(in.nameBelow(u.PathIn(s.Name))) + " (" + o.quote(u.Type) + ")"
+			}
+			t.left = append(t.left, l)
+		}
+		for _, op := range s.Pending {
+			id := result.Unaddressed{Stack: op.Stack, LogicalID: op.LogicalID}.PathIn(s.Name)
+			t.pending = append(t.pending, leftover{problem{subject: o.quote(in.nameBelow(id)) + " (" + o.quote(op.Type) + ")", message: pendingStatus(op)}, op.PhysicalID})
+		}
+		if t.message+t.remedy != "" || s.Lock != nil || len(t.failures)+len(t.left)+len(t.pending) > 0 {
+			o.troubles = append(o.troubles, t)
+		}
+	}
+}
+
+// onlySkipped reports whether a stack's message only says why it was not started. The notes have it.
+func onlySkipped(s *result.Stack) bool {
+	return s.NotStarted && s.Remedy == "" && strings.HasPrefix(s.Message, "not started: ")
+}
+
+// failure describes a failed operation. in is nil if the stack has no plan. source is that plan before
+// redaction.
+func (o *outline) failure(in *scope, source *plan.Plan, f result.Failure) failure {
+	subject := o.quote(cmp.Or(ConstructName(f.Path), in.nameBelow(f.LogicalID))) + " (" + o.quote(f.Type) + ")"
+	// The subject already says what was tried.
+	message := strings.TrimPrefix(f.Message, string(f.Action)+" "+f.LogicalID+" ("+f.Type+"): ")
+	out := failure{problem: problem{subject, in.message(message), f.Remedy}, verb: f.Verb(), action: f.Action, physicalID: f.PhysicalID}
+	if in == nil {
+		return out
+	}
+	owner, logicalID := in.child(f.LogicalID)
+	switch c := owner.changes[logicalID]; {
+	case c == nil:
+	case f.Refused && owner.name(logicalID) != logicalID:
+		out.subject = o.withLocation(owner, c)
+	case !f.Refused && strings.HasSuffix(f.Page, "/"+string(guide.AWSRefused)+".md"):
+		eachPlan(source, func(p *plan.Plan) {
+			if p.Stack == owner.plan.Stack {
+				out.settings = o.settings(owner, c, p.Change(logicalID))
+			}
+		})
+	}
+	return out
+}
+
+// nameBelow names a resource that is given as Resource or Nested/Resource.
+func (in *scope) nameBelow(id string) string {
+	if in == nil {
+		return id
+	}
+	owner, logicalID := in.child(id)
+	if name := owner.name(logicalID); name != logicalID {
+		return name
+	}
+	return id
+}
+
+// settings returns the properties that a change sets. source is c before redaction.
+func (o *outline) settings(in *scope, c, source *plan.Change) (all []detail) {
+	if c.Action != plan.Create {
+		return o.details(in, c, source)
+	}
+	for _, d := range (view{show: o.run.ShowValues}).declared(source) {
+		all = append(all, in.named(d))
+	}
+	return all
+}
+
+// pendingStatus describes how far a pending operation got.
+func pendingStatus(o result.Pending) string {
+	switch o.Stage {
+	case "planned":
+		return o.Change + " planned, may have been sent"
+	case "sent":
+		return o.Change + " sent, outcome unknown"
+	case "settling":
+		return o.Change + " accepted by AWS, not yet complete"
+	}
+	return o.Change + " " + o.Stage
+}
+
+// A warning is given once, even if several stacks have it.
+type warning struct {
+	text   string // marked up
+	stacks []*result.Stack
+}
+
+func (o *outline) findWarnings() {
+	position := map[string]int{}
+	for _, s := range o.run.Stacks {
+		for _, w := range s.Warnings {
+			if planned(o.run) && repeatsRefusal(s, w) {
+				continue
+			}
+			text := o.prose(o.scopeOf(s).message(w))
+			if _, seen := position[text]; !seen {
+				position[text], o.warnings = len(o.warnings), append(o.warnings, warning{text: text})
+			}
+			same := &o.warnings[position[text]]
+			same.stacks = append(same.stacks, s)
+		}
+	}
+}
+
+func repeatsRefusal(s *result.Stack, warning string) (repeats bool) {
+	eachPlan(s.Plan, func(p *plan.Plan) {
+		repeats = repeats || slices.ContainsFunc(p.AllChanges(), func(c *plan.Change) bool {
+			return c.Refused != "" && strings.HasSuffix(warning, c.Refused) && strings.Contains(warning, c.LogicalID+" (")
+		})
+	})
+	return repeats
+}
+
+// remedies returns the distinct remedies of the run's errors.
+func (o *outline) remedies() []string {
+	all := []string{o.run.Remedy}
+	for _, t := range o.troubles {
+		all = append(all, t.remedy)
+		for _, f := range t.failures {
+			all = append(all, f.remedy)
+		}
+		for _, l := range t.left {
+			all = append(all, l.remedy)
+		}
+	}
+	return distinct(all)
+}

@@ -1,0 +1,151 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// sumUp sets the figures and notes that complete the headline.
+func (o *outline) sumUp() {
+	if planned(o.run) {
+		o.sumUpPlan()
+	} else if o.run.Outcome != result.NoChange {
+		o.sumUpResult()
+	}
+	o.noteSkipped()
+	if n := len(o.warnings); n > 0 {
+		o.figures = append(o.figures, amount.Of(n, "warning"))
+	}
+	idle := o.stacks(func(s *result.Stack) bool { return s.Outcome == result.NoChange && !s.Changed })
+	if len(idle) > 0 && len(idle) < len(o.run.Stacks) {
+		// Naming them tells readers that these stacks were checked, and not left out of the run.
+		o.figures = append(o.figures, "no changes in "+o.stackNames(idle))
+	}
+}
+
+func (o *outline) sumUpPlan() {
+	run, counts := o.run, PlannedCounts(o.run)
+	if text := wouldDo(counts, len(movesOf(run))); text != "" && !strings.Contains(o.headline, text) {
+		o.notes = append(o.notes, "The plan would "+text+".")
+	}
+	switch gainers := o.access.gainers(); {
+	case len(gainers) > maxNamed:
+		o.notes = append(o.notes, fmt.Sprintf("%s and %d more gain access.", o.each(gainers[:maxNamed-1]), len(gainers)-maxNamed+1))
+	case len(gainers) > 0:
+		o.notes = append(o.notes, o.each(gainers)+amount.Form(len(gainers), " gains", " gain")+" access.")
+	}
+	if run.Changed() {
+		switch n := len(o.dangers); {
+		case n > 0:
+			o.figures = append(o.figures, amount.Of(n, "destructive change"))
+		case !slices.ContainsFunc(run.Stacks, incomplete):
+			o.figures = append(o.figures, "no destructive changes")
+		}
+		o.figures = append(o.figures, outputsToDo(run)...)
+		if n := counts[plan.NoChange]; n > 0 {
+			o.figures = append(o.figures, fmt.Sprintf("%d unchanged", n))
+		}
+	}
+	longest := time.Duration(0)
+	for _, s := range run.Stacks {
+		longest = max(longest, chainTime(s))
+	}
+	if longest >= minShownEstimate {
+		o.figures = append(o.figures, "estimated time: "+estimateText(longest)+" or more")
+	}
+	if run.DryRun {
+		o.figures = append(o.figures, "dry run: nothing was written")
+	}
+}
+
+// incomplete reports whether a stack may have changes that its plan does not show.
+func incomplete(s *result.Stack) (untold bool) {
+	eachPlan(s.Plan, func(p *plan.Plan) {
+		untold = untold || slices.ContainsFunc(p.Changes, func(c *plan.Change) bool { return c.Untold })
+	})
+	failed := s.Message != "" && !predictsRefusal(s)
+	return untold || failed || s.Plan == nil
+}
+
+// maxNamed is the number of names that fit in a sentence or table cell.
+const maxNamed = 3
+
+func (o *outline) sumUpResult() {
+	run := o.run
+	counts := run.Counts()
+	if run.Outcome == result.Success {
+		counts = result.Counts{Unchanged: counts.Unchanged} // the headline has the other counts
+	}
+	if run.Outcome != result.Success && run.Outcome != result.Partial {
+		finished := func(s *result.Stack) bool { return s.Outcome == result.Success || s.Outcome == result.Partial }
+		done, one, many := "deployed", " stays ", " stay "
+		switch run.Command {
+		case "destroy":
+			done, one, many = "destroyed", " was ", " were "
+		case "rollback":
+			done, one, many = "rolled back", " was ", " were "
+		}
+		o.noteProgress(one+done, many+done, func(s *result.Stack) bool { return s.Changed && finished(s) })
+		o.noteProgress(" is partly "+done, " are partly "+done, func(s *result.Stack) bool {
+			c := s.Counts
+			return !finished(s) && !s.RolledBack && !s.RollbackIncomplete && c.Created+c.Updated+c.Deleted > 0
+		})
+		counts = result.Counts{Failed: counts.Failed, Skipped: counts.Skipped}
+		if onlyRefused(run) {
+			counts.Failed = 0
+		}
+	}
+	if text := resultCountsText(counts); text != "" {
+		o.figures = append(o.figures, text)
+	}
+}
+
+// noteSkipped names the stacks that were not started, once for each reason.
+func (o *outline) noteSkipped() {
+	var reasons []string
+	for _, s := range o.stacks(onlySkipped) {
+		reasons = append(reasons, s.Message)
+	}
+	for _, reason := range distinct(reasons) {
+		skipped := o.stacks(func(s *result.Stack) bool { return onlySkipped(s) && s.Message == reason })
+		o.notes = append(o.notes, o.stackNames(skipped)+amount.Form(len(skipped), " was ", " were ")+o.prose(reason)+".")
+	}
+}
+
+// noteProgress says what a run that did not succeed has changed in some stacks.
+func (o *outline) noteProgress(one, many string, match func(*result.Stack) bool) {
+	stacks := o.stacks(match)
+	if len(stacks) == 0 {
+		return
+	}
+	text := o.stackNames(stacks) + amount.Form(len(stacks), one, many)
+	counts := (&result.Run{Stacks: stacks}).Counts()
+	counts.Unchanged, counts.Failed = 0, 0
+	if changes := resultCountsText(counts); changes != "" {
+		text += ": " + strings.ReplaceAll(changes, " · ", ", ")
+	}
+	o.notes = append(o.notes, text+".")
+}
+
+func (o *outline) stacks(match func(*result.Stack) bool) []*result.Stack {
+	return slices.DeleteFunc(slices.Clone(o.run.Stacks), func(s *result.Stack) bool { return !match(s) })
+}
+
+func (o *outline) stackNames(stacks []*result.Stack) string {
+	var names []string
+	for _, s := range stacks {
+		names = append(names, o.quote(s.Name+o.run.Apart(s)))
+	}
+	return abridged(names)
+}
+
+// generatedOutputs says that some outputs are only counted.
+func generatedOutputs(n int) string {
+	return amount.Of(n, "output") + " generated by the CDK for cross-stack references"
+}

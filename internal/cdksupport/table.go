@@ -53,7 +53,7 @@ var table = map[Kind][]row{
 		{Reported, "deploy", "asset-build-concurrency", "use --image-build-concurrency"},
 		{Reported, "deploy", "build-exclude", "published assets are never rebuilt; remove the flag"},
 		{Reported, "deploy", "ignore-no-stacks", "an app without stacks is an error"},
-		{Reported, "deploy", "revert-drift", "run drift --revert"},
+		{Reported, "deploy", "revert-drift", "run drift --revert --declared-only"},
 		{Reported, "diff", "context-lines include-moves method processed quiet security-only template", "diff always shows the whole plan against state; remove the flag"},
 		{Reported, "drift", "fail", "drift always fails if it finds any; remove the flag"},
 		{Reported, "import", "rollback", remove},

@@ -237,7 +237,7 @@ func (st *State) ReportUnsaved() {
 }
 
 func (c unsavedChange) describe(takenOver bool) (reason, remedy string) {
-	afterTakeover := "deploy to reconcile pending operations, then run drift to compare with AWS and drift --revert to fix differences"
+	afterTakeover := "deploy to reconcile pending operations, then run drift to compare with AWS and drift --revert --declared-only to fix differences"
 	switch c.changeType {
 	case state.OpCreate:
 		reason, remedy = "created, but state could not be saved", "deploy again to recover the resources; manually delete any that are not recovered"

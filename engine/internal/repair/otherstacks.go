@@ -47,7 +47,7 @@ func (r *Repairer) ReportOtherStacks(ctx context.Context, logicalID string, host
 			if staterow.IsAttached(r.router, row, host) {
 				removed = !sameRegion || !inFamily(r.stack, s.Stack)
 				if !r.prover.DeletedWith(row, host) {
-					remedy = "run drift on that stack to see the missing resources, and drift --revert to restore them"
+					remedy = "run drift on that stack to see the missing resources, and drift --revert --declared-only to restore them"
 				}
 			} else if named && sameRegion && r.MayCascade(row, host.ResourceType) && staterow.Mentions(row.Properties, host) {
 				if removed, err = r.Cascaded(ctx, selector, row, logicalID); err != nil {

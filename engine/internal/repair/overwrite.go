@@ -284,5 +284,5 @@ func overwriteError(c ownership.Claim, err error) error {
 
 func reportOverwrite(report *run.Reporter, logicalID string, row *state.Resource, c ownership.Claim, err error) {
 	report.Unaddressed(logicalID, row.ResourceType, row.PhysicalID, overwriteError(c, err).Error(),
-		"run drift on that stack to see the differences, and drift --revert to restore it")
+		"run drift on that stack to see the differences, and drift --revert --declared-only to restore it")
 }

@@ -260,7 +260,7 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 	pending.End(err)
 	x.trackPartialDelete(pending.Entry(), effect.Had(), err)
 	if err != nil && unprotected && isProtected(row.Properties) {
-		x.report.Warn("%s (%s): deletion protection remains disabled; to keep the resource, re-enable it with drift --revert", id, row.ResourceType)
+		x.report.Warn("%s (%s): deletion protection remains disabled; to keep the resource, re-enable it with drift --revert --resource %s", id, row.ResourceType, id)
 	} else if refused && effect.Had() && !decision.Direct && !repairable {
 		x.report.Warn("%s (%s) may be partially deleted, which a rollback or deploy does not repair; to keep the resource, run drift to see the differences", id, row.ResourceType)
 	}

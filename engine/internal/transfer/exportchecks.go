@@ -173,5 +173,5 @@ func (x *exporter) checkIdentical(ctx context.Context, logicalID string) error {
 	if err != nil || len(drifts.AgainstTemplate(x.before.Record.Resources, row, live).Properties()) == 0 {
 		return err
 	}
-	return &run.InputError{What: "it differs from the template, so CloudFormation would not adopt it", Next: "declare the current values and deploy, or revert the stack's drift: " + advice.Command("drift", x.out.Stack, "--revert")}
+	return &run.InputError{What: "it differs from the template, so CloudFormation would not adopt it", Next: "declare the current values and deploy, or revert the stack's drift: " + advice.Command("drift", x.out.Stack, "--revert", "--declared-only")}
 }

@@ -70,6 +70,7 @@ func TestOnlyMembersOfTheModelCanBeNew(t *testing.T) {
 		isNew                     bool
 	}{
 		{"member without a schema", "Lambda::Function", `{"TracingConfig":{"Mode":"Active"}}`, `{"TracingConfig":{"Mode":"Active","Future":1}}`, true},
+		{"property beside a statement", "Events::EventBusPolicy", `{"Statement":{"Effect":"Deny"}}`, `{"Statement":{"Effect":"Deny"},"Future":1}`, true},
 		{"recent property", "S3::Bucket", `{}`, `{"DefaultStorageClass":"STANDARD"}`, true},
 		{"property that the baseline has", "S3::Bucket", `{"AbacStatus":"Disabled"}`, `{"AbacStatus":"Enabled"}`, false},
 		{"old property", "Lambda::Function", `{}`, `{"Description":"d"}`, false},

@@ -1,6 +1,7 @@
 package drift
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 
@@ -22,8 +23,13 @@ var policyShape = &schema.Property{Properties: map[string]*schema.Property{"Stat
 // policy compares two policy documents in canonical form. The statements of the result have their
 // original form.
 func (c *comparer) policy(at place, want, is *value.Object, whole bool) *value.Object {
-	at.inPolicy = true
-	out := c.members(policyShape, at, canonical(want), canonical(is), whole)
+	shape := policyShape
+	at.inPolicy = at.schema != ""
+	if !at.inPolicy && !whole { // the resource has a property Statement, as an EventBusPolicy does
+		shape = &schema.Property{Properties: maps.Clone(c.typ.Properties), Recent: c.typ.Recent}
+		maps.Copy(shape.Properties, policyShape.Properties)
+	}
+	out := c.members(shape, at, canonical(want), canonical(is), whole)
 	if c.undo == nil {
 		return out
 	}

@@ -98,7 +98,7 @@ func registerTasks(ctx context.Context, config aws.Config) (events []string, _ e
 	return events, nil
 }
 
-// upgradeDatabases raises the last number of each instance's version, unless upgrades are off.
+// upgradeDatabases raises the last number of each standalone instance's version, unless upgrades are off.
 func upgradeDatabases(ctx context.Context, config aws.Config) (events []string, _ error) {
 	client := rds.NewFromConfig(config)
 	out, err := client.DescribeDBInstances(ctx, &rds.DescribeDBInstancesInput{})
@@ -109,7 +109,7 @@ func upgradeDatabases(ctx context.Context, config aws.Config) (events []string, 
 		version := aws.ToString(db.EngineVersion)
 		dot := strings.LastIndexByte(version, '.')
 		minor, err := strconv.Atoi(version[dot+1:])
-		if dot < 0 || err != nil || !aws.ToBool(db.AutoMinorVersionUpgrade) {
+		if dot < 0 || err != nil || !aws.ToBool(db.AutoMinorVersionUpgrade) || db.DBClusterIdentifier != nil {
 			continue
 		}
 		in := &rds.ModifyDBInstanceInput{DBInstanceIdentifier: db.DBInstanceIdentifier, EngineVersion: new(fmt.Sprint(version[:dot+1], minor+1)), ApplyImmediately: new(true)}

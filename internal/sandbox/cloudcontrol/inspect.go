@@ -63,7 +63,7 @@ func (s *Server) Remove(region, typeName, id string) {
 // NewProperty is the property that [Server.ExtendModels] adds. No schema has it.
 const NewProperty = "FutureSetting"
 
-// ExtendModels makes every later read return NewProperty, as when AWS adds a property to a type.
+// ExtendModels makes every later read of AWS's own types return NewProperty.
 func (s *Server) ExtendModels() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -195,7 +195,7 @@ func (s *Server) get(region string, t *schema.Type, in *input) (any, error) {
 // getResourceResponse builds a GetResource response.
 func (s *Server) getResourceResponse(t *schema.Type, id string, model map[string]any) (any, error) {
 	model = readable(t, model)
-	if s.extended {
+	if s.extended && strings.HasPrefix(t.Name, "AWS::") {
 		model[NewProperty] = "Disabled"
 	}
 	text, err := json.Marshal(model)

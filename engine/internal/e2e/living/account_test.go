@@ -136,7 +136,7 @@ var (
 	accept = engine.DriftOptions{Mode: result.DriftAccept}
 )
 
-// reported lists the drifted properties as LogicalId.Property.
+// reported lists the drifted properties as LogicalId.Property, sorted.
 func reported(run *result.DriftRun) (all []string) {
 	for _, s := range run.Stacks {
 		for _, r := range s.Resources {
@@ -145,6 +145,7 @@ func reported(run *result.DriftRun) (all []string) {
 			}
 		}
 	}
+	slices.Sort(all)
 	return all
 }
 

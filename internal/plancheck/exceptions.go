@@ -1,0 +1,101 @@
+package plancheck
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// An exception allows a write that the plan does not list.
+type exception struct {
+	name   string // as in the manual
+	covers func(*evidence, unplanned) bool
+}
+
+// exceptions must match the list under "Deploying over drift" in docs/drift.md.
+var exceptions = []exception{
+	{"Resent properties", (*evidence).isResent},
+	{"Write-only properties", (*evidence).isWriteOnly},
+	{"Resumed operations", (*evidence).isResumed},
+	{"Rotated secrets", (*evidence).isRotatedSecret},
+	{"Dependents", (*evidence).isDependent},
+	{"Restored attachments", (*evidence).isRestoredAttachment},
+}
+
+func (e *evidence) isResent(u unplanned) bool {
+	// A policy that gets another name or target is put there whole.
+	if u.property == "PolicyDocument" && strings.HasSuffix(u.typ, "Policy") {
+		return true
+	}
+	return u.property != "" && u.call.Service != "cloudcontrol" && inResentColumn(u.typ, u.property)
+}
+
+func (e *evidence) isWriteOnly(u unplanned) bool {
+	t, known := schema.Lookup(u.typ)
+	if !known || u.call.Service != "cloudcontrol" {
+		return false
+	}
+	declared := leavesOf(u.property, e.resource(u.logicalID).Object("Properties").Value(u.property))
+	return slices.ContainsFunc(t.WriteOnly, func(pointer string) bool {
+		path := strings.NewReplacer("/*", "", "/", ".").Replace(pointer)
+		return path == u.property || slices.ContainsFunc(declared, func(l leaf) bool { return strings.HasPrefix(l.path+".", path+".") })
+	})
+}
+
+func (e *evidence) isResumed(u unplanned) bool {
+	// A deploy that resumes the monitoring of alarms rolls the earlier run back if one goes off.
+	reverted := !e.Succeeded && e.leftIn("rollback-journal.json", "operations", u.logicalID) != nil
+	return reverted || e.unfinished(u.logicalID) != nil || hasMark(e.before.Object(u.logicalID), "unready")
+}
+
+func (e *evidence) isRotatedSecret(u unplanned) bool {
+	stored := e.before.Object(u.logicalID).Object("properties").Value(u.property)
+	return strings.Contains(value.JSON(stored), "{{resolve:")
+}
+
+// isDependent reports whether a write applies a new value from a resource that this deploy changed.
+func (e *evidence) isDependent(u unplanned) bool {
+	declared, changed := e.resource(u.logicalID).Object("Properties"), e.propertiesRecorded(u.logicalID)
+	if !e.Succeeded {
+		changed = declared.Keys() // state does not show what failed or was rolled back
+	}
+	return slices.ContainsFunc(changed, func(name string) bool {
+		sourceChanged := slices.ContainsFunc(references(declared.Value(name)), func(id string) bool { return len(e.writes(id)) > 0 })
+		return sourceChanged && (u.property == "" || u.property == name)
+	})
+}
+
+// isRestoredAttachment reports whether a resource may have been lost along with another, in any stack
+// of the deploy: one that it names, or one of its own type that is attached to the same target.
+func (e *evidence) isRestoredAttachment(u unplanned) bool {
+	row := e.before.Object(u.logicalID)
+	if hasMark(row, "off") {
+		return true
+	}
+	named, own := corpusOf([]*value.Object{row.Object("properties")}), leavesOf("", row.Value("properties"))
+	sharesTarget := func(l leaf) bool { return slices.Contains(own, l) && e.stored[l.text] != nil }
+	for _, s := range e.deploy.Stacks {
+		stack := e.deploy.evidenceFor(s, e.traffic)
+		for _, id := range stack.before.Keys() {
+			other := stack.before.Object(id)
+			if other == row || !stack.mayHaveBeenDeleted(id) {
+				continue
+			}
+			rival := other.String("resourceType") == u.typ && slices.ContainsFunc(leavesOf("", other.Value("properties")), sharesTarget)
+			if rival || named.has(other.String("physicalId")) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayHaveBeenDeleted reports whether this deploy deleted a resource or created it again, or an earlier
+// run left an operation on it unfinished.
+func (e *evidence) mayHaveBeenDeleted(id string) bool {
+	deletes := slices.ContainsFunc(e.planned(id), func(c Change) bool { return c.Action == plan.Delete || c.Action == plan.Replace })
+	return deletes || slices.ContainsFunc(e.writes(id), (*Call).isCreate) || e.unfinished(id) != nil || hasMark(e.before.Object(id), "stripped")
+}

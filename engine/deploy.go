@@ -32,7 +32,11 @@ type Replacements = app.Replacements
 // A stack starts after its dependencies, and independent stacks run concurrently.
 // A failure blocks only the stacks that depend on the failed one. The result is
 // never nil. A failed stack is reported in it, and the error is then nil.
-func (e *Engine) Deploy(ctx context.Context, opt DeployOptions) (*result.Run, error) {
+func (e *Engine) Deploy(ctx context.Context, opt DeployOptions) (res *result.Run, _ error) {
+	if e.watcher != nil {
+		finished := e.watcher.Deploying(opt.Assembly)
+		defer func() { finished(res) }()
+	}
 	return deploy.Deploy(ctx, e.env, opt, &e.baselines)
 }
 

@@ -2,11 +2,13 @@ package engine
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/org/cdkd-action/engine/internal/drifts"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/internal/testhook"
 )
 
 // Config configures an engine. Its essential fields are:
@@ -34,11 +36,27 @@ type Engine struct {
 	env *run.Env
 	// baselines lists the deployed stacks that [Engine.CaptureBaselines] has yet to process.
 	baselines drifts.Backlog
+	watcher   testhook.Watcher // nil outside tests
 }
 
 // New returns an Engine. It sends no request.
 func New(config Config) *Engine {
-	return &Engine{env: run.NewEnv(config, run.Catalog{Classify: Classify, Page: Page})}
+	watcher := watch(&config)
+	return &Engine{env: run.NewEnv(config, run.Catalog{Classify: Classify, Page: Page}), watcher: watcher}
+}
+
+// watch lets a test binary see the requests of every account.
+func watch(config *Config) testhook.Watcher {
+	if testhook.NewWatcher == nil {
+		return nil
+	}
+	watcher := testhook.NewWatcher(config.AWS)
+	watcher.Watch("", &config.AWS)
+	config.Others = slices.Clone(config.Others)
+	for i, a := range config.Others {
+		watcher.Watch(a.ID, &config.Others[i].AWS)
+	}
+	return watcher
 }
 
 // Region returns the default region, for stacks and context lookups that do not specify one.

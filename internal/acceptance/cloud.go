@@ -34,7 +34,8 @@ type Cloud struct {
 	Dir string
 	Env []string
 
-	t testing.TB
+	t     testing.TB
+	plans planCheck
 }
 
 // An Account is an emulated AWS account that runs the real code of its Lambda functions.
@@ -50,7 +51,7 @@ var stock sandbox.Stock // the shared moto process, which exits with the test bi
 // Start starts both accounts for the duration of the test.
 func Start(t testing.TB) *Cloud {
 	t.Helper()
-	c := &Cloud{Dev: startAccount(t, DevAccount), Prod: startAccount(t, ProdAccount), Dir: t.TempDir(), t: t}
+	c := &Cloud{Dev: startAccount(t, DevAccount), Prod: startAccount(t, ProdAccount), Dir: t.TempDir(), t: t, plans: newPlanCheck(t)}
 	endpoint := httptest.NewServer(&sandbox.Organization{
 		Caller: c.Dev.Sandbox, Accounts: []*sandbox.Sandbox{c.Dev.Sandbox, c.Prod.Sandbox},
 		Trusts: func(role string) bool { return slices.Contains(strings.Split(Roles, ","), role) },
@@ -62,7 +63,7 @@ func Start(t testing.TB) *Cloud {
 		c.Prod.Release("")
 		endpoint.Close()
 	})
-	c.Env = append(c.Dev.Env(), "AWS_ENDPOINT_URL="+endpoint.URL, "PATH="+os.Getenv("PATH"), "HOME="+t.TempDir(), "CDKD_BEHAVIOR_VERSION=2")
+	c.Env = append(c.Dev.Env(), "AWS_ENDPOINT_URL="+endpoint.URL, "PATH="+os.Getenv("PATH"), "HOME="+t.TempDir(), "CDKD_BEHAVIOR_VERSION=2", c.plans.variable())
 	return c
 }
 
@@ -91,12 +92,13 @@ func (c *Cloud) Command(args ...string) *exec.Cmd {
 }
 
 // Run runs cdkd-action and returns its combined output. It fails the test if the exit code differs
-// from exitCode.
+// from exitCode, or if a deploy departs from its plan.
 func (c *Cloud) Run(exitCode int, args ...string) string {
 	c.t.Helper()
-	cmd := c.Command(args...)
+	cmd := c.Command(c.plans.arguments(args)...)
 	output, err := cmd.CombinedOutput()
 	c.t.Logf("$ cdkd-action %s\n%s", strings.Join(args, " "), output)
+	c.plans.verify()
 	if got := cmd.ProcessState.ExitCode(); got != exitCode {
 		c.t.Fatalf("exit code %d (%v), want %d", got, err, exitCode)
 	}

@@ -29,6 +29,8 @@ type user struct {
 	dir  string
 	live []liveResource // the account's resources after the last command that wrote anything
 
+	plans planCheck
+
 	moves     map[string]string // the mapping file's "resources" entries
 	deletions []string          // the mapping file's "delete" entries
 	// addedWith maps an edit to the keys of the mapping file entries that were committed with it,
@@ -45,7 +47,7 @@ type user struct {
 }
 
 func newUser(t *testing.T, env *environment) *user {
-	return &user{t: t, env: env, dir: t.TempDir(), moves: map[string]string{}, addedWith: map[string][]string{}}
+	return &user{t: t, env: env, dir: t.TempDir(), plans: newPlanCheck(t), moves: map[string]string{}, addedWith: map[string][]string{}}
 }
 
 // run runs a command on all stacks.
@@ -75,11 +77,16 @@ func (u *user) execute(assembly string, args []string) (output string, exitCode 
 
 func (u *user) start(c appCopy, assembly string, args []string) (output string, exitCode int) {
 	check(u.t, os.WriteFile(filepath.Join(u.dir, "cdk.json"), fmt.Appendf(nil, `{"app": %q}`, assembly), 0o600))
-	cmd := exec.CommandContext(u.t.Context(), *program, args...)
-	cmd.Dir, cmd.Env = u.dir, append(u.env.Env(), "PATH="+os.Getenv("PATH"), "HOME="+u.dir, "CDKD_BEHAVIOR_VERSION="+*behavior, "CDKD_STATE_BUCKET="+c.stateBucket())
+	cmd := exec.CommandContext(u.t.Context(), *program, u.plans.arguments(args)...)
+	cmd.Dir, cmd.Env = u.dir, append(u.env.Env(), "PATH="+os.Getenv("PATH"), "HOME="+u.dir, "CDKD_BEHAVIOR_VERSION="+*behavior, "CDKD_STATE_BUCKET="+c.stateBucket(), u.plans.variable())
 	text, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		u.t.Fatal(err)
+	}
+	// Another build records nothing.
+	recorded := u.plans.verify() > 0 || filepath.IsAbs(*program)
+	if args[0] == "deploy" && cmd.ProcessState.Success() && !recorded {
+		u.t.Error("the deploy was not checked against its plan")
 	}
 	return fmt.Sprintf("$ cdkd-action %s\n%s", strings.Join(args, " "), text), cmd.ProcessState.ExitCode()
 }

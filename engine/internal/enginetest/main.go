@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/testhook"
 	"github.com/org/cdkd-action/internal/tier"
 	"github.com/org/cdkd-action/internal/timescale"
 )
@@ -19,7 +20,11 @@ type withStock struct{ *testing.M }
 
 func (m withStock) Run() int {
 	defer stock.Close()
-	return m.M.Run()
+	code := m.M.Run()
+	if failedOutsideTest.Load() {
+		return 1
+	}
+	return code
 }
 
 // Main runs a package's tests and fails if they leak a goroutine. It ignores goroutines that are
@@ -29,6 +34,7 @@ func Main(m *testing.M) {
 	// Collect garbage less often, because every collection scans the AWS SDK's static schemas.
 	debug.SetGCPercent(400)
 	checkpoint.CrashOnViolation()
+	testhook.NewWatcher = checkDeploys
 	timescale.LateArrivalFactor = 120
 	tier.DefaultParallel(8)
 	goleak.VerifyTestMain(withStock{m}, goleak.IgnoreCurrent(), goleak.IgnoreAnyFunction("github.com/dlclark/regexp2.runClock"))

@@ -37,7 +37,11 @@ var WithMoto = sandbox.Options{Upstream: sandbox.Moto}
 func StartSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, error) {
 	options.Stored = stateshape.Watch(t, t.Name(), Bucket, "other")
 	options.Stock = &stock
-	return sandbox.StartFor(t, options)
+	cloud, err := sandbox.StartFor(t, options)
+	if err == nil {
+		ReportViolations(t, cloud, func(err error) { t.Error(err) })
+	}
+	return cloud, err
 }
 
 // NewEngine returns an engine and its sandbox.

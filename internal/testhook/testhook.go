@@ -1,0 +1,20 @@
+// Package testhook lets a test binary watch every engine in its process. No released program sets
+// the hook.
+package testhook
+
+import (
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// NewWatcher, if set, is called for each new engine. Set it before the tests start.
+var NewWatcher func(caller aws.Config) Watcher
+
+// A Watcher sees the requests and deploys of one engine.
+type Watcher interface {
+	// Watch adds middleware to an account's configuration. The caller's account is "".
+	Watch(account string, config *aws.Config)
+	// Deploying is called before each deploy, and the function that it returns afterwards.
+	Deploying(assembly string) (finished func(*result.Run))
+}

@@ -1,0 +1,61 @@
+package lifecycle_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/checkpoint"
+	"github.com/org/cdkd-action/engine/internal/cloud"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/step"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func TestTakeBackLeavesTheLedgerAloneAfterLockIsLost(t *testing.T) {
+	t.Parallel()
+	s, ctx := enginetest.StartStack(t, `{"Resources": {`+enginetest.QueueA+`}}`), t.Context()
+	s.Want(s.Process().Deploy(), result.Success)
+	row := s.SavedState().Row("A")
+	env := run.NewEnv(enginetest.ConfigOn(t, s.Sandbox), run.Catalog{})
+	stack := checkpoint.New(run.New(env, enginetest.Must(env.Store(ctx)), "", run.Options{}), &app.Target{Name: "Slow", Region: "us-east-1"}, nil)
+	client := cloud.New(stack)
+	defer stack.Release()
+	stack.Ledger.Track(enginetest.Must(stack.Acquire(ctx, state.LockOptions{})))
+	if err := errors.Join(client.Identify(ctx, nil), stack.Ledger.Intend(ctx, state.Intent{LogicalID: "Jobs", Type: row.ResourceType})); err != nil {
+		t.Fatal(err)
+	}
+	s.DeleteObjects("lock.json")
+	// Announce renews the lock, which is how the run finds out that the lock is gone.
+	if err := stack.Lock.Announce(ctx, "deploy"); err == nil {
+		t.Fatal("renewed a deleted lock")
+	}
+
+	takeBack := step.TakeBack{Change: &plan.Change{LogicalID: "Jobs", Type: row.ResourceType}, Row: row, Own: &ownership.Own{}}
+	if err := step.New(ownership.New(client, nil, nil), nil).Apply(ctx, takeBack).Err; !errors.Is(err, run.ErrLockLost) {
+		t.Errorf("got %v, want a lost lock", err)
+	}
+	if ledger := s.Object(enginetest.SlowKey + "create-tokens.json"); !strings.Contains(ledger, `"Jobs"`) {
+		t.Errorf("the entry was withdrawn without the lock:\n%s", ledger)
+	}
+}
+
+func TestAdoptionsUnderOneLogicalIDAreWarnedOfInEachStack(t *testing.T) {
+	t.Parallel()
+	preview, production := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
+	bucket := func(name string) string { return strings.Replace(declareUpsert("Bucket"), "theirs", name, 1) }
+	production.deploy(0, enginetest.Stacks{"ProdWeb": bucket("web"), "ProdApi": bucket("api")})
+	preview.version = 3
+	for _, s := range preview.deploy(0, enginetest.Stacks{"Web": bucket("web"), "Api": bucket("api")}).Stacks {
+		if !strings.Contains(fmt.Sprint(s.Warnings), "adopts it") {
+			t.Errorf("stack %s has no warning of the adoption: %q", s.Name, s.Warnings)
+		}
+	}
+}

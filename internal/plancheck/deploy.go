@@ -41,19 +41,18 @@ type Stack struct {
 
 // A Change is the plan for one resource.
 type Change struct {
-	LogicalID, Type string
-	Action          plan.Action
-	Properties      []string // those that the plan lists
+	LogicalID  string
+	Action     plan.Action
+	Properties []string // those that the plan lists
 }
 
 // A Call is one SDK call, with all its attempts.
 type Call struct {
-	Account, Region    string
+	Account            string
 	Stack, LogicalID   string // "" if the call is not for a resource
 	Service, Operation string
 	Input, Output      *value.Object
 	Rejected           bool   // AWS answered with a client error
-	Failed             bool   // rejected, or the outcome is unknown
 	Body               string // of a JSON object that was written to or read from S3
 }
 

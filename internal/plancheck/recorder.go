@@ -13,7 +13,6 @@ import (
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
@@ -78,7 +77,7 @@ func (d *Deploy) addStack(s *result.Stack, templates map[string]*value.Object) {
 			Template: templates[s.DisplayName+strings.TrimPrefix(p.Stack, s.Name)],
 		}
 		for _, c := range p.AllChanges() {
-			change := Change{LogicalID: c.LogicalID, Type: c.Type, Action: c.Action}
+			change := Change{LogicalID: c.LogicalID, Action: c.Action}
 			for _, property := range c.Properties {
 				change.Properties = append(change.Properties, property.Path)
 			}
@@ -124,8 +123,8 @@ func (r *Recorder) begin(ctx context.Context, account string, input any) *Call {
 	}
 	typ := reflect.TypeOf(input).Elem()
 	c := &Call{
-		Account: account, Region: awsmiddleware.GetRegion(ctx), Service: path.Base(typ.PkgPath()), Operation: strings.TrimSuffix(typ.Name(), "Input"),
-		Input: membersOf(input), Failed: true,
+		Account: account, Service: path.Base(typ.PkgPath()), Operation: strings.TrimSuffix(typ.Name(), "Input"),
+		Input: membersOf(input),
 	}
 	c.Stack, c.LogicalID = requestlog.Resource(ctx)
 	if put, ok := input.(*s3.PutObjectInput); ok && c.isJSONObject() {
@@ -141,7 +140,7 @@ func (r *Recorder) begin(ctx context.Context, account string, input any) *Call {
 func (r *Recorder) end(c *Call, output any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c.Output, c.Failed, c.Rejected = membersOf(output), err != nil, isRejection(err)
+	c.Output, c.Rejected = membersOf(output), isRejection(err)
 	if got, ok := output.(*s3.GetObjectOutput); ok && err == nil && c.isJSONObject() {
 		got.Body = &recordedBody{ReadCloser: got.Body, recorder: r, call: c}
 	}

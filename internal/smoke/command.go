@@ -15,7 +15,7 @@ const outputsFile = "outputs.json"
 
 var stepArgument = regexp.MustCompile(`Step=\w+`)
 
-var errorLine = regexp.MustCompile(`(?m)(?:^error:| ERROR) (.+)|^(.+)\n *what to do:`)
+var errorLine = regexp.MustCompile(`(?m)(?:^error:| ERROR) (.+)|^(.+)\n(?:see https:| *what to do:)`)
 
 // cdkd runs a cdkd-action command and returns its output. Cancelling ctx does not kill a running
 // command, because the command must save its state. The command still gets Ctrl-C directly from the
@@ -34,6 +34,7 @@ func (s *run) cdkd(ctx context.Context, command string) (string, error) {
 	cmd.Env = slices.DeleteFunc(slices.Clone(s.Environ), func(v string) bool {
 		return strings.HasPrefix(v, "CDKD_") || strings.HasPrefix(v, "GITHUB_")
 	})
+	cmd.Env = append(cmd.Env, "COLUMNS=10000") // keeps an error on one line
 	var log strings.Builder
 	out := io.MultiWriter(&log, s.Out)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, out, out

@@ -23,8 +23,8 @@ func TestARefusalHidesOnlyTheChecksThatNeedTheService(t *testing.T) {
 		affected string // matches the start of the rows' names
 		skipped  int
 	}{
-		{"apigateway", sandbox.Fault{}, "APIGateway", 2},
-		{"appsync", sandbox.Fault{}, "AppSync", 0},
+		{"apigateway", sandbox.Fault{Service: "apigateway", Mentions: "APIGateway"}, "APIGateway", 2},
+		{"appsync", sandbox.Fault{Service: "appsync", Mentions: "smoke"}, "AppSync", 0},
 		{"cloudcontrolapi", sandbox.Fault{}, "Create an IoT rule|Patch an IP set|Update a topic", 0},
 		{"cloudformation", sandbox.Fault{}, "Flat migration|Nested migration", 14},
 		{"dynamodb", sandbox.Fault{}, "CDK app", 1},
@@ -41,16 +41,19 @@ func TestARefusalHidesOnlyTheChecksThatNeedTheService(t *testing.T) {
 		{"ssm", sandbox.Fault{}, "Custom resource|A failed deploy", 2},
 		{"states", sandbox.Fault{}, "State machine", 0},
 		{"bucket", sandbox.Fault{Action: "CreateBucket", Mentions: "s3-"}, "S3", 2},
-		{"change set of a nested stack", sandbox.Fault{Action: "CreateChangeSet", Mentions: "Nested-Nested"}, "Nested migration", 5},
 		{"import of an export", sandbox.Fault{Action: "CreateChangeSet", Mentions: "ChangeSetType=IMPORT"}, "(Flat|Nested) migration: (export|import again|still)", 4},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := start(t, sandbox.Moto)
-			if tt.fault.Action == "" {
+			if tt.fault == (sandbox.Fault{}) {
 				tt.fault = sandbox.Fault{Service: tt.name, Changing: true}
 			}
 			tt.fault.Status, tt.fault.Code = 403, "AccessDenied"
 			r.cloud.AddFault(tt.fault)
+			// CloudFormation calls services as the user, but faults do not apply to the sandbox's.
+			if stack, uses := map[string]string{"iam": "Flat", "lambda": "Flat", "sns": "smoke"}[tt.name]; uses {
+				r.cloud.AddFault(sandbox.Fault{Action: "CreateStack", Mentions: stack, Status: 403, Code: "AccessDenied"})
+			}
 			r.confirmAssumptions()
 			if smoke.Run(timescale.Faster(t.Context(), 1000), r.Options) == nil {
 				t.Error("the run passed")
@@ -71,4 +74,18 @@ func TestARefusalHidesOnlyTheChecksThatNeedTheService(t *testing.T) {
 			r.wantBuckets(0)
 		})
 	}
+}
+
+// The parent's resources are retained by then, and none is in state.
+func TestRefusedChangeSetOfANestedStackLeavesNoResource(t *testing.T) {
+	tier.Require(t, tier.Full)
+	r := start(t, sandbox.Moto)
+	r.cloud.AddFault(sandbox.Fault{Action: "CreateChangeSet", Mentions: "Nested-Nested", Status: 400, Code: "ValidationError"})
+	r.confirmAssumptions()
+	// The sandbox cannot delete the nested stack, whose topic is not retained, so the report must list it.
+	report := r.run(t.Context(), "Nested migration: import", "Delete what failed migrations left", "No resources are left")
+	if !regexp.MustCompile(`DeleteStack .*NotImplemented(?s:.*)left over:\n  CloudFormation stack \w+-Nested-\w+\n` + "```").MatchString(report) {
+		t.Error("want only the nested stack to be left")
+	}
+	r.wantBuckets(0)
 }

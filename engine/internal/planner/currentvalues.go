@@ -179,9 +179,8 @@ func withKeys(v any, keep func(key string) bool) any {
 // isSharedList reports whether AWS lists other resources' entries in a property, as it does with a
 // topic's subscriptions. Updating from that list would remove them.
 func isSharedList(typ, name string) bool {
-	attached := restype.Service(typ) == restype.Service("AWS::IAM::Role") && slices.Contains([]string{"ManagedPolicyArns", "Groups", "Roles", "Users"}, name)
-	registered := typ == "AWS::ElasticLoadBalancingV2::TargetGroup" && name == "Targets"
-	return attached || registered || slices.ContainsFunc(restype.InlineForms, func(form restype.InlineForm) bool { return form.Host == typ && form.List == name })
+	_, shared := catalog.SharedList(typ, name)
+	return shared
 }
 
 // withoutStandalone omits the entries of a list that the template now declares as resources of their

@@ -2,6 +2,7 @@ package demo_test
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -12,7 +13,7 @@ import (
 
 // The test binary stands in for cdkd-action.
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == "action" {
+	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		cli.Main("test")
 	}
 	// Set another region, to check that the demo does not pass the user's region on to the
@@ -32,13 +33,17 @@ func TestDemoRunsToCompletionAndReportsItsResults(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, want := range []string{"23 resources in 2 stacks", "Created 23 resources", "Updated 2 resources", "Deleted 23 resources"} {
-				if !strings.Contains(out.String(), want) {
+			// The lines after a margin are the program's own. These forms are the ones that scripts may rely on.
+			for _, want := range []string{
+				"│ Stack ShopOrders:", "│ 0 to create, 2 to update, 0 to delete",
+				"$ cdkd-action refactor --write --app cdk.out.renamed", `The queue still holds "order 4711"`,
+			} {
+				if !regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(want), "│ ", "│ +")).MatchString(out.String()) {
 					t.Errorf("the output lacks %q", want)
 				}
 			}
-			if logged := strings.Contains(out.String(), "AWS::SQS::Queue"); logged != verbose {
-				t.Errorf("log shown: got %t, want %t", logged, verbose)
+			if shown := strings.Contains(out.String(), "$ cdkd-action destroy"); shown != verbose {
+				t.Errorf("preparing commands shown: got %t, want %t", shown, verbose)
 			}
 		})
 	}

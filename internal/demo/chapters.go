@@ -1,0 +1,158 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func (s *show) plan(ctx context.Context) error {
+	s.title("Review a change")
+	if err := s.prepare(ctx, "deploy --all --app cdk.out"); err != nil {
+		return err
+	}
+	s.say("The shop's two stacks are deployed. A pull request changes a queue and an alarm.")
+	if _, err := s.run(ctx, 0, "diff --app cdk.out.changed"); err != nil {
+		return err
+	}
+	comment, err := s.comment(ctx, "cdk.out.changed")
+	if err != nil {
+		return err
+	}
+	_, heading, _ := strings.Cut(comment, "### ")
+	heading, _, _ = strings.Cut(heading, "\n")
+	s.say("The Action posts the same plan on the pull request: %q", heading)
+	if s.verbose {
+		s.indented(visible(comment), outputMargin)
+	}
+	return s.prepare(ctx, "deploy --all --app cdk.out.changed")
+}
+
+func (s *show) rollBack(ctx context.Context) error {
+	s.title("A failed deploy is rolled back")
+	s.say("That change is deployed. The next one adds a queue with a setting that SQS rejects.")
+	if _, err := s.run(ctx, 1, "deploy --all --app cdk.out.broken"); err != nil {
+		return err
+	}
+	if err := s.prepare(ctx, "diff --app cdk.out.changed --fail"); err != nil {
+		return err
+	}
+	s.say("A plan of the previous version shows no changes.")
+	return nil
+}
+
+var recordCommand = regexp.MustCompile(`(?m)cdkd-action (refactor --write.*)$`)
+
+func (s *show) rename(ctx context.Context) error {
+	const message = "order 4711"
+	s.title("A renamed construct keeps its data")
+	client := sqs.NewFromConfig(s.aws.LenientConfig())
+	queues, err := client.ListQueues(ctx, &sqs.ListQueuesInput{QueueNamePrefix: aws.String("ShopOrders-DeadLetters")})
+	if err != nil || len(queues.QueueUrls) != 1 {
+		return errors.Join(errors.New("find the dead-letter queue"), err)
+	}
+	queue := &queues.QueueUrls[0]
+	if _, err := client.SendMessage(ctx, &sqs.SendMessageInput{QueueUrl: queue, MessageBody: aws.String(message)}); err != nil {
+		return fmt.Errorf("send a message: %w", err)
+	}
+	if err := s.renameQueue(); err != nil {
+		return fmt.Errorf("rename the queue in the example: %w", err)
+	}
+	s.say("The queue DeadLetters holds the message %q. Someone renames it to FailedOrders.", message)
+	output, err := s.run(ctx, 1, "diff --app cdk.out.renamed")
+	if err != nil {
+		return err
+	}
+	advised := recordCommand.FindStringSubmatch(output)
+	if advised == nil {
+		return errors.New("the plan did not detect the rename")
+	}
+	for _, command := range []string{advised[1], "deploy --all --app cdk.out.renamed"} {
+		if _, err := s.run(ctx, 0, command); err != nil {
+			return err
+		}
+	}
+	received, err := client.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{QueueUrl: queue})
+	if err != nil || len(received.Messages) != 1 {
+		return errors.Join(errors.New("the queue lost its message"), err)
+	}
+	s.say("The queue still holds %q.", aws.ToString(received.Messages[0].Body))
+	return nil
+}
+
+// renameQueue writes the assembly that the CDK synthesizes after the construct's ID changes.
+func (s *show) renameQueue() error {
+	if err := os.CopyFS(s.path("cdk.out.renamed"), os.DirFS(s.path("cdk.out.changed"))); err != nil {
+		return err
+	}
+	files, err := filepath.Glob(s.path("cdk.out.renamed", "ShopOrders.*.json"))
+	if err != nil {
+		return err
+	}
+	rename := strings.NewReplacer("DeadLettersBBF8BAAB", "FailedOrders60A19132", "/DeadLetters/", "/FailedOrders/")
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(file, []byte(rename.Replace(string(text))), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *show) cancel(ctx context.Context) error {
+	const deploy = "deploy --all --app cdk.out.renamed"
+	s.title("A cancelled deploy resumes")
+	if err := errors.Join(s.prepare(ctx, "destroy ShopOrders --app cdk.out.renamed --yes"), os.Remove(s.path("cdkd-moves.json"))); err != nil {
+		return err
+	}
+	s.say("ShopOrders has been destroyed. It is deployed again, and the job is cancelled halfway.")
+	hold := s.aws.AddFault(sandbox.Fault{Service: "lambda", Action: "CreateFunction", Hold: true})
+	defer s.aws.Release(hold)
+	running, err := s.start(ctx, deploy, true)
+	if err != nil {
+		return err
+	}
+	waiting, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	// Wait until both CreateFunction calls are blocked. Only the functions and the resources that
+	// depend on them are then left to create.
+	_, err = s.aws.Await(waiting, 2, func(r sandbox.Request) bool { return r.State == sandbox.Held })
+	err = errors.Join(err, running.cmd.Process.Signal(syscall.SIGINT))
+	// Let the blocked calls complete while the program is shutting down.
+	time.AfterFunc(400*time.Millisecond, func() { s.aws.Release(hold) })
+	if _, ended := running.wait(130); err != nil || ended != nil {
+		return fmt.Errorf("cancel the deploy halfway: %w", errors.Join(err, ended))
+	}
+	if _, held := s.aws.S3.Object(bucket, "cdkd/ShopOrders/us-east-1/lock.json"); held {
+		return errors.New("the cancelled deploy left its lock behind")
+	}
+	s.say("The progress is saved and the lock is free. The same command does the rest.")
+	_, err = s.run(ctx, 0, deploy)
+	return err
+}
+
+func (s *show) cleanUp(ctx context.Context) error {
+	if err := s.prepare(ctx, "destroy --all --app cdk.out.renamed --yes"); err != nil {
+		return err
+	}
+	for _, o := range s.aws.S3.Objects(bucket) {
+		if strings.HasSuffix(o.Key, "/state.json") {
+			return fmt.Errorf("%s was not deleted", o.Key)
+		}
+	}
+	return nil
+}

@@ -48,7 +48,8 @@ const (
 	gainsDeletes
 	gainsWrites
 	gainsReads
-	gainsRoutine // a service may assume a new role
+	gainsSuccessor // a grant follows a resource that is renamed or replaced
+	gainsRoutine   // a service may assume a new role, or a function may write logs
 	keeps
 	loses
 )
@@ -102,10 +103,10 @@ func (a access) explains(p *plan.Plan, c *plan.Change, property string) bool {
 	return a.described[accessProperty{p.Account, p.Region, p.Stack, c.LogicalID, property}]
 }
 
-// gainers returns the principals that gain access, most important first.
+// gainers returns the principals that gain more than routine access, most important first.
 func (a access) gainers() (principals []string) {
 	for _, g := range a.groups {
-		if g.lines[0].weight < keeps {
+		if g.lines[0].weight < gainsSuccessor {
 			principals = append(principals, g.principals...)
 		}
 	}
@@ -134,17 +135,28 @@ func (n planNames) lines(effects []exposure.Effect) iter.Seq2[string, accessLine
 		for i, e := range effects {
 			line, shown := n.line(e)
 			if before, moved := previous[i]; moved {
-				line.insteadOf = n.list(before)
-				actions := strings.Count(e.What, ", ") + 1
-				if actions > maxRepeatedActions && allUnknown(e.On) {
-					line.what = "the same " + amount.Of(actions, "action")
-				}
+				line = n.switched(line, e, before)
 			}
 			if shown && !yield(n.principal(e), line) {
 				return
 			}
 		}
 	}
+}
+
+// switched completes the line of a grant that was on other resources before.
+func (n planNames) switched(line accessLine, e exposure.Effect, before string) accessLine {
+	if line.insteadOf = n.list(before); line.insteadOf == line.on {
+		line.insteadOf = "the current one"
+	}
+	if line.weight == gainsPublic || !allUnknown(e.On) || !n.succeeded(before) {
+		return line
+	}
+	line.weight = gainsSuccessor
+	if actions := strings.Count(e.What, ", ") + 1; actions > maxRepeatedActions {
+		line.what = "the same " + amount.Of(actions, "action")
+	}
+	return line
 }
 
 // pairSuccessors removes each loss whose principal gains the same actions on other resources. previous

@@ -91,11 +91,16 @@ func TestAccessChangesShowWhatIsGainedAndLost(t *testing.T) {
   Shop/Worker
     + sqs:SendMessage on Shop/Jobs`},
 		"a grant that follows a resource to its successor is one line": {
-			[]*plan.Change{accessChange("Sales", "AWS::DynamoDB::Table", "", `{}`),
-				edit(workerPolicy(allowing("dynamodb:GetItem dynamodb:Query dynamodb:Scan", table)),
+			[]*plan.Change{accessChange("Sales", "AWS::DynamoDB::Table", "", `{}`), accessChange("Carts", "AWS::DynamoDB::Table", `{}`, ""),
+				edit(workerPolicy(allowing("dynamodb:GetItem dynamodb:Query dynamodb:Scan", strings.Replace(table, "orders", "carts", 1))),
 					workerPolicy(allowing("dynamodb:GetItem dynamodb:Query dynamodb:Scan", `{"Fn::GetAtt": ["Sales", "Arn"]}`)))}, `
   Shop/Worker
-    + the same 3 actions on Shop/Sales instead of Shop/Orders`},
+    + the same 3 actions on Shop/Sales instead of Shop/Carts`},
+		"a switch to another stack's resource lists the actions": {
+			[]*plan.Change{edit(workerPolicy(allowing("dynamodb:GetItem dynamodb:Query dynamodb:Scan", table)), workerPolicy(allowing("dynamodb:GetItem dynamodb:Query dynamodb:Scan",
+				`{"Fn::GetStackOutput": {"StackName": "Data", "Region": "eu-west-1", "OutputName": "PublishOutputFnGetAttPayroll315BB997ArnDE43CD73"}}`)))}, `
+  Shop/Worker
+    + dynamodb:GetItem, Query, Scan on Data/Payroll instead of Shop/Orders`},
 		"a wildcard that takes an action's place is no loss": {
 			[]*plan.Change{edit(workerPolicy(allowing("s3:GetObject", objects)), workerPolicy(allowing("s3:*", `"*"`)))}, `
   Shop/Worker

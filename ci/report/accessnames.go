@@ -16,48 +16,51 @@ import (
 
 // accessNames finds the resources of a run by the references, physical IDs and ARNs that policies use.
 type accessNames struct {
-	run     *result.Run
-	byID    map[string][]namedResource // by physical ID; queues also by name
-	byPlace map[*plan.Plan]map[string]*plan.Change
+	run    *result.Run
+	byID   map[string][]namedResource // by physical ID; queues also by name
+	scopes map[*plan.Plan]*scope
 }
 
 type namedResource struct {
-	plan   *plan.Plan
+	*scope
 	change *plan.Change
 }
 
-func (r namedResource) name() string {
-	return cmp.Or(strings.TrimSuffix(r.change.Path, "/Resource"), r.plan.Stack+"/"+r.change.LogicalID)
+// path always includes the stack, because the access changes of all stacks form one list.
+func (r namedResource) path() string {
+	if name := r.name(r.change.LogicalID); name != r.change.LogicalID {
+		return name
+	}
+	return r.prefix + "/" + r.change.LogicalID
 }
 
 // planNames resolves names as one plan's policies mean them.
 type planNames struct {
 	*accessNames
-	plan *plan.Plan
+	own *scope
 }
 
 // in builds the index on first use, because most runs change no access.
 func (n *accessNames) in(p *plan.Plan) planNames {
 	if n.byID == nil {
-		n.byID, n.byPlace = map[string][]namedResource{}, map[*plan.Plan]map[string]*plan.Change{}
-		for _, s := range n.run.Stacks {
-			eachPlan(s.Plan, n.add)
+		n.byID, n.scopes = map[string][]namedResource{}, map[*plan.Plan]*scope{}
+		for _, in := range scopesOf(n.run) {
+			n.add(in)
 		}
 	}
-	return planNames{n, p}
+	return planNames{n, n.scopes[p]}
 }
 
-func (n *accessNames) add(p *plan.Plan) {
-	n.byPlace[p] = map[string]*plan.Change{}
-	for _, c := range p.Changes {
-		n.byPlace[p][c.LogicalID] = c
+func (n *accessNames) add(in *scope) {
+	n.scopes[in.plan] = in
+	for _, c := range in.plan.Changes {
 		// A resource policy has the physical ID of the resource that it protects.
 		if c.PhysicalID == "" || strings.HasSuffix(c.Type, "Policy") && c.Type != "AWS::IAM::ManagedPolicy" {
 			continue
 		}
-		n.byID[c.PhysicalID] = append(n.byID[c.PhysicalID], namedResource{p, c})
+		n.byID[c.PhysicalID] = append(n.byID[c.PhysicalID], namedResource{in, c})
 		if i := strings.LastIndex(c.PhysicalID, "/"); i >= 0 && c.Type == "AWS::SQS::Queue" {
-			n.byID[c.PhysicalID[i+1:]] = append(n.byID[c.PhysicalID[i+1:]], namedResource{p, c})
+			n.byID[c.PhysicalID[i+1:]] = append(n.byID[c.PhysicalID[i+1:]], namedResource{in, c})
 		}
 	}
 }
@@ -74,14 +77,14 @@ var leadingReference = regexp.MustCompile(`^\$\{([A-Za-z0-9]+)(?:\.(?:Arn|GroupI
 // limits the resources that a physical ID can mean.
 func (n planNames) find(text string, accept func(*plan.Change) bool) (_ namedResource, rest string, found bool) {
 	if m := leadingReference.FindStringSubmatch(text); m != nil {
-		c := n.byPlace[n.plan][m[1]]
-		return namedResource{n.plan, c}, text[len(m[0]):], c != nil
+		c := n.own.changes[m[1]]
+		return namedResource{n.own, c}, text[len(m[0]):], c != nil
 	}
 	parsed, err := arn.Parse(text)
 	if err != nil {
 		r, found := n.only(text, func(r namedResource) bool {
 			isGlobal := strings.HasPrefix(r.change.Type, "AWS::IAM::")
-			return accept(r.change) && r.plan.Account == n.plan.Account && (isGlobal || r.plan.Region == n.plan.Region)
+			return accept(r.change) && r.plan.Account == n.own.plan.Account && (isGlobal || r.plan.Region == n.own.plan.Region)
 		})
 		return r, "", found
 	}
@@ -145,13 +148,24 @@ func (n planNames) name(text string, accept func(*plan.Change) bool) string {
 	r, rest, found := n.find(text, accept)
 	switch {
 	case found && r.change.Action == plan.Replace && strings.HasPrefix(text, "${") && !isPrincipal(r.change):
-		return "the new " + r.name() + rest
+		return "the new " + r.path() + rest
 	case found:
-		return r.name() + rest
+		return r.path() + rest
 	case strings.HasPrefix(text, "arn:") && strings.Contains(text, awsManagedPolicy):
 		return "AWS's " + text[strings.LastIndex(text, "/")+1:]
 	}
-	return text
+	return leadingPath.ReplaceAllString(n.own.references(text), "$1")
+}
+
+// leadingPath matches a reference to a resource of another stack, once it has a construct path.
+var leadingPath = regexp.MustCompile(`^\$\{([\w-]+/[\w/-]+)(?:\.(?:Arn|GroupId))?\}`)
+
+// succeeded reports whether each resource of a list is removed or may be replaced.
+func (n planNames) succeeded(resources string) bool {
+	return !slices.ContainsFunc(strings.Split(resources, ", "), func(resource string) bool {
+		r, _, found := n.find(resource, anyResource)
+		return !found || r.change.Action == plan.NoChange || r.change.Action == plan.Update
+	})
 }
 
 // list names each resource of a rule's list.

@@ -1,29 +1,38 @@
 package report
 
 import (
+	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/plan"
 )
 
 const renamingURL = "https://github.com/org/cdkd-action/blob/main/docs/refactoring.md#renamed-and-removed-stacks"
 
 // emptyStores returns a notice that lists the data stores that start empty because their stack is
-// new. A user who only renamed the stack may expect them to keep their data.
-func emptyStores(run *result.Run, quote func(string) string) []string {
+// new. A user who only renamed the stack may expect them to keep their data. It omits the stores
+// that the advice on detected moves covers.
+func (a *renameAdvice) emptyStores() []string {
+	detected := func(l plan.Location) bool {
+		return slices.ContainsFunc(a.certain, func(m plan.PossibleMove) bool { return m.To[0] == l })
+	}
+	name := func(l plan.Location) string {
+		if path := a.name(l); path != l.String() {
+			return path
+		}
+		return strings.TrimLeft(strings.TrimPrefix(l.String(), l.TopStack()), ".~")
+	}
 	var lines []string
-	for _, s := range run.Stacks {
-		if s.Plan == nil || len(s.Plan.EmptyStores) == 0 {
+	for _, s := range a.run.Stacks {
+		if s.Plan == nil {
 			continue
 		}
-		var names []string
-		for _, l := range s.Plan.EmptyStores {
-			names = append(names, quote(strings.TrimLeft(strings.TrimPrefix(l.String(), l.TopStack()), ".~")))
+		if stores := slices.DeleteFunc(slices.Clone(s.Plan.EmptyStores), detected); len(stores) > 0 {
+			lines = append(lines, wrap("Stack "+a.quote(s.Name+a.run.Apart(s))+" is new, so these data stores start empty: "+a.locations(stores, name)+".", a.width))
 		}
-		lines = append(lines, "Stack "+quote(s.Name+run.Apart(s))+" is new, so these data stores start empty: "+strings.Join(names, ", ")+".")
 	}
 	if lines == nil {
 		return nil
 	}
-	return []string{strings.Join(lines, "\n") + "\nTo rename a stack and keep its data, see " + renamingURL}
+	return []string{strings.Join(lines, "\n") + "\nTo rename a stack and keep its data, see\n" + renamingURL}
 }

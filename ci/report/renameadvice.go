@@ -75,9 +75,9 @@ var (
 // or region, so that they also apply to environments that this run did not plan.
 type renameAdvice struct {
 	adviceStyle
-	run   *result.Run
-	file  string
-	names map[plan.Location]string
+	run    *result.Run
+	file   string
+	scopes []*scope
 
 	certain, guesses, ties []plan.PossibleMove
 	needConsent            []plan.Location
@@ -86,7 +86,7 @@ type renameAdvice struct {
 }
 
 func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
-	a := &renameAdvice{adviceStyle: style, run: run, file: style.quote(cmp.Or(run.Mapping.File, MappingFile)), names: map[plan.Location]string{}}
+	a := &renameAdvice{adviceStyle: style, run: run, file: style.quote(cmp.Or(run.Mapping.File, MappingFile))}
 	sources, matched := map[string]bool{}, map[plan.Location]bool{}
 	for _, m := range run.PossibleMoves {
 		switch {
@@ -102,23 +102,19 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 			sources[l.TopStack()], matched[l] = true, true
 		}
 	}
-	for _, s := range run.Stacks {
-		eachPlan(s.Plan, func(p *plan.Plan) {
-			for _, c := range p.AllChanges() {
-				l := plan.Location{Stack: p.Stack, LogicalID: state.Subject(c.LogicalID)}
-				if len(matched) > 0 || c.Needs != "" {
-					a.names[l] = namedResource{p, c}.name()
-				}
-				if c.Needs == plan.ConsentToDelete && !slices.Contains(a.needConsent, l) {
-					a.needConsent, a.retains = append(a.needConsent, l), a.retains || c.Action == plan.Retain
-				}
-				// Old Lambda versions and API Gateway deployments are deleted on each release.
-				routine := plan.HasHashedLogicalID(c.Type) || c.Pending != ""
-				if c.Action == plan.Delete && sources[s.Name] && !matched[l] && !routine {
-					matched[l], a.deleted = true, append(a.deleted, l)
-				}
+	a.scopes = scopesOf(run)
+	for _, in := range a.scopes {
+		for _, c := range in.plan.AllChanges() {
+			l := plan.Location{Stack: in.plan.Stack, LogicalID: state.Subject(c.LogicalID)}
+			if c.Needs == plan.ConsentToDelete && !slices.Contains(a.needConsent, l) {
+				a.needConsent, a.retains = append(a.needConsent, l), a.retains || c.Action == plan.Retain
 			}
-		})
+			// Old Lambda versions and API Gateway deployments are deleted on each release.
+			routine := plan.HasHashedLogicalID(c.Type) || c.Pending != ""
+			if c.Action == plan.Delete && sources[in.stack.Name] && !matched[l] && !routine {
+				matched[l], a.deleted = true, append(a.deleted, l)
+			}
+		}
 	}
 	return a
 }
@@ -127,7 +123,7 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 const maxListedMoves = 4
 
 func (a *renameAdvice) paragraphs() []string {
-	all := emptyStores(a.run, a.quote)
+	all := a.emptyStores()
 	command := a.block("sh", renameCommand(a.run))
 	if a.certain != nil {
 		all = append(all, a.describe(a.certain, maxListedMoves),
@@ -161,7 +157,12 @@ func (a *renameAdvice) paragraphs() []string {
 	return all
 }
 
-func (a *renameAdvice) name(l plan.Location) string { return cmp.Or(a.names[l], l.String()) }
+func (a *renameAdvice) name(l plan.Location) string {
+	if i := slices.IndexFunc(a.scopes, func(in *scope) bool { return in.plan.Stack == l.Stack }); i >= 0 {
+		return a.scopes[i].at(l)
+	}
+	return l.String()
+}
 
 func (a *renameAdvice) locations(all []plan.Location, name func(plan.Location) string) string {
 	var names []string

@@ -229,7 +229,7 @@ func (a *renameAdvice) entriesByHand() string {
 // edit says how to add an element to the mapping file's list of environments, and what to paste.
 func (a *renameAdvice) edit(environment string) (where, json string) {
 	if a.run.Mapping.HasEntries {
-		return "insert this in " + a.file + ", right after " + a.quote(`"environments": [`), environment + ","
+		return "insert this at the start of the " + a.quote(`"environments"`) + " list in " + a.file, environment + ","
 	}
 	return "save this as " + a.file, `{"environments": [` + environment + `]}`
 }

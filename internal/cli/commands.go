@@ -272,7 +272,7 @@ func (s *step) planFile(run *result.Run) error {
 	if err := s.write(s.inWorkspace(s.in.PlanFile), []byte(s.surface.Redact(text))); err != nil {
 		return fmt.Errorf("write plan-file: %w", err)
 	}
-	return s.surface.SetOutput("plan-file", s.in.PlanFile)
+	return s.surface.SetOutput("plan-file", s.forLaterSteps("", s.in.PlanFile))
 }
 
 func (s *step) stateShow(ctx context.Context) error {

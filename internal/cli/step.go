@@ -219,7 +219,9 @@ func (s *step) restoreWorkspaceOwnership() {
 	if !until.IsZero() {
 		until = until.Add(-500 * time.Millisecond)
 	}
-	s.check(handOver(dir, until))
+	for _, mount := range append([]string{dir}, s.otherMounts()...) {
+		s.check(handOver(mount, until))
+	}
 }
 
 // followSignals sets the cancelled outcome as soon as a signal arrives, because the step may be

@@ -39,7 +39,8 @@ func (s *Surface) TextOptions() report.TextOptions {
 // PrintColored is like [Surface.Print] for a text report. On a terminal it adds colors, unless
 // NO_COLOR is set.
 func (s *Surface) PrintColored(text string) {
-	if !s.Terminal() || s.Getenv("NO_COLOR") != "" || s.Getenv("TERM") == "dumb" {
+	kind := s.Getenv("TERM")
+	if !s.Terminal() || s.Getenv("NO_COLOR") != "" || kind == "" || kind == "dumb" {
 		s.Print(text)
 		return
 	}

@@ -26,7 +26,7 @@ func (s *step) printPlan(p *plan.Plan) {
 }
 
 func (s *step) printColored(text string) {
-	if s.hasFlag("no-color") {
+	if s.hasFlag("no-color") || s.in.Progress == ci.ProgressPlain {
 		s.surface.Print(text)
 	} else {
 		s.surface.PrintColored(text)

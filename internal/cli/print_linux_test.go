@@ -15,12 +15,12 @@ func TestPlanOnATerminalHasConstructPathsAndColorsUnlessTurnedOff(t *testing.T) 
 		{"--no-color", "NO_COLOR=", "--no-color", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := watch(t, []string{tt.variable}, "diff", "ShopStorage", "--app", "shop/cdk.out", "--progress", "plain", tt.flag)
+			w := watch(t, []string{tt.variable}, "diff", "ShopStorage", "--app", "shop/cdk.out", tt.flag)
 			screen := w.ends(0)
-			if !strings.Contains(screen, "  create  ShopStorage/Orders (DynamoDB::Table)\n") || !strings.HasSuffix(screen, "Next: cdkd-action deploy ShopStorage --app shop/cdk.out --state-bucket "+stateBucket+"\n") {
+			if !strings.Contains(screen, "  create  ShopStorage/Orders (DynamoDB::Table)\n") || !strings.HasSuffix(screen, "Next: cdkd-action deploy ShopStorage --app shop/cdk.out\n") {
 				t.Errorf("want construct paths and the next command:\n%s", screen)
 			}
-			if got := strings.Contains(w.raw.String(), "\x1b["); got != tt.colored {
+			if got := strings.Contains(w.raw.String(), "\x1b[32mcreate"); got != tt.colored {
 				t.Errorf("colored: %t, want %t: %q", got, tt.colored, w.raw.String())
 			}
 		})

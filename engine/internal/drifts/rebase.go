@@ -60,6 +60,10 @@ func readBaseline(ctx context.Context, client *cloud.Client, id string, row *sta
 			return nil, fmt.Errorf("%s: %w: %s", id, errMissingProperties, strings.Join(missing, ", "))
 		}
 	}
+	if stack.Inventory.WasTakenBack(id) {
+		// The resource is not new, so a value that differs from the template is earlier drift.
+		previous = staterow.New(row.ResourceType, row.PhysicalID, row.Properties)
+	}
 	baseline, notices := rebase(stack.Inventory.Rows(), previous, row, actual)
 	for _, text := range notices {
 		stack.Report.Observe(run.Event{Kind: run.Notice, LogicalID: id, Type: row.ResourceType, Text: text})

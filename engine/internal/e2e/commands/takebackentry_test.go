@@ -209,14 +209,25 @@ func TestImportedResourceIsTakenBackDespiteItsOwnershipTag(t *testing.T) {
 	}
 }
 
+func (s *tenant) deployWithBaselines(resources string) *result.Run {
+	enginetest.WriteApp(s.t, s.options.Assembly, map[string]string{s.name: resources})
+	e := engine.New(s.config)
+	defer e.CaptureBaselines(s.context())
+	return enginetest.Must(e.Deploy(s.context(), s.options))
+}
+
 func TestValueSetByHandSurvivesAndIsDrift(t *testing.T) {
 	t.Parallel()
 	s, app := newSharedAccount(t).stack(t, "Shop"), retainedP("SSM::Parameter", `"Name": "p", "Type": "String", "Value": "REPLACE_ME"`)
 	enginetest.Must(s3.NewFromConfig(s.Config()).PutBucketVersioning(t.Context(), versioningOn(s.bucket)))
 	s.setParameter(s.leave(app), "hunter2")
+	s.options.Baselines = true
 	s.rollBack(app)
-	run := s.deploy(app)
-	if s.want(run, result.Success); s.parameter("p") != "hunter2" || run.Stacks[0].Warnings != nil {
+	run := s.deployWithBaselines(app)
+	if s.want(run, result.Success); s.record().Row("P").Observed == nil {
+		t.Fatal("the deploy saved no baseline")
+	}
+	if s.parameter("p") != "hunter2" || run.Stacks[0].Warnings != nil {
 		t.Errorf("the value is %s, with the warnings %v", s.parameter("p"), run.Stacks[0].Warnings)
 	}
 	for _, name := range []string{"state.json", "pending.json", "rollback-journal.json", "retained.json"} {

@@ -100,18 +100,19 @@ func (i *inspection) needsPlainRevert(d drift.Difference) bool {
 
 var (
 	backupTag   = regexp.MustCompile(`(?i)backup|snapshot`)
-	switchedOff = regexp.MustCompile(`(?i)^(\{"\w+":)?(null|false|""|\[\]|\{\}|"disabled"|"none")\}?$`)
+	deleteGuard = regexp.MustCompile(`(?i)(delete|deletion|termination)_?protect|DisableApiTermination`)
+	switchedOff = regexp.MustCompile(`(?i)^(\{"\w+":)?(null|false|\[\]|\{\}|"(|false|disabled|inactive|none)")\}?$`)
 )
 
 // protects reports whether a difference is an undeclared value whose revert would lose data, backups
-// or versions, or remove encryption or a permissions boundary.
+// or versions, or remove deletion protection, encryption or a permissions boundary.
 func (i *inspection) protects(d drift.Difference) bool {
 	property := d.Path.Property()
 	switchedOn := func(d drift.Difference) bool { return d.Hidden || !switchedOff.MatchString(value.JSON(d.Actual)) }
 	switch concern := catalog.ConcernOf(property); {
 	case !d.Undeclared:
 		return false
-	case concern == catalog.Boundary, concern == catalog.Backup:
+	case concern == catalog.Boundary, concern == catalog.Backup, deleteGuard.MatchString(d.Path.Dotted()):
 		return switchedOn(d)
 	// Encryption settings exclude each other, so restoring one can remove another.
 	case concern == catalog.Encryption:
@@ -124,8 +125,6 @@ func (i *inspection) protects(d drift.Difference) bool {
 			keys = append(keys, d.Actual)
 		}
 		return switchedOn(d) && backupTag.MatchString(value.JSON(keys))
-	case strings.Contains(property, "Protection"), strings.Contains(property, "Termination"):
-		return false // a guard against deletes holds no data itself
 	}
 	undeclared := func(other drift.Difference) bool { return other.Undeclared && other.Path.Property() == property }
 	return loss.Of(i.plan("", undeclared)) != nil

@@ -19,6 +19,8 @@ const (
 	Encryption
 	// Backup keeps copies of data, besides a type's Retention and Versioning.
 	Backup
+	// Subscribers receive the resource's data.
+	Subscribers
 )
 
 var concerns = map[Concern][]string{
@@ -33,6 +35,8 @@ var concerns = map[Concern][]string{
 	},
 	Boundary: {"PermissionsBoundary"},
 	Backup:   {"ArchivePolicy", "BackupPolicy", "ObjectLockConfiguration", "ReplicaRegions", "ReplicationConfiguration"},
+
+	Subscribers: {"Subscription"},
 }
 
 var encryption = regexp.MustCompile(`(?i:encrypt|kms)|SSE|Sse`)
@@ -52,6 +56,9 @@ func ConcernOf(property string) Concern {
 
 // Security reports whether the property is a security setting.
 func (c Concern) Security() bool { return c != 0 && c != Backup }
+
+// Grants reports whether each entry of the property gives someone access or data.
+func (c Concern) Grants() bool { return c == Access || c == Subscribers }
 
 // Restorable reports whether a property can safely return to its earlier value even if the app does
 // not declare it.

@@ -198,7 +198,17 @@ func (c *comparer) unset(at place, v any) bool {
 	if members, ok := v.(*value.Object); ok {
 		return !slices.ContainsFunc(members.Keys(), func(name string) bool { return !c.unset(at.member(name), members.Value(name)) })
 	}
-	return v == nil || meansUnset(v) && !c.zeroIsSet(at)
+	return v == nil || meansUnset(v) && !c.zeroIsSet(at) || c.suspended(at, v)
+}
+
+// suspended reports whether v is the status of a feature that can be suspended but never removed,
+// such as a bucket's versioning.
+func (c *comparer) suspended(at place, v any) bool {
+	if v != "Suspended" {
+		return false
+	}
+	removed, _ := catalog.Of(c.typ.Name).Removals[at.path.Property()].Default.Value().(*value.Object)
+	return removed.Value(at.name()) == v
 }
 
 // zeroIsSet reports whether a setting that is zero or false differs from an absent one.

@@ -12,7 +12,10 @@ import (
 )
 
 // A Pattern selects properties by resource type and path.
-type Pattern struct{ typ, path *regexp.Regexp }
+type Pattern struct {
+	typ, path          *regexp.Regexp
+	typeName, property string // as written
+}
 
 var (
 	patternForm = regexp.MustCompile(`^(\*|[\w*]+(?:::[\w*@-]+)+):([^:\s].*)$`)
@@ -28,13 +31,26 @@ func ParsePattern(text string) (Pattern, error) {
 	}
 	typ, path := m[1], listIndex.ReplaceAllString(m[2], "")
 	property, _, _ := strings.Cut(path, ".")
-	if t, known := schema.Lookup(typ); known && t.Properties[property] == nil && !strings.Contains(property, "*") {
+	if lacksProperty(typ, property) {
 		return Pattern{}, fmt.Errorf("%s has no property %q", typ, property)
 	}
 	glob := func(text, end string) *regexp.Regexp {
 		return regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(text), `\*`, ".*") + end)
 	}
-	return Pattern{glob(typ, "$"), glob(path, `($|\.)`)}, nil
+	return Pattern{glob(typ, "$"), glob(path, `($|\.)`), typ, property}, nil
+}
+
+func lacksProperty(typ, property string) bool {
+	t, known := schema.Lookup(typ)
+	return known && t.Properties[property] == nil && !strings.Contains(property, "*")
+}
+
+// Type returns the pattern's type, which may contain wildcards.
+func (p Pattern) Type() string { return p.typeName }
+
+// AppliesTo reports whether the pattern can match a property of a resource type.
+func (p Pattern) AppliesTo(typ string) bool {
+	return p.typ != nil && p.typ.MatchString(typ) && !lacksProperty(typ, p.property)
 }
 
 func (p Pattern) matches(typ string, at Path) bool {

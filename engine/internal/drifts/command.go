@@ -72,6 +72,11 @@ func driftAll(ctx context.Context, env *run.Env, opt DriftOptions, res *result.D
 	if listErr == nil && !slices.ContainsFunc(accounts, func(a accountStacks) bool { return len(a.refs) > 0 }) {
 		env.Observe(run.Event{Kind: run.Warning, Text: "no stacks found in state; check that state-bucket and state-prefix match those used to deploy"})
 	}
+	for i, pattern := range ignore {
+		if err := checkPattern(reads, env, accounts, pattern, opt.Ignore[i]); err != nil {
+			return err
+		}
+	}
 	if opt.Resources != nil {
 		if listErr != nil {
 			return listErr // a logical ID could be ambiguous

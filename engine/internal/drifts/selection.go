@@ -53,7 +53,8 @@ func selectStacks(ctx context.Context, env *run.Env, opt DriftOptions) (accounts
 // selectResources narrows the stacks to those with the named resources. Each name must match exactly
 // one resource.
 func selectResources(ctx context.Context, accounts []accountStacks, names []string) error {
-	matches := map[string][]string{}
+	matches, similar := map[string][]string{}, map[string][]string{}
+	severalStacks := len(accounts) > 1 || len(accounts) == 1 && len(accounts[0].refs) > 1
 	for i := range accounts {
 		a := &accounts[i]
 		a.only = map[state.Ref][]string{}
@@ -63,9 +64,17 @@ func selectResources(ctx context.Context, accounts []accountStacks, names []stri
 				return err
 			}
 			for _, name := range names {
-				if id := strings.TrimPrefix(name, ref.Stack+":"); record.Row(id) != nil {
+				id := strings.TrimPrefix(name, ref.Stack+":")
+				if record.Row(id) != nil {
 					a.only[ref] = run.AppendUnique(a.only[ref], id)
 					matches[name] = run.AppendUnique(matches[name], strings.TrimSpace(ref.Stack+" in "+ref.Region+" "+a.env.Label()))
+					continue
+				}
+				for _, meant := range similarIDs(id, record.LogicalIDs()) {
+					if severalStacks {
+						meant = ref.Stack + ":" + meant
+					}
+					similar[name] = run.AppendUnique(similar[name], meant)
 				}
 			}
 		}
@@ -74,7 +83,11 @@ func selectResources(ctx context.Context, accounts []accountStacks, names []stri
 	for _, name := range names {
 		switch stacks := matches[name]; len(stacks) {
 		case 0:
-			return &run.InputError{What: "the selected stacks have no resource " + name, Next: "use a logical ID from the drift report", Page: guide.UnknownResource}
+			next := "use a logical ID from the drift report"
+			if meant := similar[name]; meant != nil {
+				next += "; did you mean " + strings.Join(meant, " or ") + "?"
+			}
+			return &run.InputError{What: "the selected stacks have no resource " + name, Next: next, Page: guide.UnknownResource}
 		case 1:
 		default:
 			return &run.InputError{What: "resource " + name + " is in several stacks: " + strings.Join(stacks, ", "), Next: "select one stack, or write Stack:LogicalId"}

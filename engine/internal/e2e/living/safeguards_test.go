@@ -1,0 +1,68 @@
+package living_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func TestDeployAdoptsNoSubscription(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t, sandbox.None)
+	a.deployIt("SNS::Topic", "", "")
+	a.deploy("Work", resource("Inbox", "SNS::Subscription", `"TopicArn": "`+a.row("It").PhysicalID+`", `+strings.Trim(inbox, "{}")))
+	a.change("It", `{"Subscription": [`+inbox+`]}`)
+	a.deploy("Shop", resource("It", "SNS::Topic", `"DisplayName": "first"`))
+	if a.row("It").Observed.List("Subscription") != nil {
+		t.Error("the baseline has another stack's subscription")
+	}
+	a.wantQuiet()
+
+	const manual = `{"Protocol": "email", "Endpoint": "a@example.com"}`
+	a.change("It", `{"Subscription": [`+inbox+`, `+manual+`]}`)
+	a.deploy("Shop", resource("It", "SNS::Topic", `"DisplayName": "second"`))
+	a.wantDrift("It.Subscription")
+	a.drift(engine.DriftOptions{Mode: result.DriftRevert, DeclaredOnly: true}, 2)
+}
+
+func TestSuspendedBucketFeaturesEqualAbsentOnes(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t, sandbox.None)
+	a.deployIt("S3::Bucket", "", "")
+	const features = `{"AccelerateConfiguration": {"AccelerationStatus": "Suspended"}, "VersioningConfiguration": {"Status": "Suspended"}}`
+	a.change("It", features)
+	a.wantQuiet()
+	a.refresh()
+	a.change("It", strings.ReplaceAll(features, "Suspended", "Enabled"))
+	a.wantDrift("It.AccelerateConfiguration", "It.VersioningConfiguration")
+	a.drift(revert, 2)
+	a.wantDrift("It.VersioningConfiguration")
+}
+
+func TestMistypedInputsAreRefusedWithASuggestion(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t, sandbox.None)
+	a.deploy("Other", resource("Mail", "SQS::Queue", ""))
+	a.deploy("Shop", resource("ApiJobsDF1CC2D4", "SQS::Queue", `"DelaySeconds": 1`), resource("Alerts", "SNS::Topic", ""))
+	a.change("ApiJobsDF1CC2D4", `{"DelaySeconds": 2}`)
+	a.ClearLog()
+	wantRefused := func(opt engine.DriftOptions, meant string) {
+		t.Helper()
+		opt.Mode = result.DriftRevert
+		if run := a.drift(opt, 1); !strings.HasSuffix(run.Remedy, "did you mean "+meant+"?") || a.writes() != nil {
+			t.Errorf("%q %q: got %q and sent %q; want %s suggested", opt.Resources, opt.Ignore, run.Remedy, a.writes(), meant)
+		}
+	}
+	for _, name := range []string{"Jobs", "Shop:Jobs", "Api/Jobs", "Prod/Shop/Api/Jobs/Resource", "apijobs", "ApiJobsDF1CC2D"} {
+		wantRefused(engine.DriftOptions{Resources: []string{name}}, "ApiJobsDF1CC2D4")
+	}
+	wantRefused(engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Resources: []string{"Jobs"}}, "Shop:ApiJobsDF1CC2D4")
+	for _, typ := range []string{"AWS::SQS::Queu", "aws::sqs::queue", "AWS::SQZ::Queue"} {
+		wantRefused(engine.DriftOptions{Ignore: []string{typ + ":DelaySeconds"}}, "AWS::SQS::Queue:DelaySeconds")
+	}
+	// A type may be private, or used only by other stacks.
+	a.drift(engine.DriftOptions{Ignore: []string{"Acme::Shop::Cart:Size", "AWS::SSM::Parameter:Value", "*:DelaySeconds"}}, 0)
+}

@@ -67,8 +67,12 @@ func (in Inputs) Complete(text string) string {
 			return command
 		}
 		var flags [][2]string
-		if ours && slices.Contains(onApp, name) {
-			flags = append(flags, in.App...)
+		for _, flag := range in.App {
+			// The drift command needs no app, but passes the version on to the deploy that it suggests.
+			passesOn := name == "drift" && flag[0] == "--behavior-version"
+			if ours && (slices.Contains(onApp, name) || passesOn) {
+				flags = append(flags, flag)
+			}
 		}
 		if in.Role != "" && !slices.Contains(withoutRole, name) {
 			flags = append(flags, [2]string{"--role-arn", in.Role})

@@ -151,7 +151,7 @@ func TestPagesShowEachErrorsCurrentMessage(t *testing.T) {
 		guide.DeletionRefused: &DeletionError{Location: plan.Location{Stack: "Shop", LogicalID: "Orders"}, Type: "AWS::DynamoDB::Table",
 			Orphan: "cdkd-action state orphan Shop --stack-region eu-west-1 --resource Orders"},
 		guide.ReplacementRefused: &ReplacementError{LogicalID: "Orders", Type: "AWS::DynamoDB::Table", PhysicalID: "orders", Properties: []string{"KeySchema"},
-			Because: "its data would be lost", Next: "to keep using its data, revert the change; to accept the data loss, list the resource in force-stateful-recreation"},
+			Because: "its data would be lost", Next: "to keep using its data, revert the change; to accept the data loss, list Shop:Orders in force-stateful-recreation"},
 		guide.UpdateNotSupported:  &provider.UnsupportedUpdateError{Type: "AWS::ApiGateway::Deployment", LogicalID: "Deployment", Properties: []string{"StageDescription"}},
 		guide.FinalSnapshot:       &SnapshotError{LogicalID: "Cache", Type: "AWS::ElastiCache::CacheCluster"},
 		guide.NoEchoNotGiven:      &NotGivenError{LogicalID: "Database", Type: "AWS::RDS::DBInstance", Action: plan.Update, Parameters: []string{"DatabasePassword"}},

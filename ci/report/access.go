@@ -146,7 +146,11 @@ func (n planNames) lines(effects []exposure.Effect) iter.Seq2[string, accessLine
 
 // switched completes the line of a grant that was on other resources before.
 func (n planNames) switched(line accessLine, e exposure.Effect, before string) accessLine {
-	if line.insteadOf = n.list(before); line.insteadOf == line.on {
+	switch line.insteadOf = n.list(before); {
+	case line.insteadOf != line.on:
+	case n.succeeded(before):
+		line.on, line.insteadOf = "the new "+line.on, "the one it replaces"
+	default:
 		line.insteadOf = "the current one"
 	}
 	if line.weight == gainsPublic || !allUnknown(e.On) || !n.succeeded(before) {

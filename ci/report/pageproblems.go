@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,7 +36,10 @@ func (p *page) refusals(o *outline) {
 	var b strings.Builder
 	b.WriteString("**Refused**\n")
 	for _, r := range o.refusals {
-		b.WriteString(r.item(labelsOf[r.action] + " "))
+		b.WriteString(r.item(labelsOf[r.change.Action] + " "))
+		if i := slices.IndexFunc(o.dangers, func(d danger) bool { return d.change == r.change }); i >= 0 {
+			b.WriteString(strings.TrimSuffix("  - **Destructive**: "+o.harm(o.dangers[i]), ": ") + "\n")
+		}
 	}
 	p.alert("CAUTION", b.String())
 }
@@ -124,12 +128,14 @@ func (p *page) risks(o *outline) {
 }
 
 // destructive writes an alert that lists the changes that can lose data or interrupt service.
+// The alert of the refusals has those that are refused.
 func (p *page) destructive(o *outline) {
 	var b strings.Builder
-	for _, d := range o.dangers[:min(len(o.dangers), maxDangers)] {
+	dangers := slices.DeleteFunc(slices.Clone(o.dangers), func(d danger) bool { return d.change.Refused != "" })
+	for _, d := range dangers[:min(len(dangers), maxDangers)] {
 		b.WriteString(strings.TrimSuffix("- **"+labelsOf[d.change.Action]+"** "+o.subject(d.in, d.change)+": "+o.why(d), ": ") + "\n")
 	}
-	if more := len(o.dangers) - maxDangers; more > 0 {
+	if more := len(dangers) - maxDangers; more > 0 {
 		fmt.Fprintf(&b, "- and %d more, in the lists below\n", more)
 	}
 	if b.Len() > 0 {
@@ -166,6 +172,8 @@ func outcomeSuffix(s *result.Stack) string {
 			return " failed, and its rollback is incomplete"
 		case s.RolledBack:
 			return " failed and was rolled back"
+		case refusesExports(s):
+			return ": exports in use"
 		}
 		return " failed"
 	case result.Cancelled:

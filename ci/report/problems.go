@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,7 +20,7 @@ type problem struct {
 // A refusal is a planned change that a deploy would refuse. Its message is the cause.
 type refusal struct {
 	problem
-	action plan.Action
+	change *plan.Change
 }
 
 // A failure is an operation that failed or was refused.
@@ -52,21 +53,48 @@ const refusalPrefix = "a deploy would refuse to change "
 
 func predictsRefusal(s *result.Stack) bool { return strings.HasPrefix(s.Message, refusalPrefix) }
 
+// refusesExports reports whether a stack was stopped before any change, because its plan affects
+// exports that are in use.
+func refusesExports(s *result.Stack) bool {
+	return strings.Contains(s.Message, " cannot remove or change exports that are in use: ") && !strings.Contains(s.Message, "; this was detected after")
+}
+
 func (o *outline) findRefusals() {
 	for _, in := range o.scopes {
 		for _, c := range in.plan.AllChanges() {
 			if c.Refused == "" {
 				continue
 			}
-			r := refusal{problem{subject: o.subject(in, c), message: in.reason(c.Refused)}, c.Action}
+			r := refusal{problem{subject: o.subject(in, c), message: in.reason(c.Refused)}, c}
 			if !o.seemsRenamed(in, c) {
 				r.remedy = remedyFor(in.stack, plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID})
 				r.subject = o.withLocation(in, c)
+			}
+			if names := omittedParameters(in.stack, c); names != nil {
+				r.remedy = "pass " + strings.Join(names, " and ") + " in the parameters of the deploy, with the deployed value or explicitly with the Default"
+				o.omitted = distinct(append(o.omitted, names...))
 			}
 			o.refusals = append(o.refusals, r)
 		}
 	}
 }
+
+// omittedNoEcho matches the one cause of a refusal that does not fail a diff: the deploy may be given
+// a secret that the job that plans lacks.
+var omittedNoEcho = regexp.MustCompile(`^it depends on the omitted NoEcho parameters? (.+?), whose`)
+
+// omittedParameters returns the NoEcho parameters for whose lack c is refused, as Stack:Name.
+func omittedParameters(s *result.Stack, c *plan.Change) (names []string) {
+	if m := omittedNoEcho.FindStringSubmatch(c.Refused); m != nil {
+		for name := range strings.SplitSeq(m[1], " and ") {
+			names = append(names, s.Name+":"+name)
+		}
+	}
+	return names
+}
+
+// needsEdit reports whether a change is refused for more than an omitted parameter.
+func (r refusal) needsEdit() bool { return !omittedNoEcho.MatchString(r.change.Refused) }
 
 // withLocation names a refused resource with its location, which the remedy may ask for.
 func (o *outline) withLocation(in *scope, c *plan.Change) string {

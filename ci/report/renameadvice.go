@@ -47,6 +47,29 @@ func renameCommand(run *result.Run) string {
 	return oneLine(cmp.Or(run.Mapping.Command, "cdkd-action refactor --write"))
 }
 
+// refusedRenames says in one sentence which refused resources seem renamed or moved, or returns "".
+func refusedRenames(run *result.Run) string {
+	a := newRenameAdvice(run, textAdvice)
+	var refused []plan.Location
+	for _, in := range a.scopes {
+		for _, c := range in.plan.AllChanges() {
+			at := plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID}
+			isSource := func(m plan.PossibleMove) bool { return slices.Contains(m.From, at) }
+			if c.Refused != "" && slices.ContainsFunc(run.PossibleMoves, isSource) && !slices.Contains(refused, at) {
+				refused = append(refused, at)
+			}
+		}
+	}
+	if refused == nil {
+		return ""
+	}
+	var names []string
+	for _, at := range refused {
+		names = append(names, a.quote(a.name(at)))
+	}
+	return abridged(names) + " may only have been renamed or moved; to keep " + amount.Form(len(names), "it", "them") + ", record that."
+}
+
 // An adviceStyle lays advice out as text or Markdown.
 type adviceStyle struct {
 	quote  func(string) string

@@ -99,8 +99,16 @@ func (d danger) rank() int {
 	return rank
 }
 
-// why explains a danger, with the values that cause it.
+// why explains a danger, and says whether it is refused.
 func (o *outline) why(d danger) string {
+	if d.change.Refused == "" {
+		return o.harm(d)
+	}
+	return strings.TrimPrefix(o.harm(d)+"; "+o.strong("refused"), "; ")
+}
+
+// harm explains a danger, with the values that cause it.
+func (o *outline) harm(d danger) string {
 	c := d.change
 	var parts []string
 	if d.losses == nil || c.Action == plan.Retain {
@@ -109,9 +117,6 @@ func (o *outline) why(d danger) string {
 	for _, reason := range d.losses {
 		text, property := loss.Explain(c, reason)
 		parts = append(parts, o.prose(text)+o.values(d, property))
-	}
-	if c.Refused != "" {
-		parts = append(parts, o.strong("refused"))
 	}
 	return strings.Join(parts, "; ")
 }

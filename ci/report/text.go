@@ -24,6 +24,8 @@ type TextOptions struct {
 	Width int
 	// Deploy is the command that applies a plan. If it is "", the report suggests none.
 	Deploy string
+	// SameFlags names the flags that Deploy lacks because their values may be secret.
+	SameFlags []string
 }
 
 // DefaultWidth is the default of [TextOptions.Width].
@@ -143,7 +145,7 @@ func (t *layout) advise(indent, remedy string) string {
 
 func (t *layout) refused() (text string) {
 	for _, r := range t.refusals {
-		text += t.say("", "Refused: "+labelsOf[r.action]+" "+r.subject+": ", r.message) + t.say("  ", whatToDo, r.remedy)
+		text += t.say("", "Refused: "+labelsOf[r.change.Action]+" "+r.subject+": ", r.message) + t.say("  ", whatToDo, r.remedy)
 	}
 	return text
 }
@@ -271,6 +273,9 @@ func (t *layout) verdict() string {
 	if t.lastRemedy != "" {
 		return text + t.say("", whatToDo, t.lastRemedy)
 	}
+	if note := refusedRenames(t.run); note != "" {
+		text += t.fill("", "  ", note)
+	}
 	if next := t.next(); next != "" {
 		text += "Next: " + next + "\n"
 	}
@@ -282,7 +287,7 @@ func (t *layout) next() string {
 	switch {
 	case rename != "":
 		return oneLine(rename)
-	case len(t.refusals) > 0:
+	case slices.ContainsFunc(t.refusals, refusal.needsEdit):
 		return "resolve what is refused above, then run the same command again"
 	case len(t.remedies()) > 0:
 		return "follow the advice for each error above"
@@ -290,10 +295,25 @@ func (t *layout) next() string {
 		return "run the same command again"
 	case failed(run):
 		return "fix the error above, then run the same command again"
-	case planned(run) && run.Changed() && !fromTemplates(run):
-		return oneLine(t.Deploy)
+	case planned(run) && run.Changed() && !fromTemplates(run) && t.Deploy != "":
+		return oneLine(t.Deploy) + t.flagsToAdd()
 	}
 	return ""
+}
+
+// flagsToAdd names what the deploy command lacks. It has its own line, so that the command can be pasted.
+func (t *layout) flagsToAdd() string {
+	var parts []string
+	if len(t.SameFlags) > 0 {
+		parts = append(parts, "the same "+strings.Join(t.SameFlags, ", "))
+	}
+	for _, name := range t.omitted {
+		parts = append(parts, "--parameters "+name+"=VALUE")
+	}
+	if parts == nil {
+		return ""
+	}
+	return "\n  with " + oneLine(strings.Join(parts, " and "))
 }
 
 func messageText(message, remedy, prefix string) string {

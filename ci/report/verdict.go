@@ -34,6 +34,9 @@ func (o *outline) sumUpPlan() {
 	if text := wouldDo(counts, len(movesOf(run))); text != "" && !strings.Contains(o.headline, text) {
 		o.notes = append(o.notes, "The plan would "+text+".")
 	}
+	if n := len(o.omitted); n > 0 {
+		o.notes = append(o.notes, "A deploy needs the NoEcho "+amount.Form(n, "parameter ", "parameters ")+o.each(o.omitted)+".")
+	}
 	switch gainers := o.access.gainers(); {
 	case len(gainers) > maxNamed:
 		o.notes = append(o.notes, fmt.Sprintf("%s and %d more gain access.", o.each(gainers[:maxNamed-1]), len(gainers)-maxNamed+1))

@@ -151,7 +151,7 @@ var (
 	moveAdvice    = regexp.MustCompile(`(?m)^ +"(` + location + `)": "(` + location + `)",?$`)
 	removeAdvice  = regexp.MustCompile(`cannot move (` + location + `) to (?s:.*?)what to do: .*remove (?:the entry|it)|list matches (` + location + `), which the app still|entry for (` + location + `) is ignored`)
 	deleteAdvice  = regexp.MustCompile(`"delete": \[([^\]]*)\]`)
-	forceAdvice   = regexp.MustCompile(`(?m)^Refused: .*?(` + location + `)\b.*list the resource in force-stateful-recreation`)
+	forceAdvice   = regexp.MustCompile(`(?m)^Refused: .*?(` + location + `)\b.*(?:loss,|one,|or) list (\S+) in force-stateful-recreation`)
 	commandAdvice = regexp.MustCompile("cdkd-action (import [^`;\n]+)")
 	destroyAdvice = regexp.MustCompile(`state destroy '?([\w-]+)`)
 	warning       = regexp.MustCompile(`(?m)^.*\b(?:WARN|warning)\b.*(?:\n *cdkd-action .*)?`)
@@ -196,7 +196,7 @@ func (u *user) follow(c commit, output string, refused bool) bool {
 		}
 	}
 	for _, m := range forceAdvice.FindAllStringSubmatch(output, -1) {
-		u.forced, u.consented = append(u.forced, m[1]), append(u.consented, m[1])
+		u.forced, u.consented = append(u.forced, m[2]), append(u.consented, m[1])
 	}
 	return len(u.consented) > consents
 }

@@ -15,7 +15,7 @@ import (
 func (s *step) printRun(run *result.Run) {
 	opt := s.surface.TextOptions()
 	if s.onlyPlans() && s.in.Command != ci.Check && !s.surface.InStep() && run.Outcome.ExitCode() == 0 {
-		opt.Deploy = s.deployCommand()
+		opt.Deploy, opt.SameFlags = s.deployCommand()
 	}
 	s.printColored(opt.Text(run))
 }
@@ -33,9 +33,9 @@ func (s *step) printColored(text string) {
 	}
 }
 
-// deployCommand returns the command that deploys what this run planned. It only names the flags
-// whose values it cannot repeat, because they may be secret.
-func (s *step) deployCommand() string {
+// deployCommand returns the command that deploys what this run planned. It leaves out the flags
+// in same, whose values may be secret.
+func (s *step) deployCommand() (command string, same []string) {
 	args := slices.Clone(s.in.Stacks)
 	if s.in.All || len(args) == 0 && s.in.Command == ci.Diff {
 		args = append(args, "--all")
@@ -46,19 +46,15 @@ func (s *step) deployCommand() string {
 	if s.hasFlag("profile") {
 		args = append(args, "--profile", os.Getenv("AWS_PROFILE"))
 	}
-	command := s.engine.Aim(advice.Command("deploy", args...))
+	command = s.engine.Aim(advice.Command("deploy", args...))
 	onlyReports := []string{"dry-run", "verbose", "show-values", "plan-file", "progress"}
-	var same []string
 	for _, in := range ci.Table() {
 		repeated := slices.Contains(strings.Fields(command), "--"+in.Name)
 		if in.Of(ci.Deploy) && s.hasFlag(in.Name) && !repeated && !slices.Contains(onlyReports, in.Name) {
 			same = append(same, "--"+in.Name)
 		}
 	}
-	if same != nil {
-		command += ", with the same " + strings.Join(same, ", ")
-	}
-	return command
+	return command, same
 }
 
 // hasFlag reports whether the command line sets a flag, in any spelling.

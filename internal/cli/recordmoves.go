@@ -167,7 +167,18 @@ func (s *step) writtenText(diff *result.Run, added, replaced []mappingEntry) str
 	if s.in.DryRun {
 		return left + recordedText("Would add", file, added, replaced)
 	}
-	return left + recordedText("Added", file, added, replaced) + "Nothing has changed in AWS. Commit the file; the next deploy keeps these resources."
+	return left + recordedText("Added", file, added, replaced) + "Nothing has changed in AWS. Commit the file; the next deploy keeps these resources." + exportsAdvice(diff)
+}
+
+// exportsAdvice says how to deploy a plan that affects imported exports, as a move does because the CDK
+// names them after logical IDs. It returns "" for any other plan.
+func exportsAdvice(diff *result.Run) string {
+	affectsExports := func(warning string) bool { return strings.Contains(warning, "exports in use are affected: ") }
+	if !slices.ContainsFunc(diff.Stacks, func(s *result.Stack) bool { return slices.ContainsFunc(s.Warnings, affectsExports) }) {
+		return ""
+	}
+	return "\nIt also changes exports that other stacks import, so deploy those stacks in the same run,\n" +
+		"with --exports-in-use warn (in a workflow, exports-in-use: warn)."
 }
 
 func recordedText(verb, file string, added, replaced []mappingEntry) string {

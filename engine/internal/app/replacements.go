@@ -92,6 +92,12 @@ func (t *Target) MayLoseData(logicalID string) bool {
 	return slices.Contains(entries, everyResource) || t.listed(entries, logicalID) || t.listed(entries, move.WithoutHash(logicalID))
 }
 
+// ConsentAdvice says how to make [Target.MayLoseData] true for a resource. It gives the exact entry,
+// because reports name resources by construct path, which the input does not accept.
+func (t *Target) ConsentAdvice(logicalID string) string {
+	return "list " + t.Name + ":" + logicalID + " in force-stateful-recreation"
+}
+
 // Recreation returns how the user asked to recreate a resource, or "".
 func (t *Target) Recreation(logicalID string) plan.Recreation {
 	switch {

@@ -56,7 +56,7 @@ func (g *Template) deleteFailed(ctx context.Context, c *plan.Change, row *state.
 	case inventory.Retain:
 		return refuse("its DeletionPolicy retains it")
 	case inventory.Refuse:
-		return refuse("its data would be lost (allow this with force-stateful-recreation)")
+		return refuse("its data would be lost (to allow this, " + l.stack.Target.ConsentAdvice(c.LogicalID) + ")")
 	}
 	if err := l.stack.Registry.Check(ctx); err != nil {
 		return err

@@ -48,8 +48,8 @@ func (e *ExportInUseError) Remedy() string {
 	if len(e.Gone) == 0 {
 		return "deploy all these stacks in one run with exports-in-use: warn, so that the importing stacks get the new values"
 	}
-	return "if the app no longer imports them, deploy all these stacks in one run with exports-in-use: warn; otherwise remove the " +
-		"imports first, while the CDK's exportValue keeps the export"
+	return "if the app imports them under new names, as after a rename or move, or not at all, deploy all these stacks in one run " +
+		"with exports-in-use: warn; otherwise remove the imports first, while the CDK's exportValue keeps the export"
 }
 
 // describeConflicts describes the change to each export and lists its importers.

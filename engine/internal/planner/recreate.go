@@ -75,7 +75,7 @@ func (pl *Planner) recreationProblem(r *template.Resource, row *state.Resource) 
 	case restype.HasReplicas(r.Type):
 		return "has replicas in other regions and cannot be recreated"
 	case step.Decide(pl.stack, inventory.Depose(r.LogicalID, row, r.UpdateReplacePolicy), inventory.OnRecreate).Action() == inventory.Refuse:
-		return "holds data that would be lost (allow this with force-stateful-recreation)"
+		return "holds data that would be lost (to allow this, " + t.ConsentAdvice(r.LogicalID) + ")"
 	case layer == "":
 		return ""
 	case driver == nil && layer == state.BySDK:

@@ -146,7 +146,7 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 		return replacementError(c, old, "its UpdateReplacePolicy requires a final snapshot, which cannot be taken",
 			"set UpdateReplacePolicy to Retain to keep the old resource")
 	case v.Action() == inventory.Refuse:
-		because, next := "its data would be lost", "set UpdateReplacePolicy to Retain to keep the old resource; to accept the data loss, list the resource in force-stateful-recreation"
+		because, next := "its data would be lost", "set UpdateReplacePolicy to Retain to keep the old resource; to accept the data loss, "+p.target.ConsentAdvice(c.LogicalID)
 		source, pin := p.externalCause(c)
 		keep := "to keep using its data, " + cmp.Or(pin, "revert the change")
 		if original := p.lastRetained[c.LogicalID]; original != "" && pin == "" {
@@ -154,11 +154,11 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 				original, reimportAdvice(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, original), old.PhysicalID)
 		}
 		if v.Exchange {
-			because, next = exchangeReason, keep+"; to switch to an empty one, list the resource in force-stateful-recreation ("+describeOldStore(v)+")"
+			because, next = exchangeReason, keep+"; to switch to an empty one, "+p.target.ConsentAdvice(c.LogicalID)+" ("+describeOldStore(v)+")"
 		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) {
 			// Do not suggest Retain here, because the app would still switch to a new resource without
 			// the data.
-			next = keep + "; to accept the data loss, list the resource in force-stateful-recreation"
+			next = keep + "; to accept the data loss, " + p.target.ConsentAdvice(c.LogicalID)
 		}
 		err := replacementError(c, old, because+source, next)
 		err.Needs = v.Lacks
@@ -179,7 +179,7 @@ func (p *Plan) checkUnchangeable(c *plan.Change, old *state.Resource) error {
 	if names == nil || p.target.MayLoseData(c.LogicalID) || !enforced {
 		return nil
 	}
-	next := "revert the change; or list the resource in force-stateful-recreation to switch to a new, empty one"
+	next := "revert the change; or " + p.target.ConsentAdvice(c.LogicalID) + " to switch to a new, empty one"
 	if !plan.Keeps(c.UpdateReplacePolicy) {
 		next += " and delete this one"
 	}

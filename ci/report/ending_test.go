@@ -1,0 +1,92 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+func wantParts(t *testing.T, got string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(got, part) {
+			t.Errorf("want %q in:\n%s", part, got)
+		}
+	}
+}
+
+func TestPlanWithoutNoEchoParametersSaysThatTheDeployNeedsThem(t *testing.T) {
+	run := everydayRun()
+	for _, c := range run.Stacks[2].Plan.Changes[:2] {
+		c.Refused = "it depends on the omitted NoEcho parameters Pw and Key, whose previous value is not stored"
+	}
+	opt := TextOptions{Deploy: "cdkd-action deploy --all", SameFlags: []string{"--tags"}}
+	wantParts(t, opt.Text(run), "what to do: pass Jobs:Pw and Jobs:Key in the parameters", "\nA deploy needs the NoEcho parameters Jobs:Pw, Jobs:Key.\n",
+		"\nNext: cdkd-action deploy --all\n  with the same --tags and --parameters Jobs:Pw=VALUE and --parameters Jobs:Key=VALUE\n")
+	wantParts(t, Markdown(run), "**What to do:** pass Jobs", "A deploy needs the NoEcho parameters `Jobs:Pw`, `Jobs:Key`.")
+
+	run.Stacks[2].Plan.Changes[1].Refused = "its name is taken"
+	wantParts(t, opt.Text(run), "A deploy needs the NoEcho", "Next: resolve what is refused above")
+}
+
+func TestNoteOnGeneratedOutputsAddsUpToTheTotals(t *testing.T) {
+	output := plan.OutputChange{Name: "ExportsOutputRefOrders", Action: plan.Update}
+	export := plan.OutputChange{Name: "Data:ExportsOutputRefOrders", Action: plan.Update, Export: true}
+	for want, outputs := range map[string][]plan.OutputChange{
+		"2 to change, 0 to remove (not shown: 1 output and 1 export generated": {output, export},
+		"1 to change, 0 to remove (not shown: 1 output generated":              {output},
+		"1 to change, 0 to remove (not shown: 1 export generated":              {export},
+	} {
+		wantParts(t, PlanText(&plan.Plan{Stack: "Data", Outputs: outputs}), want)
+	}
+}
+
+func TestEndingMentionsARenameOnlyIfItIsRefused(t *testing.T) {
+	const note = "Shop/Orders may only have been renamed or moved; to keep it, record that.\nNext: cdkd-action refactor --write\n"
+	for _, m := range []plan.PossibleMove{possibleMove("Orders", "Sales", false), possibleMove("Orders", "Sales", true), possibleMove("Orders", "Sales Carts", false)} {
+		run := renamingRun(m)
+		if got := Text(run); strings.Contains(got, "may only") {
+			t.Errorf("nothing is refused, but got:\n%s", got)
+		}
+		run.Stacks[0].Plan.Changes[0].Refused = "deleting its data needs consent"
+		wantParts(t, Text(run), note)
+	}
+}
+
+func TestRefusedDestructiveChangeHasOneAlert(t *testing.T) {
+	run := renamingRun()
+	run.Stacks[0].Plan.Changes[0].Refused = "deleting its data needs consent"
+	got := Markdown(run)
+	wantParts(t, got, "**Destructive**: removed from the template; **may contain data**")
+	if strings.Count(got, "[!CAUTION]") != 1 {
+		t.Errorf("want one alert:\n%s", got)
+	}
+}
+
+func TestExportsInUseAreARefusalUnlessResourcesWereDeployed(t *testing.T) {
+	const inUse = "stack Shop in eu-west-1 cannot remove or change exports that are in use: export a would be removed"
+	for _, c := range []struct{ command, message, want string }{
+		{"diff", inUse, "A deploy of Shop would be refused"},
+		{"deploy", inUse, "Deploy of Shop was refused"},
+		{"deploy", inUse + "; this was detected after its resources were deployed", "Deploy of Shop failed"},
+	} {
+		run := &result.Run{Command: c.command}
+		run.Add(&result.Stack{Name: "Shop", Outcome: result.Failed, Message: c.message, Changed: c.command == "diff"})
+		if got := Title(run); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestGrantOnAReplacedResourceNamesTheReplacement(t *testing.T) {
+	const actions = "dynamodb:GetItem dynamodb:Query dynamodb:Scan"
+	table := &plan.Change{LogicalID: "OrdersA9B65338", Type: "AWS::DynamoDB::Table", Path: "Data/Orders/Resource", Action: plan.Replace, PhysicalID: "orders"}
+	run := accessRun(accessChange("Policy", "AWS::IAM::Policy",
+		workerPolicy(allowing(actions, `"arn:aws:dynamodb:eu-west-1:123456789012:table/orders"`)),
+		workerPolicy(allowing(actions, `{"Fn::ImportValue": "Data:ExportsOutputFnGetAttOrdersA9B65338Arn17F87B9C"}`))))
+	run.Add(&result.Stack{Name: "Data", Outcome: result.Success, Changed: true,
+		Plan: &plan.Plan{Stack: "Data", Account: "123456789012", Region: "eu-west-1", Changes: []*plan.Change{table}}})
+	wantParts(t, Text(run), "+ the same 3 actions on the new Data/Orders instead of the one it replaces\n")
+}

@@ -199,7 +199,7 @@ func (a *renameAdvice) locations(all []plan.Location, name func(plan.Location) s
 func (a *renameAdvice) describe(moves []plan.PossibleMove, limit int) string {
 	pair := func(m plan.PossibleMove) (from, to string) {
 		from, to = a.name(m.From[0]), a.name(m.To[0])
-		if from == to {
+		if strings.ReplaceAll(from, "/", ".") == strings.ReplaceAll(to, "/", ".") { // they would read as one name
 			from, to = m.From[0].String(), m.To[0].String()
 		}
 		return a.quote(from), a.quote(to)

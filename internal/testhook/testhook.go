@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// NewWatcher, if set, is called for each new engine. Set it before the tests start.
+// NewWatcher is called for each new engine, if it is set. Set it before the tests start.
 var NewWatcher func(caller aws.Config) Watcher
 
 // A Watcher sees the requests and deploys of one engine.

@@ -81,7 +81,8 @@ func TestPlanKnowsTheValueOfANewReferenceToAnExistingResource(t *testing.T) {
 	for name, apps := range map[string][2]revision{"export": {weak, strong}, "output": {strong, weak}} {
 		t.Run(name, func(t *testing.T) {
 			run := newRefactoring(t, apps[0]).diff(apps[1], nil)
-			if web := run.Stacks[1]; web.Name != "Web" || web.Outcome != result.NoChange {
+			web := run.Stacks[slices.IndexFunc(run.Stacks, func(s *result.Stack) bool { return s.Name == "Web" })]
+			if web.Outcome != result.NoChange {
 				t.Errorf("the plan of %s ends with %s, want no change: %s", web.Name, web.Outcome, messagesOf(run))
 			}
 		})

@@ -3,8 +3,10 @@ package enginetest
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -74,7 +76,8 @@ func (v *MultiStack) Write(app Stacks) {
 		}
 	}
 	var artifacts []string
-	for key, resources := range app {
+	for _, key := range slices.Sorted(maps.Keys(app)) {
+		resources := app[key]
 		key, after, _ := strings.Cut(key, "<")
 		write(key+".json", `{"Resources": {`+resources+`}}`)
 		if strings.Contains(key, "~") {

@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -84,7 +85,8 @@ func parameter() provider.Resource {
 			}
 			return provider.Created{PhysicalID: text(r.Properties, "Name")}, nil
 		},
-		Update: updateBy(ssmClient, (*ssm.Client).PutParameter, updateParameterInput),
+		CheckUpdate: warnOfResentValue,
+		Update:      updateBy(ssmClient, (*ssm.Client).PutParameter, updateParameterInput),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ssmClient(r.Session).DeleteParameter(ctx, &ssm.DeleteParameterInput{Name: &r.PhysicalID})
 			return err
@@ -101,6 +103,17 @@ func parameter() provider.Resource {
 		},
 		Holder: ssmHolder(types.ResourceTypeForTaggingParameter),
 	}
+}
+
+// warnOfResentValue warns of an update that writes a parameter's value although the plan lists no
+// change to it. PutParameter requires the value, and only tags have a call of their own.
+func warnOfResentValue(d provider.Diff) (warning string, err error) {
+	settings := slices.DeleteFunc(d.Properties(), func(name string) bool { return name == "Tags" })
+	if len(settings) == 0 || d.Changed("Value") {
+		return "", nil
+	}
+	return "changing " + strings.Join(settings, ", ") + " also writes the app's Value, as in CloudFormation. " +
+		"If the value was set outside the app, set it again afterwards, even after a rollback; aws ssm get-parameter-history shows it", nil
 }
 
 var associationInput = provider.Shape[ssm.CreateAssociationInput](func(v any) any {

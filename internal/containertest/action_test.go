@@ -61,6 +61,7 @@ func TestActionRunsInDocker(t *testing.T) {
 	t.Run("the slim image is small, and has a post step", testSlimIsSmall)
 	t.Run("deploy, redeploy, and an unknown stack", testDeploy)
 	t.Run("diff on a pull request", testPullRequest)
+	t.Run("the runner's user gets the files in every mount", testMountsAreHandedOver)
 	t.Run("cancel in the middle, and resume", testCancel)
 	if !tier.Full.Enabled() {
 		return

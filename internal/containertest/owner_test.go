@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/org/cdkd-action/internal/runner"
 )
 
 // runnerUID owns the workspace. As on a hosted runner, it is never root.
@@ -26,6 +29,29 @@ func mountedDir(t *testing.T) string {
 		}
 	})
 	return dir
+}
+
+// A persistent runner cannot delete what root leaves in its directories.
+func testMountsAreHandedOver(t *testing.T) {
+	a := newAccount(t)
+	home := filepath.Join(a.job.Temp, "_github_home")
+	for _, dir := range []string{a.job.Workspace, a.job.Temp, home} {
+		if err := os.Chown(dir, runnerUID, -1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// No output may be written to /github/home, so reach that directory through RUNNER_TEMP.
+	for inContainer, onHost := range map[string]string{
+		"/github/workspace": a.job.Workspace, "/github/runner_temp": a.job.Temp, "/github/runner_temp/_github_home": home,
+	} {
+		r := a.step(t, "cdk.out", map[string]string{"command": "diff", "all": "true", "plan-file": inContainer + "/reports/plan.md"})
+		a.wantResult(t, r, runner.Success, 0, map[string]string{"outcome": "success"})
+		for _, name := range []string{"reports", "reports/plan.md"} {
+			if uid := ownerOf(t, filepath.Join(onHost, name)); int(uid) != runnerUID {
+				t.Errorf("%s/%s belongs to user %d; want the runner's user", inContainer, name, uid)
+			}
+		}
+	}
 }
 
 func ownerOf(t *testing.T, path string) uint32 {

@@ -3,11 +3,13 @@ package engine
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/org/cdkd-action/engine/internal/drifts"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/internal/testhook"
 )
 
@@ -42,8 +44,13 @@ type Engine struct {
 // New returns an Engine. It sends no request.
 func New(config Config) *Engine {
 	watcher := watch(&config)
-	return &Engine{env: run.NewEnv(config, run.Catalog{Classify: Classify, Page: Page}), watcher: watcher}
+	catalog := run.Catalog{Classify: Classify, Page: Page, Types: sdkTypes, S3Client: awssdk.S3Client}
+	return &Engine{env: run.NewEnv(config, catalog), watcher: watcher}
 }
+
+// sdkTypes returns the resource types that have an SDK provider. All engines share them, because
+// providers keep their mutable data in a [provider.Session].
+var sdkTypes = sync.OnceValue(awssdk.Resources)
 
 // watch lets a test binary see the requests of every account.
 func watch(config *Config) testhook.Watcher {

@@ -6,13 +6,11 @@ import (
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/synth"
 )
 
@@ -26,10 +24,8 @@ type Published struct {
 func NewPublisher(env *run.Env, account string) *asset.Publisher {
 	return &asset.Publisher{
 		AccountID: account, Builds: env.Config.ImageBuilds, Slots: env.PublishSlots(),
-		Env: synth.Environment(env.Config.Environ, env.Config.Environment),
-		Client: func(region string) *s3.Client {
-			return awssdk.S3Client(env.Session(region))
-		},
+		Env:    synth.Environment(env.Config.Environ, env.Config.Environment),
+		Client: env.S3,
 		Repositories: func(region string) *ecr.Client {
 			return provider.Client(env.Session(region), ecr.NewFromConfig)
 		},

@@ -82,6 +82,16 @@ func (c *Client) Stack() *checkpoint.Stack { return c.stack }
 // [restype.NestedPlaceholder].
 func (c *Client) Router() *provider.Router { return c.router }
 
+// TakesSnapshot reports whether a final snapshot can be taken, either before the
+// delete or by the delete itself. Cloud Control's delete has no such option.
+func (c *Client) TakesSnapshot(row *state.Resource) bool {
+	if awssdk.TakesSnapshotFirst(row.ResourceType) {
+		return true
+	}
+	driver := c.router.Driver(row.ResourceType)
+	return driver != nil && driver.Resource().FinalSnapshot && row.ProvisionedBy != state.ByCloudControl
+}
+
 // CloudControl returns the Cloud Control provider.
 func (c *Client) CloudControl() *cloudcontrol.Provider { return c.cloudControl }
 

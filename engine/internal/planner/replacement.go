@@ -137,7 +137,7 @@ func (p *Plan) decideReplaced(c *plan.Change, old *state.Resource) inventory.Ver
 // lacksSnapshot reports whether the template's policy asks for a final snapshot that the resource's
 // provider cannot take.
 func (p *Plan) lacksSnapshot(v inventory.Verdict, row *state.Resource) bool {
-	return v.Action() == inventory.Snapshot && v.Policy != "" && !staterow.TakesSnapshot(p.cloud.Router(), row)
+	return v.Action() == inventory.Snapshot && v.Policy != "" && !p.cloud.TakesSnapshot(row)
 }
 
 func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {

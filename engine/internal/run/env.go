@@ -5,15 +5,14 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
@@ -21,11 +20,16 @@ import (
 
 const defaultAssetPublishes = 8
 
-// A Catalog classifies errors. The engine's root package supplies it, because
-// only the root knows the error types of all layers.
+// A Catalog holds the functions that the engine's root package supplies to the lower layers.
 type Catalog struct {
+	// Only the root knows the error types of all layers.
 	Classify func(error) (result.Outcome, result.Reason)
 	Page     func(error) guide.Page
+
+	// These come from package awssdk. Importing it here would link every AWS client into the tests
+	// of every layer.
+	Types    func() []provider.Resource
+	S3Client func(*provider.Session) *s3.Client
 }
 
 // An Env gives access to one AWS account.
@@ -78,12 +82,11 @@ func NewEnv(config Config, catalog Catalog) *Env {
 	return e
 }
 
-// sdkTypes returns the resource types that have an SDK provider. Every Env can share them, because
-// providers keep their mutable data in a [provider.Session].
-var sdkTypes = sync.OnceValue(awssdk.Resources)
-
 // Types returns the resource types that have an SDK provider.
-func (e *Env) Types() []provider.Resource { return sdkTypes() }
+func (e *Env) Types() []provider.Resource { return e.catalog.Types() }
+
+// S3 returns the S3 client that the providers use in a region.
+func (e *Env) S3(region string) *s3.Client { return e.catalog.S3Client(e.Session(region)) }
 
 // Region returns the region of stacks and lookups that specify none.
 func (e *Env) Region() string {

@@ -3,7 +3,6 @@ package staterow
 import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -55,16 +54,6 @@ func DetachedOnDelete(router *provider.Router, row *state.Resource) []string {
 		return driver.Resource().Strips
 	}
 	return nil
-}
-
-// TakesSnapshot reports whether a final snapshot can be taken, either before the
-// delete or by the delete itself. Cloud Control's delete has no such option.
-func TakesSnapshot(router *provider.Router, row *state.Resource) bool {
-	if awssdk.TakesSnapshotFirst(row.ResourceType) {
-		return true
-	}
-	driver := router.Driver(row.ResourceType)
-	return driver != nil && driver.Resource().FinalSnapshot && row.ProvisionedBy != state.ByCloudControl
 }
 
 // IsEmpty reports whether a stack has no state or manages no resource, as after a failed first deploy.

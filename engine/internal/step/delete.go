@@ -111,7 +111,7 @@ func (s Delete) delete(ctx context.Context, x *Executor, effects SideEffects) (s
 		x.notice(id, row.ResourceType, row.PhysicalID, "removed from state without a Delete request to its handler: "+reason)
 		return "", nil
 	}
-	if s.needsSnapshot() && !staterow.TakesSnapshot(x.router, row) {
+	if s.needsSnapshot() && !x.cloud.TakesSnapshot(row) {
 		return "", &SnapshotError{LogicalID: id, Type: row.ResourceType}
 	}
 	decision, err := x.router.Recorded(id, row.ResourceType, row.ProvisionedBy)

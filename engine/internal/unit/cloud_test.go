@@ -10,13 +10,14 @@ import (
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
 
 // offlineClient returns a client for methods that send no requests.
 func offlineClient(opt run.Options) *cloud.Client {
-	r := run.New(run.NewEnv(run.Config{}, run.Catalog{}), &state.Store{}, "id", opt)
+	r := run.New(run.NewEnv(run.Config{}, run.Catalog{Types: awssdk.Resources}), &state.Store{}, "id", opt)
 	return cloud.New(checkpoint.New(r, &app.Target{Name: "App", Region: "us-east-1"}, nil))
 }
 

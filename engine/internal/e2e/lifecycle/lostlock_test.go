@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -36,7 +37,7 @@ func TestUnfinishedOperationsAreNotResumedAfterLockIsLost(t *testing.T) {
 	s, ctx := enginetest.StartStack(t, "{}"), t.Context()
 	env := run.NewEnv(run.Config{
 		AWS: s.Config(), Bucket: state.Wanted{Environment: enginetest.Bucket}, Prefix: state.DefaultPrefix, Owner: "test", Window: s.Process().Window,
-	}, run.Catalog{})
+	}, run.Catalog{Types: awssdk.Resources})
 	stack := checkpoint.New(run.New(env, enginetest.Must(env.Store(ctx)), "", run.Options{}), &app.Target{Name: "Slow", Region: "us-east-1"}, nil)
 	client, nested := cloud.New(stack), &nestedStacks{}
 	executor := step.New(ownership.New(client, nil, nil), nested)

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -24,7 +25,7 @@ func TestTakeBackLeavesTheLedgerAloneAfterLockIsLost(t *testing.T) {
 	s, ctx := enginetest.StartStack(t, `{"Resources": {`+enginetest.QueueA+`}}`), t.Context()
 	s.Want(s.Process().Deploy(), result.Success)
 	row := s.SavedState().Row("A")
-	env := run.NewEnv(enginetest.ConfigOn(t, s.Sandbox), run.Catalog{})
+	env := run.NewEnv(enginetest.ConfigOn(t, s.Sandbox), run.Catalog{Types: awssdk.Resources})
 	stack := checkpoint.New(run.New(env, enginetest.Must(env.Store(ctx)), "", run.Options{}), &app.Target{Name: "Slow", Region: "us-east-1"}, nil)
 	client := cloud.New(stack)
 	defer stack.Release()

@@ -1,11 +1,11 @@
-package planner
+package unit
 
 import (
 	"slices"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/secret"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 func TestNestedStackParametersBecomeStringsWithSecretsProtected(t *testing.T) {
@@ -27,19 +27,10 @@ func TestNestedStackParametersBecomeStringsWithSecretsProtected(t *testing.T) {
 		{name: "a nested list is rejected", passed: `[["a"]]`, fails: true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got, hidden, err := ChildParameters(secrets, "Child", object(t, `{"Parameters":{"P":`+tt.passed+`}}`), tt.masked)
+			got, hidden, err := planner.ChildParameters(secrets, "Child", object(t, `{"Parameters":{"P":`+tt.passed+`}}`), tt.masked)
 			if got["P"] != tt.want || slices.Contains(hidden, "P") != tt.hidden || (err != nil) != tt.fails {
 				t.Errorf("got %v, hidden %v, error %v; want %+v", got, hidden, err, tt)
 			}
 		})
 	}
-}
-
-func object(t *testing.T, text string) *value.Object {
-	t.Helper()
-	o, err := value.ParseObject([]byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return o
 }

@@ -1,0 +1,62 @@
+package layering
+
+import (
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// maxClients is the most AWS clients that a test binary may link without being listed below.
+const maxClients = 30
+
+// largeBinaries lists the packages whose test binaries link every provider. Each takes several
+// seconds to link, however few tests it has.
+var largeBinaries = slices.Concat(
+	// These run the providers, the engine or the CLI.
+	strings.Fields(`engine engine/provider/awssdk engine/provider/cfnstack engine/internal/sim engine/internal/transfer
+		engine/internal/unit engine/internal/e2e/commands engine/internal/e2e/lifecycle engine/internal/e2e/living
+		engine/internal/e2e/recovery internal/acceptance internal/cli internal/cli/scripts internal/compat
+		internal/corpus internal/demo internal/interop internal/measure internal/recordings internal/smoke`),
+	// These test unexported code in the layers that call providers.
+	strings.Fields(`engine/internal/ownership engine/internal/step engine/internal/repair engine/internal/settle
+		engine/internal/drifts engine/internal/converge engine/internal/rollback engine/internal/deploy
+		engine/internal/records`),
+)
+
+func TestOnlyListedTestBinariesLinkEveryAWSClient(t *testing.T) {
+	clients := clientsByTestBinary(t)
+	for pkg, n := range clients {
+		if n > maxClients && !slices.Contains(largeBinaries, pkg) {
+			t.Errorf("the tests of %s link %d AWS clients; remove the import that leads to awssdk, or move them to engine/internal/unit", pkg, n)
+		}
+	}
+	for _, pkg := range largeBinaries {
+		if clients[pkg] <= maxClients {
+			t.Errorf("the tests of %s link only %d AWS clients; remove it from largeBinaries", pkg, clients[pkg])
+		}
+	}
+}
+
+// clientsByTestBinary counts the AWS clients in each package's test binary.
+func clientsByTestBinary(t *testing.T) map[string]int {
+	module := path.Dir(engine) + "/"
+	list := exec.CommandContext(t.Context(), "go", "list", "-test", "-f", `{{.ImportPath}} {{join .Deps " "}}`, module+"...")
+	list.Stderr = t.Output()
+	out, err := list.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	clients := map[string]int{}
+	for line := range strings.Lines(string(out)) {
+		name, dependencies, _ := strings.Cut(line, " ")
+		pkg, isTestBinary := strings.CutSuffix(strings.TrimPrefix(name, module), ".test")
+		for dependency := range strings.FieldsSeq(dependencies) {
+			if isTestBinary && path.Dir(dependency) == "github.com/aws/aws-sdk-go-v2/service" {
+				clients[pkg]++
+			}
+		}
+	}
+	return clients
+}

@@ -96,7 +96,7 @@ var table = slices.Concat(
 		{Name: "cdk-compat", Field: func(in *Inputs) any { return &in.CDKCompat }, Default: "false",
 			DefaultNote: "From `behavior-version` 2, the default is `true`. `CDKD_CDK_COMPAT` overrides the default.",
 			Description: "Follow the cdk CLI and CloudFormation where the defaults differ.",
-			Details:     "`all` and `*` leave Stages out, omitted parameters keep their previous values, exports in use cannot be removed or changed, new bucket and IAM names are unique to the account and region, stack tags and update policies are applied, and `profile`, `requireApproval` and `outputsFile` in `cdk.json` apply. Without it, a run that one of these differences affects prints a warning."},
+			Details:     "Without it, a run that one of [these differences](behavior-versions.md#cdk-compat) affects prints a warning."},
 		{Name: "dry-run", Field: func(in *Inputs) any { return &in.DryRun }, Default: "false", Commands: []Name{Deploy, Destroy, StateDestroy, Drift, GC, OrphanPaths, Import, Export, Scrub, Sweep, StateMigrate, StateRefresh, Refactor}, Restricts: true,
 			Description: "Show what would happen without changing anything."},
 		{Name: "yes", short: "y", Field: func(in *Inputs) any { return &in.Yes }, Default: "false", Commands: slices.Concat(changing, []Name{Bootstrap, GC, OrphanPaths, Import, Export, StateOrphan, StateMigrate, StateRefresh, EventsPrune, Drift, Refactor, SmokeTest}),

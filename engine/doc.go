@@ -39,6 +39,6 @@
 //     nor modified.
 //   - Nothing is printed. Progress goes to Config.Observe.
 //
-// This package is a facade over the packages in engine/internal, which docs/architecture.md
-// describes.
+// This package is a facade over the packages in engine/internal, which
+// docs/contributing/architecture.md describes.
 package engine

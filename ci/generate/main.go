@@ -114,6 +114,8 @@ cdkd-action deploy MyStack --state-bucket my-state
 
 The command line also accepts --profile NAME to select an AWS profile.
 
+An input is text unless it states a type. Booleans are true or false (also on or off), and false by default.
+
 Write lists with one entry per line or as a JSON array; on the command line, repeat the flag. Lists of names can also be comma-separated. Lines that start with # are ignored. Boolean flags need no value and have a ` + "`--no-`" + ` form.
 
 ## Commands
@@ -166,24 +168,51 @@ Read such an output with ` + "`${{ steps.deploy.outputs['MyStack.Url'] }}`" + `.
 
 func writeInput(b *strings.Builder, in ci.Input) {
 	text := strings.Join(strings.Fields(in.Description+" "+in.Details+" "+in.DefaultNote), " ")
-	fmt.Fprintf(b, "\n#### `%s`\n\n%s\n\n- Type: %s\n", in.Name, text, in.Type())
-	if d := cmp.Or(in.ActionDefault, in.Default); d != "" {
+	fmt.Fprintf(b, "\n#### `%s`\n\n%s\n\n", in.Name, text)
+	_, isBoolean := in.Field(&ci.Inputs{}).(*bool)
+	switch {
+	case isBoolean:
+		b.WriteString("- Type: boolean\n")
+	case in.Name == "command":
+		b.WriteString("- Type: a [command](#commands)\n")
+	case in.Type() != "text":
+		fmt.Fprintf(b, "- Type: %s\n", in.Type())
+	}
+	d := cmp.Or(in.ActionDefault, in.Default)
+	if implied := isBoolean && d == "false"; d != "" && !implied {
 		fmt.Fprintf(b, "- Default: `%s`\n", d)
 	}
-	var commands []string
 	for _, c := range in.Commands {
 		if d := in.DescriptionFor(c); d != in.Description {
 			fmt.Fprintf(b, "- For `%s`: %s\n", c, d)
 		}
-		commands = append(commands, "`"+string(c)+"`")
 	}
-	fmt.Fprintf(b, "- Commands: %s\n", cmp.Or(strings.Join(commands, ", "), "all"))
+	fmt.Fprintf(b, "- Commands: %s\n", commandsOf(in))
 	switch {
 	case in.Name == "command", in.Name == "stacks":
 		b.WriteString("- Positional on the command line\n")
 	case in.ActionOnly:
 		b.WriteString("- Action only\n")
 	}
+}
+
+// commandsOf lists the commands that accept an input, or those that do not if they are much fewer.
+func commandsOf(in ci.Input) string {
+	var with, without []string
+	for _, c := range ci.Commands() {
+		if name := "`" + string(c.Name) + "`"; slices.Contains(in.Commands, c.Name) {
+			with = append(with, name)
+		} else {
+			without = append(without, name)
+		}
+	}
+	switch {
+	case with == nil, without == nil:
+		return "all"
+	case len(with) > 2*len(without):
+		return "all except " + strings.Join(without, ", ")
+	}
+	return strings.Join(with, ", ")
 }
 
 func writeEssentialInputs(b *strings.Builder) {

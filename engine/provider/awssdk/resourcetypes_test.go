@@ -30,7 +30,7 @@ var mostUsed = strings.Fields(`
 
 const resourceTypesHead = `# Resource types
 
-These types use their service's API. Other types use [another provider](architecture.md#providers).
+These types use their service's API. Other types use [another provider](cloud-control.md).
 
 A test generates this page by setting every property and finding its value in the
 requests. "Sent" counts the supported properties. The other columns count the

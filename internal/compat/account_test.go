@@ -164,7 +164,7 @@ func (a *account) command(line string, env ...string) *exec.Cmd {
 	}
 	cmd := exec.CommandContext(a.t.Context(), program, strings.Fields(line)...)
 	cmd.Dir = a.dir
-	cmd.Env = slices.Concat(a.Env(), []string{"AWS_ENDPOINT_URL=" + a.url, "CDKD_STATE_BUCKET=" + bucket, "HOME=" + a.dir}, a.env, env)
+	cmd.Env = slices.Concat(a.Env(), []string{"AWS_ENDPOINT_URL=" + a.url, "CDKD_STATE_BUCKET=" + bucket, "HOME=" + a.dir, "GOGC=" + os.Getenv("GOGC")}, a.env, env)
 	return cmd
 }
 

@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -50,13 +51,16 @@ var inOtherAccount = []string{
 	"sagemaker", "scheduler", "organizations", "servicequotas", "appmesh", "macie2", "emr-serverless",
 }
 
-// startKumo starts the current executable as a kumo server.
+// kumoProgram is the environment variable with the path of a built kumoserver. It is optional.
+const kumoProgram = "CDKD_SANDBOX_KUMO_PROGRAM"
+
+// startKumo starts a kumo server, by default from the current executable.
 func startKumo(ctx context.Context, account string) (*upstream, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("start kumo: %w", err)
 	}
-	cmd := exec.Command(self)
+	cmd := exec.Command(cmp.Or(os.Getenv(kumoProgram), self))
 	// Remove the user's AWS_* and KUMO_* variables, so that they cannot change kumo's region, port
 	// or data directory.
 	env := slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "AWS_") || strings.HasPrefix(kv, "KUMO_") })

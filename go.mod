@@ -116,5 +116,3 @@ require (
 	golang.org/x/mod v0.41.0 // indirect
 	golang.org/x/text v0.43.0 // indirect
 )
-
-tool github.com/org/cdkd-action/internal/sandbox/kumoserver

@@ -28,8 +28,7 @@ func Sensitive(resourceType string, path []string) bool {
 	if len(path) > 1 {
 		in := strings.ToLower(path[len(path)-2])
 		if slices.Contains(secretContainers, in) && !slices.Contains(notSecretContainers[resourceType], in) {
-			lower := strings.ToLower(last)
-			return !slices.Contains(secretContainers, lower) && !slices.Contains(entryNameMembers, lower)
+			return !isStructural(path)
 		}
 	}
 	if len(path) > 1 && path[len(path)-2] == "TokenValidityUnits" {
@@ -38,9 +37,22 @@ func Sensitive(resourceType string, path []string) bool {
 	return SensitiveName(last)
 }
 
+// isStructural reports whether a path in a secret container ends in a member that AWS defines, and not
+// in a variable that the user named. AWS writes none of those members in capitals.
+func isStructural(path []string) bool {
+	parent, last := path[:len(path)-1], path[len(path)-1]
+	isVariable := last == strings.ToUpper(last) || slices.Equal(parent, []string{"Environment", "Variables"})
+	if isVariable {
+		return false
+	}
+	lower := strings.ToLower(last)
+	return slices.Contains(secretContainers, lower) || slices.Contains(entryNameMembers, lower)
+}
+
 // entryNameMembers lists the members, in lower case, that stay visible when the values of environment
-// variables and the like are hidden, such as Name in a {Name, Value} pair.
-var entryNameMembers = []string{"name", "key", "type", "namespace", "optionname", "resourcename"}
+// variables and the like are hidden, such as Name in a {Name, Value} pair. Key is left out, because a
+// variable of that name usually holds a secret.
+var entryNameMembers = []string{"name", "type", "namespace", "optionname", "resourcename"}
 
 // secretWords lists the words that suggest a secret when a name ends with them. DbPassword matches,
 // but PasswordLength, SecretArn and ClientTokenTtl do not.

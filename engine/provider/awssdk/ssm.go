@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -113,7 +114,8 @@ func warnOfResentValue(d provider.Diff) (warning string, err error) {
 		return "", nil
 	}
 	return "changing " + strings.Join(settings, ", ") + " also writes the app's Value, as in CloudFormation. " +
-		"If the value was set outside the app, set it again afterwards, even after a rollback; aws ssm get-parameter-history shows it", nil
+		"If the value was set outside the app, set it again afterwards, even after a rollback, and then deploy the stacks that read it. " +
+		"To find it, run: aws ssm get-parameter-history --name " + cmp.Or(text(d.Old, "Name"), "NAME"), nil
 }
 
 var associationInput = provider.Shape[ssm.CreateAssociationInput](func(v any) any {

@@ -101,6 +101,8 @@ func (p *Plan) resumes(c *plan.Change, create unconfirmedCreate) bool {
 	if c.Type != create.typ || c.Restores != "" || c.Action != plan.Create && !staterow.CertainReplacement(c) {
 		return false
 	}
-	name := plan.PhysicalName(p.target.Name, c.LogicalID, c.Type, c.Desired)
-	return name.Generated || name.Value == "" || create.name == "" || name.Value == create.name
+	namer := p.prover.Names.Namer(c.LogicalID, c.Type, c.Desired)
+	name := namer.Name("").Value
+	_, isGeneratedName := namer.SuffixIn(create.name)
+	return isGeneratedName || name == "" || create.name == "" || name == create.name
 }

@@ -22,8 +22,7 @@ import (
 )
 
 // Renaming a construct, moving it to another stack and reverting both changes keep the data. The
-// user's only manual step is to copy the entries that the program suggests into the mapping file,
-// cdkd-moves.json.
+// user's only manual step is to run the command that the program suggests.
 func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 	tier.Require(t, tier.Full)
 	c := Start(t)
@@ -46,14 +45,12 @@ func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 		}
 	}
 
-	entries := map[string]string{}
 	for _, app := range []string{renamed, moved} {
 		output := run(1, app, "diff")
-		if strings.Contains(output, "guesses") || strings.Contains(output, "have no match") {
+		if regexp.MustCompile(`is a guess|is ambiguous|Without a match`).MatchString(output) {
 			t.Error("the suggestion is uncertain or incomplete")
 		}
-		maps.Copy(entries, printedEntries(output))
-		commit(entries)
+		recordMoves(t, c, output)
 		run(0, app, "deploy", "--yes")
 		wantIntact()
 	}
@@ -62,7 +59,7 @@ func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 	commit(map[string]string{})
 	output := run(1, original, "deploy", "--yes")
 	wantIntact()
-	commit(printedEntries(output))
+	recordMoves(t, c, output)
 	run(0, original, "deploy", "--yes")
 	wantIntact()
 	run(0, original, "diff", "--fail")
@@ -71,7 +68,8 @@ func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 	// custom resource is then deleted after the new one is created, and the bucket must still have
 	// its notifications afterwards.
 	moved = Assembly(t, "storeStack=Archive")
-	entries = printedEntries(run(1, moved, "diff"))
+	commit(map[string]string{})
+	entries := recordMoves(t, c, run(1, moved, "diff"))
 	maps.DeleteFunc(entries, func(from, _ string) bool { return strings.Contains(from, ".StoreBucketNotifications") })
 	commit(entries)
 	c.Run(0, "deploy", "Dev/Archive", "--app", moved, "--yes")
@@ -79,11 +77,24 @@ func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 	wantIntact()
 }
 
-// printedEntries returns the mapping file entries that a command's output suggests.
-func printedEntries(output string) map[string]string {
+// recordMoves runs the refactor command that an output suggests, and returns the entries that the
+// mapping file then has.
+func recordMoves(t *testing.T, c *Cloud, output string) map[string]string {
+	t.Helper()
+	command := regexp.MustCompile(`(?m)^Next: cdkd-action (refactor .*)`).FindStringSubmatch(output)
+	if command == nil {
+		t.Fatal("the output suggests no refactor command")
+	}
+	c.Run(0, strings.Fields(strings.ReplaceAll(command[1], "'", ""))...)
+	text, err := os.ReadFile(filepath.Join(c.Dir, "cdkd-moves.json"))
+	check(t, err)
+	var file struct {
+		Environments []struct{ Resources map[string]string }
+	}
+	check(t, json.Unmarshal(text, &file))
 	entries := map[string]string{}
-	for _, m := range regexp.MustCompile(`(?m)^ +"(Dev-\w+\.\w+)": "(Dev-\w+\.\w+)",?$`).FindAllStringSubmatch(output, -1) {
-		entries[m[1]] = m[2]
+	for _, environment := range file.Environments {
+		maps.Copy(entries, environment.Resources)
 	}
 	return entries
 }

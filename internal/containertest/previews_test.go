@@ -34,8 +34,8 @@ func testPreviews(t *testing.T) {
 			// shared topic's ARN in requests to other services.
 			if name != "Shared-" || service == "sns" {
 				// This fault has no real effect. It labels writes to production resources in the
-				// request log, which is checked below.
-				p.AddFault(sandbox.Fault{ID: "production " + name + service, Service: service, Mentions: name, Changing: true, Delay: time.Nanosecond})
+				// request log, where the check below requires that there are none.
+				p.AddFault(sandbox.Fault{ID: "production " + name + service, Service: service, Mentions: name, Changing: true, Delay: time.Nanosecond, Optional: true})
 			}
 		}
 	}

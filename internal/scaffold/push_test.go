@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// BenchmarkPush compares the CPU time of the preview workflow's synth job with that of commit
+// BenchmarkPush compares the median CPU time of the preview workflow's synth job with that of commit
 // 491a4102, and checks that both give the same assembly. It needs the npm registry.
 //
 // The old job finds the cache of an earlier push, which is its best case. The new job is a first push,
@@ -63,15 +63,15 @@ func newCDKProject(b *testing.B, app, packages string) *runner {
 }
 
 func comparePushes(b *testing.B, r *runner, old, app string) {
-	seconds := map[string]float64{}
+	samples := map[string][]float64{}
 	push := func(name, workflow string) map[string]string {
 		result := r.run(workflow, "synth", "pull_request", true)
 		if result.downloaded() {
 			b.Error("the push missed the nightly job's cache")
 		}
 		b.Logf("%s: install %.1f s, synthesis %.1f s", name, result.install.Seconds(), result.synth.Seconds())
-		seconds[name+"-install"] += result.install.Seconds()
-		seconds[name+"-synth"] += result.synth.Seconds()
+		samples[name+"-install"] = append(samples[name+"-install"], result.install.Seconds())
+		samples[name+"-synth"] = append(samples[name+"-synth"], result.synth.Seconds())
 		assembly := r.files("cdk.out")
 		delete(assembly, "performance-counters.json") // differs in every synthesis
 		return assembly
@@ -92,8 +92,11 @@ func comparePushes(b *testing.B, r *runner, old, app string) {
 		}
 	}
 	b.ReportMetric(0, "ns/op")
-	for name, total := range seconds {
-		b.ReportMetric(total/float64(b.N), name+"-s")
+	seconds := map[string]float64{}
+	for name, runs := range samples {
+		slices.Sort(runs)
+		seconds[name] = runs[len(runs)/2]
+		b.ReportMetric(seconds[name], name+"-s")
 	}
 	b.ReportMetric(seconds["new-install"]/seconds["old-install"], "install-ratio")
 	b.ReportMetric(seconds["new-synth"]/seconds["old-synth"], "synth-ratio")

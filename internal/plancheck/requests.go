@@ -129,15 +129,16 @@ func (e *evidence) propertiesRecorded(id string) (names []string) {
 		return nil
 	}
 	for _, name := range slices.Concat(before.Keys(), after.Keys()) {
-		if !slices.Equal(sortedLeaves(before.Value(name)), sortedLeaves(after.Value(name))) && !slices.Contains(names, name) {
+		if !slices.Equal(sortedLeaves(before, name), sortedLeaves(after, name)) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-func sortedLeaves(v any) []leaf {
-	return slices.SortedFunc(slices.Values(leavesOf("", v)), func(a, b leaf) int {
+func sortedLeaves(properties *value.Object, name string) []leaf {
+	leaves := slices.DeleteFunc(leavesOf("."+name, properties.Value(name)), leaf.isFixedDefault)
+	return slices.SortedFunc(slices.Values(leaves), func(a, b leaf) int {
 		return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(a.text, b.text))
 	})
 }

@@ -59,12 +59,11 @@ func (e *evidence) unfoundedValues(id string, old, row *value.Object) (violation
 	known, unchanged := corpusOf(append(sources, value.NewObject("", physicalID))), leavesOf("", old.Value("properties"))
 	accepted := slices.ContainsFunc(e.writes(id), func(c *Call) bool { return !c.Rejected })
 	for _, l := range leavesOf("", row.Value("properties")) {
-		text := strings.TrimPrefix(l.text, "/hostedzone/") // an optional part of a hosted zone's ID
-		found := !slices.ContainsFunc(hidden.Split(text, -1), func(part string) bool { return !known.has(part) })
+		found := !slices.ContainsFunc(hidden.Split(l.inRequest(), -1), func(part string) bool { return !known.has(part) })
 		if isSwitch(l.text) {
 			found = found || accepted
 		}
-		if !found && !slices.Contains(unchanged, l) {
+		if !found && !slices.Contains(unchanged, l) && !l.needsNoRequest(e.created(id)) {
 			violations = append(violations, fmt.Sprintf("%s (%s): state records %s = %q, which was neither sent nor read", id, typ, l.path[1:], l.text))
 		}
 	}

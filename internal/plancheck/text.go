@@ -53,6 +53,9 @@ func corpusOf(values []*value.Object) corpus {
 	for _, v := range values {
 		for _, l := range leavesOf("", v) {
 			b.WriteString(l.path + "\n" + l.text + "\n")
+			if l.path == ".PatchOperations.Path" { // API Gateway takes some values as part of a JSON pointer
+				b.WriteString(strings.ReplaceAll(l.text, "~1", "/") + "\n")
+			}
 		}
 	}
 	return corpus(strings.ToLower(b.String()))

@@ -118,7 +118,7 @@ func TestDeployRepairsFunctionAfterItsRecreationIsInterrupted(t *testing.T) {
 	for n := first; ; n += step {
 		s := startReleased(t)
 		s.Declare(releasedFunction(3, afterRelease)...)
-		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName", Optional: true}) // an early kill precedes it
 		revive := s.KillAt(n, true, enginetest.AnyRequest)
 		opt := enginetest.RecreateOptions("Fn")
 		opt.Selection, opt.ResourceTimeout = enginetest.DeployAll(t, s.Dir).Selection, time.Hour

@@ -240,6 +240,21 @@ def keep_subnet_groups():
     kind.modify_db_subnet_group = lambda self, name, *args: self.subnet_groups.setdefault(name, original(self, name, *args))
 
 
+def drop_cluster_backups():
+    """moto keeps a deleted DB cluster's automated snapshot, whose name a new cluster needs in the same minute."""
+    kind = importlib.import_module("moto.rds.models").RDSBackend
+    original = kind.delete_db_cluster
+
+    def wrapped(self, *args, **kwargs):
+        cluster = original(self, *args, **kwargs)
+        for name, snapshot in list(self.cluster_snapshots.items()):
+            if snapshot.snapshot_type == "automated" and snapshot.db_cluster_identifier == cluster.db_cluster_identifier:
+                del self.cluster_snapshots[name]
+        return cluster
+
+    kind.delete_db_cluster = wrapped
+
+
 def describe_mfa():
     """moto describes the MFA setting of the last UpdateUserPool, even after SetUserPoolMfaConfig."""
     kind = importlib.import_module("moto.cognitoidp.models").CognitoIdpBackend
@@ -278,6 +293,7 @@ def backend_app(service):
         fast_ec2_ids()
     if service == "rds":
         keep_subnet_groups()
+        drop_cluster_backups()
     if service == "sqs":
         keep_queue_policy()
     if service == "cloudfront":

@@ -132,6 +132,12 @@ func (l *lab) recoverAndRemove(t *testing.T, e entry, nth int) bool {
 		t.Fatalf("deploy after a kill: %s", fault)
 	}
 
+	if turnOffProtection(t, stacks) {
+		run, err = l.restricted(t, deploy.Selection, permission.Deploy).Deploy(ctx, deploy)
+		if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
+			t.Fatalf("turning off deletion protection: %s", fault)
+		}
+	}
 	for _, stack := range stacks {
 		removeResources(t, stack.TemplateFile)
 	}
@@ -149,6 +155,23 @@ func (l *lab) recoverAndRemove(t *testing.T, e entry, nth int) bool {
 var unrecoverable = []string{
 	"AWS::ApiGatewayV2::Stage", // UpdateStage is not implemented
 	"AWS::Kinesis::Stream",     // CreateStream ignores the ownership tag
+}
+
+// turnOffProtection edits the templates as a user must before removing a protected database. It
+// reports whether it changed any.
+func turnOffProtection(t *testing.T, stacks []*assembly.Stack) (changed bool) {
+	protected := regexp.MustCompile(`"DeletionProtection":\s*true`)
+	for _, stack := range stacks {
+		text, err := os.ReadFile(stack.TemplateFile)
+		if err == nil && protected.Match(text) {
+			changed = true
+			err = os.WriteFile(stack.TemplateFile, protected.ReplaceAll(text, []byte(`"DeletionProtection": false`)), 0o644)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return changed
 }
 
 func removeResources(t *testing.T, templateFile string) {

@@ -20,9 +20,8 @@ var largeBinaries = slices.Concat(
 		engine/internal/e2e/recovery internal/acceptance internal/cli internal/cli/scripts internal/compat
 		internal/corpus internal/demo internal/interop internal/measure internal/recordings internal/smoke`),
 	// These test unexported code in the layers that call providers.
-	strings.Fields(`engine/internal/ownership engine/internal/step engine/internal/repair engine/internal/settle
-		engine/internal/drifts engine/internal/converge engine/internal/rollback engine/internal/deploy
-		engine/internal/records`),
+	strings.Fields(`engine/internal/ownership engine/internal/step engine/internal/drifts
+		engine/internal/converge engine/internal/deploy engine/internal/records`),
 )
 
 func TestOnlyListedTestBinariesLinkEveryAWSClient(t *testing.T) {

@@ -113,35 +113,8 @@ func (r *Repairer) attachedPart(ctx context.Context, logicalID string, row *stat
 	if len(lost) == 0 {
 		return row, true, nil
 	}
-	part, exists = withoutHosts(row, hostProperties, lost, r.router.Driver(row.ResourceType).Resource().Outlives)
+	part, exists = staterow.WithoutHosts(row, hostProperties, lost, r.router.Driver(row.ResourceType).Resource().Outlives)
 	return part, exists, nil
-}
-
-// withoutHosts returns a copy of an attachment's state entry without the targets named in lost,
-// such as deleted roles in a policy's Roles. exists is false if a scalar property names a lost
-// target. It is also false if no target remains, unless outlives says that the resource exists on
-// its own, as an instance profile does.
-func withoutHosts(row *state.Resource, hostProperties, lost []string, outlives bool) (part *state.Resource, exists bool) {
-	isLost := func(v any) bool {
-		name, _ := v.(string)
-		return slices.Contains(lost, name)
-	}
-	part = row.Clone()
-	part.Properties = row.Properties.Clone()
-	for _, property := range hostProperties {
-		v, declared := row.Properties.Get(property)
-		switch hosts, isList := v.([]any); {
-		case isList:
-			hosts = slices.DeleteFunc(slices.Clone(hosts), isLost)
-			part.Properties.Set(property, hosts)
-			exists = exists || len(hosts) > 0
-		case isLost(v):
-			return row, false
-		case declared:
-			exists = true
-		}
-	}
-	return part, exists || outlives
 }
 
 // possiblyDeletedHosts returns the targets of an attachment, such as a policy's roles, that an

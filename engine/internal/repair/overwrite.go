@@ -230,7 +230,7 @@ func (r *Repairer) restoreSharedResource(ctx context.Context, logicalID string, 
 	if !exists || c.Row == nil {
 		return err
 	}
-	previous, kept := onCommonTargets(removed, c.Row)
+	previous, kept := staterow.OnCommonTargets(removed, c.Row)
 	// When a resource moves to another stack, keep its inline entries, such as a role's Policies.
 	// The new stack may declare them as separate resources, such as an AWS::IAM::Policy, which
 	// restoreStandalone cannot see and so could not restore.
@@ -258,24 +258,6 @@ func (r *Repairer) restoreSharedResource(ctx context.Context, logicalID string, 
 		return &run.RemedyError{Next: "fix the cause of the failure; or " + r.prover.OrphanAdvice(logicalID), Err: overwriteError(c, err)}
 	}
 	return nil
-}
-
-// onCommonTargets narrows two attachments to the targets that they have in common, such as the
-// roles that two policies both list. It returns a copy of a's properties and a copy of b.
-func onCommonTargets(a, b *state.Resource) (*value.Object, *state.Resource) {
-	properties, row := a.Properties.Clone(), b.Clone()
-	row.Properties = b.Properties.Clone()
-	spread, _ := restype.SpreadOf(a.ResourceType)
-	for _, property := range spread.Targets {
-		var common any
-		unshared := func(target any) bool { return !staterow.SharesOn(a, b, property, target) }
-		if targets := slices.DeleteFunc(slices.Clone(properties.List(property)), unshared); len(targets) > 0 {
-			common = targets
-		}
-		staterow.SetOrDelete(properties, property, common)
-		staterow.SetOrDelete(row.Properties, property, common)
-	}
-	return properties, row
 }
 
 func overwriteError(c ownership.Claim, err error) error {

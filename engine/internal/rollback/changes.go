@@ -29,7 +29,7 @@ type attempt struct {
 // undo succeeds.
 func (g *goal) undoChanges(ctx context.Context) {
 	var attempts []*attempt
-	for _, op := range undoOrder(g.operations) {
+	for _, op := range staterow.UndoOrder(g.operations) {
 		if op.ChangeType != state.OpCreate {
 			attempts = append(attempts, &attempt{op: op, due: true})
 		}
@@ -53,25 +53,6 @@ func (g *goal) undoChanges(ctx context.Context) {
 	for _, a := range attempts {
 		g.progress.report(a.op, a.err)
 	}
-}
-
-// undoOrder returns the operations newest first, with one exception. If a resource and its
-// dependency were both deleted before being replaced, the dependency comes first, because it must
-// exist before the resource can be recreated.
-func undoOrder(completed []*state.Operation) (order []*state.Operation) {
-	rest := slices.Clone(completed)
-	slices.Reverse(rest)
-	ready := func(op *state.Operation) bool {
-		return !op.OldDeletedFirst || op.Previous == nil || !slices.ContainsFunc(rest, func(other *state.Operation) bool {
-			return other.OldDeletedFirst && slices.Contains(op.Previous.Dependencies, other.LogicalID)
-		})
-	}
-	for len(rest) > 0 {
-		i := max(0, slices.IndexFunc(rest, ready))
-		order = append(order, rest[i])
-		rest = slices.Delete(rest, i, i+1)
-	}
-	return order
 }
 
 // keepsReplacement reports whether the rollback can keep the new resource of a replacement that

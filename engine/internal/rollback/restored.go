@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -79,7 +80,7 @@ func (r *restored) rewrite(values *value.Object, logicalIDs []string) (_ *value.
 		}
 		current, _ := r.substitutions(id)
 		for _, old := range slices.SortedStableFunc(slices.Values(run.SortedKeys(current)), longestFirst) {
-			if next := substitute(values, old, current[old]); !value.Equal(next, values) {
+			if next := staterow.SubstituteID(values, old, current[old]); !value.Equal(next, values) {
 				values, changed = next, "an ID or attribute of "+id+" that changed during the rollback"
 			}
 		}
@@ -123,11 +124,11 @@ func (r *restored) checkUnsubstituted(row *state.Resource) error {
 	rest, _ := r.rewrite(row.Properties, row.Dependencies)
 	for _, id := range row.Dependencies {
 		current, ambiguous := r.substitutions(id)
-		if slices.ContainsFunc(ambiguous, func(old string) bool { return !value.Equal(substitute(rest, old, ""), rest) }) {
+		if slices.ContainsFunc(ambiguous, func(old string) bool { return !value.Equal(staterow.SubstituteID(rest, old, ""), rest) }) {
 			return &run.SkipError{Restored: true,
 				Reason: "the handler of " + id + " returned different data; if this resource uses that data, it still has the earlier value"}
 		}
-		if slices.ContainsFunc(run.SortedKeys(current), func(old string) bool { return containsOld(rest, old, current[old]) }) {
+		if slices.ContainsFunc(run.SortedKeys(current), func(old string) bool { return staterow.ContainsOldID(rest, old, current[old]) }) {
 			return &run.SkipError{Restored: true,
 				Reason: id + " was restored with a different ID or attribute, but this resource still has the earlier value inside a longer name"}
 		}

@@ -162,7 +162,7 @@ func (r *resolver) destroyedWithParent(part *state.Resource) bool {
 		return false
 	}
 	toDelete := instancesOf(r.prover.RowsToDestroy())
-	return likelyDependencies(part, toDelete) != nil ||
+	return inventory.LikelyDependencies(part, toDelete) != nil ||
 		slices.ContainsFunc(toDelete, func(host inventory.Instance) bool { return r.prover.DeletedWith(part, host.Row) })
 }
 

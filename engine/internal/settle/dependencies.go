@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -27,7 +26,7 @@ func (u *Unconfirmed) saveRecovered(ctx context.Context, deposed []inventory.Ins
 	}
 	all := append(instancesOf(v.Rows()), deposed...)
 	for _, key := range recovered {
-		u.addDependencies(key, slices.DeleteFunc(likelyDependencies(v.Row(key), all), func(id string) bool {
+		u.addDependencies(key, slices.DeleteFunc(inventory.LikelyDependencies(v.Row(key), all), func(id string) bool {
 			other := v.Row(id)
 			return other != nil && slices.Contains(other.Dependencies, key)
 		}))
@@ -100,20 +99,4 @@ func (u *Unconfirmed) readAll(ctx context.Context, keys []string) []*value.Objec
 
 func instancesOf(rows map[string]*state.Resource) []inventory.Instance {
 	return inventory.CurrentsOf(run.SortedKeys(rows), rows)
-}
-
-// likelyDependencies returns the logical IDs of the resources whose ID or ARN appears in row's
-// properties. It considers only other types of the same service, such as the VPC of a subnet.
-func likelyDependencies(row *state.Resource, instances []inventory.Instance) (logicalIDs []string) {
-	for _, in := range instances {
-		if typ := in.Row.ResourceType; typ == row.ResourceType || restype.Service(typ) != restype.Service(row.ResourceType) {
-			continue
-		}
-		for _, property := range row.Properties.Keys() {
-			if text := row.Properties.String(property); text != "" && (text == in.PhysicalID || strings.HasSuffix(text, "/"+in.PhysicalID)) {
-				logicalIDs = run.AppendUnique(logicalIDs, in.LogicalID)
-			}
-		}
-	}
-	return logicalIDs
 }

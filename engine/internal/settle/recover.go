@@ -113,7 +113,7 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 	if err != nil && u.stack.StopCause() != nil {
 		return true
 	}
-	if v.Candidate != "" && likelyDependencies(v.Row, append(instancesOf(policy.toDelete()), policy.deposed...)) != nil {
+	if v.Candidate != "" && inventory.LikelyDependencies(v.Row, append(instancesOf(policy.toDelete()), policy.deposed...)) != nil {
 		// The resource that was found is not proven to belong to the stack, but deleting it is safe
 		// because its parent resource is being deleted anyway.
 		v.Status, err = ownership.Ours, nil

@@ -136,7 +136,7 @@ func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry
 	}
 	all := append(instancesOf(containers), instancesOf(rows)...)
 	for key, row := range rows {
-		row.Dependencies = run.AppendUnique(likelyDependencies(actual[key], all), row.Dependencies...)
+		row.Dependencies = run.AppendUnique(inventory.LikelyDependencies(actual[key], all), row.Dependencies...)
 	}
 	return dependents(rows, containers)
 }

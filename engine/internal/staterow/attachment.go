@@ -95,3 +95,48 @@ func DroppedTargets(typ, physicalID string, previous, wanted *value.Object) *sta
 	}
 	return WithoutShared(New(typ, physicalID, previous), []*state.Resource{New(typ, physicalID, wanted)})
 }
+
+// WithoutHosts returns a copy of an attachment's state entry without the targets named in lost,
+// such as deleted roles in a policy's Roles. exists is false if a scalar property names a lost
+// target. It is also false if no target remains, unless outlives says that the resource exists on
+// its own, as an instance profile does.
+func WithoutHosts(row *state.Resource, hostProperties, lost []string, outlives bool) (part *state.Resource, exists bool) {
+	isLost := func(v any) bool {
+		name, _ := v.(string)
+		return slices.Contains(lost, name)
+	}
+	part = row.Clone()
+	part.Properties = row.Properties.Clone()
+	for _, property := range hostProperties {
+		v, declared := row.Properties.Get(property)
+		switch hosts, isList := v.([]any); {
+		case isList:
+			hosts = slices.DeleteFunc(slices.Clone(hosts), isLost)
+			part.Properties.Set(property, hosts)
+			exists = exists || len(hosts) > 0
+		case isLost(v):
+			return row, false
+		case declared:
+			exists = true
+		}
+	}
+	return part, exists || outlives
+}
+
+// OnCommonTargets narrows two attachments to the targets that they have in common, such as the
+// roles that two policies both list. It returns a copy of a's properties and a copy of b.
+func OnCommonTargets(a, b *state.Resource) (*value.Object, *state.Resource) {
+	properties, row := a.Properties.Clone(), b.Clone()
+	row.Properties = b.Properties.Clone()
+	spread, _ := restype.SpreadOf(a.ResourceType)
+	for _, property := range spread.Targets {
+		var common any
+		unshared := func(target any) bool { return !SharesOn(a, b, property, target) }
+		if targets := slices.DeleteFunc(slices.Clone(properties.List(property)), unshared); len(targets) > 0 {
+			common = targets
+		}
+		SetOrDelete(properties, property, common)
+		SetOrDelete(row.Properties, property, common)
+	}
+	return properties, row
+}

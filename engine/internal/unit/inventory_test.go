@@ -1,16 +1,17 @@
-package settle
+package unit
 
 import (
 	"slices"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
 
 func TestDependenciesAreInferredFromIDsAndARNsInProperties(t *testing.T) {
-	instances := instancesOf(map[string]*state.Resource{"Cluster": staterow.New("AWS::ECS::Cluster", "shop", nil)})
+	instances := inventory.CurrentsOf([]string{"Cluster"}, map[string]*state.Resource{"Cluster": staterow.New("AWS::ECS::Cluster", "shop", nil)})
 	for name, tt := range map[string]struct {
 		typ, reference string
 		want           []string
@@ -23,7 +24,7 @@ func TestDependenciesAreInferredFromIDsAndARNsInProperties(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			row := staterow.New(tt.typ, "id", value.NewObject("Cluster", tt.reference))
-			if got := likelyDependencies(row, instances); !slices.Equal(got, tt.want) {
+			if got := inventory.LikelyDependencies(row, instances); !slices.Equal(got, tt.want) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})

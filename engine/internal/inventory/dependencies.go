@@ -1,0 +1,25 @@
+package inventory
+
+import (
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// LikelyDependencies returns the logical IDs of the resources whose ID or ARN appears in row's
+// properties. It considers only other types of the same service, such as the VPC of a subnet.
+func LikelyDependencies(row *state.Resource, instances []Instance) (logicalIDs []string) {
+	for _, in := range instances {
+		if typ := in.Row.ResourceType; typ == row.ResourceType || restype.Service(typ) != restype.Service(row.ResourceType) {
+			continue
+		}
+		for _, property := range row.Properties.Keys() {
+			if text := row.Properties.String(property); text != "" && (text == in.PhysicalID || strings.HasSuffix(text, "/"+in.PhysicalID)) {
+				logicalIDs = run.AppendUnique(logicalIDs, in.LogicalID)
+			}
+		}
+	}
+	return logicalIDs
+}

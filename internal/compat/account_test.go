@@ -35,6 +35,9 @@ const (
 	region  = "us-east-1"
 )
 
+// rareCollections saves a command its garbage collections, unless it grows unusually large.
+var rareCollections = []string{"GOGC=off", "GOMEMLIMIT=512MiB"}
+
 // An account is an emulated AWS account, with a directory that holds the apps of testdata/apps.txtar.
 type account struct {
 	*sandbox.Sandbox
@@ -164,7 +167,7 @@ func (a *account) command(line string, env ...string) *exec.Cmd {
 	}
 	cmd := exec.CommandContext(a.t.Context(), program, strings.Fields(line)...)
 	cmd.Dir = a.dir
-	cmd.Env = slices.Concat(a.Env(), []string{"AWS_ENDPOINT_URL=" + a.url, "CDKD_STATE_BUCKET=" + bucket, "HOME=" + a.dir, "GOGC=" + os.Getenv("GOGC")}, a.env, env)
+	cmd.Env = slices.Concat(a.Env(), []string{"AWS_ENDPOINT_URL=" + a.url, "CDKD_STATE_BUCKET=" + bucket, "HOME=" + a.dir}, rareCollections, a.env, env)
 	return cmd
 }
 

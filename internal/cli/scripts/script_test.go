@@ -89,7 +89,8 @@ func setUpOn(t *testing.T, env *testscript.Env, upstream sandbox.Upstream) error
 	env.Vars = append(env.Vars, aws.Env()...)
 	env.Setenv("CDKD_STATE_BUCKET", stateBucket)
 	env.Setenv("CDKD_BEHAVIOR_VERSION", "4")
-	env.Setenv("GOGC", os.Getenv("GOGC"))
+	env.Setenv("GOGC", "off") // most commands end before they need a collection
+	env.Setenv("GOMEMLIMIT", "512MiB")
 	env.Setenv("COLUMNS", "10000") // a line break would hide a phrase from a script that forbids it
 	return os.CopyFS(env.WorkDir, examples.Shop)
 }

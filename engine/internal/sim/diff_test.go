@@ -61,7 +61,7 @@ func (w *world) checkListed(p *process, r *resource) {
 	}
 	inState := false
 	for _, c := range changesOf(p.diff) {
-		inState = inState || c.PhysicalID == r.id
+		inState = inState || c.PhysicalID == r.id && c.OldType() == r.typ // a queue policy has the ID of its queue
 	}
 	for _, c := range changesOf(p.diff) {
 		removes := c.Action == plan.Delete || (c.Action == plan.Replace || c.Action == plan.MayReplace) && c.UpdateReplacePolicy != "Retain"

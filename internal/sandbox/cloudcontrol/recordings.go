@@ -47,6 +47,9 @@ func (all Recordings) complete(t *schema.Type, model map[string]any) {
 	}
 	r := slices.MaxFunc(all[t.Name], func(a, b recording) int { return a.similarity(model) - b.similarity(model) })
 	excluded := slices.Concat(r.Drifted, r.Unscored, r.Unresolved, t.ReadOnly, t.CreateOnly, t.PrimaryIdentifier, t.Attributes, []string{t.TagProperty, "Tags"})
+	if t.Name == "AWS::SNS::Topic" {
+		excluded = append(excluded, "Subscription") // other resources of the recorded stack added these
+	}
 	for name, live := range r.Live {
 		if shape := t.Properties[name]; shape != nil && !slices.Contains(excluded, name) {
 			addRecorded(model, name, shape, r.Declared[name], live)

@@ -32,3 +32,16 @@ func TestEmulatorAddsDefaultValuesRecordedFromAWS(t *testing.T) {
 		t.Errorf("got the violations %q", got)
 	}
 }
+
+func TestTopicDoesNotGetTheSubscriptionsOfARecordedTopic(t *testing.T) {
+	typ, _ := schema.Lookup("AWS::SNS::Topic")
+	recordings, err := ReadRecordings(strings.NewReader(`{"type": "AWS::SNS::Topic", "source": "cloudcontrol",
+		"live": {"DisplayName": "", "Subscription": [{"Endpoint": "queue", "Protocol": "sqs"}]}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	model := map[string]any{}
+	if recordings.complete(typ, model); fmt.Sprint(model) != "map[DisplayName:]" {
+		t.Errorf("got %v, want only the default DisplayName", model)
+	}
+}

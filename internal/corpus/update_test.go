@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 // update adds a tag to nearly every resource, like Tags.of(app).add. Nothing may be replaced, and
@@ -26,6 +28,9 @@ func (l *lab) update(t *testing.T, ctx context.Context, dir string, deploy engin
 		ids[r.stack+r.region+r.logicalID] = r.row.PhysicalID
 	}
 	tagAll(t, dir)
+	// A pipe that reads a stream is tagged through the Pipes API, but moto does not know the pipes of
+	// the sandbox's Cloud Control.
+	defer l.s.RemoveFault(l.s.AddFault(sandbox.Fault{Service: "pipes", Changing: true, Mentions: addedTag, Status: http.StatusOK, Optional: true}))
 	run, err := l.restricted(t, deploy.Selection, permission.Deploy).Deploy(ctx, deploy)
 	if fault := unexpectedOutcome(run, err, result.Success); fault != "" && run.Outcome != result.NoChange {
 		t.Errorf("update: %s", fault)

@@ -19,8 +19,9 @@ func init() {
 			},
 		},
 		"AWS::ApiGateway::Authorizer": {
-			Ref:  LastPart,
-			Part: true,
+			Parent: "RestApiId",
+			Ref:    LastPart,
+			Part:   true,
 			Removals: Removals{
 				"AuthType":                     cleared(Unverified),
 				"AuthorizerCredentials":        cleared(Unverified),
@@ -71,9 +72,10 @@ func init() {
 			Introduced:  []string{"Integration/ResponseTransferMode"},
 		},
 		"AWS::ApiGateway::Model": {
-			Keys: []Key{{Property: "Name", Scope: []string{"RestApiId"}, IsName: true}},
-			Ref:  LastPart,
-			Part: true,
+			Parent: "RestApiId",
+			Keys:   []Key{{Property: "Name", Scope: []string{"RestApiId"}, IsName: true}},
+			Ref:    LastPart,
+			Part:   true,
 			Removals: Removals{
 				"Description": cleared(Unverified),
 				"Schema":      cleared(Unverified),
@@ -88,9 +90,10 @@ func init() {
 			},
 		},
 		"AWS::ApiGateway::Resource": {
-			Keys: []Key{{Property: "PathPart", Scope: []string{"RestApiId", "ParentId"}}},
-			Ref:  LastPart,
-			Part: true,
+			Parent: "RestApiId",
+			Keys:   []Key{{Property: "PathPart", Scope: []string{"RestApiId", "ParentId"}}},
+			Ref:    LastPart,
+			Part:   true,
 		},
 		"AWS::ApiGateway::RestApi": {
 			Removals: Removals{
@@ -150,7 +153,8 @@ func init() {
 			ZeroIsSet: []string{"Throttle.*Limit", "Quota.Limit"},
 		},
 		"AWS::ApiGateway::UsagePlanKey": {
-			Part: true,
+			Parent: "UsagePlanId",
+			Part:   true,
 		},
 	})
 }

@@ -30,8 +30,9 @@ func init() {
 			Ref: FirstPart,
 		},
 		"AWS::ApiGatewayV2::Authorizer": {
-			Ref:  FirstPart,
-			Part: true,
+			Parent: "ApiId",
+			Ref:    FirstPart,
+			Part:   true,
 			Removals: Removals{
 				"AuthorizerCredentialsArn":       clearWith(`""`, Unverified),
 				"AuthorizerPayloadFormatVersion": omitted(Unverified),
@@ -73,7 +74,8 @@ func init() {
 			PassedRoles: []string{"CredentialsArn"},
 		},
 		"AWS::ApiGatewayV2::IntegrationResponse": {
-			Ref: LastPart,
+			Parent: "ApiId",
+			Ref:    LastPart,
 		},
 		"AWS::ApiGatewayV2::Model": {
 			Ref: LastPart,
@@ -96,7 +98,8 @@ func init() {
 			},
 		},
 		"AWS::ApiGatewayV2::RouteResponse": {
-			Ref: LastPart,
+			Parent: "ApiId",
+			Ref:    LastPart,
 		},
 		"AWS::ApiGatewayV2::Stage": {
 			Keys:             []Key{{Property: "StageName", Scope: []string{"ApiId"}, IsName: true}},

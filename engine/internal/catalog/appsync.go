@@ -3,6 +3,7 @@ package catalog
 func init() {
 	register(entries{
 		"AWS::AppSync::ApiKey": {
+			Parent:       "ApiId",
 			RefAttribute: "Arn",
 			Part:         true,
 			Removals: Removals{
@@ -11,6 +12,7 @@ func init() {
 			},
 		},
 		"AWS::AppSync::DataSource": {
+			Parent:       "ApiId",
 			Keys:         []Key{{Property: "Name", Scope: []string{"ApiId"}, IsName: true}},
 			RefAttribute: "DataSourceArn",
 			Part:         true,
@@ -52,6 +54,7 @@ func init() {
 			Unchangeable: Unchangeable{Properties: []string{"ApiType", "Visibility"}},
 		},
 		"AWS::AppSync::GraphQLSchema": {
+			Parent: "ApiId",
 			Resend: "the request overwrites the API's only schema",
 			Part:   true,
 			Removals: Removals{
@@ -60,6 +63,7 @@ func init() {
 			Handover: Overwrite,
 		},
 		"AWS::AppSync::Resolver": {
+			Parent:       "ApiId",
 			Keys:         []Key{{Property: "FieldName", Scope: []string{"ApiId", "TypeName"}}},
 			RefAttribute: "ResolverArn",
 			Part:         true,

@@ -58,12 +58,19 @@ func init() {
 			Revision: true,
 		},
 		"AWS::AutoScaling::LifecycleHook": {
+			Parent: "AutoScalingGroupName",
 			Slot:   Slot{ID: []string{"AutoScalingGroupName", "LifecycleHookName"}},
 			Name:   Name{Property: "LifecycleHookName", Max: 255},
 			Resend: "the request overwrites the hook of that name",
 			Removals: Removals{
 				"*": cleared(Unverified),
 			},
+		},
+		"AWS::AutoScaling::ScalingPolicy": {
+			Parent: "AutoScalingGroupName",
+		},
+		"AWS::AutoScaling::ScheduledAction": {
+			Parent: "AutoScalingGroupName",
 		},
 	})
 }

@@ -6,6 +6,7 @@ func init() {
 			Data: Replaceable,
 		},
 		"AWS::Cognito::IdentityPoolRoleAttachment": {
+			Parent:       "IdentityPoolId",
 			PassedRoles:  []string{"authenticated", "unauthenticated"},
 			OrderedLists: []string{"RoleMappings/*/RulesConfiguration/Rules"},
 		},
@@ -64,10 +65,11 @@ func init() {
 			},
 		},
 		"AWS::Cognito::UserPoolGroup": {
-			Keys: []Key{{Property: "GroupName", Scope: []string{"UserPoolId"}, IsName: true}},
-			Name: Name{Property: "GroupName", Max: 128},
-			Ref:  LastPart,
-			Part: true,
+			Parent: "UserPoolId",
+			Keys:   []Key{{Property: "GroupName", Scope: []string{"UserPoolId"}, IsName: true}},
+			Name:   Name{Property: "GroupName", Max: 128},
+			Ref:    LastPart,
+			Part:   true,
 			Removals: Removals{
 				"Description": clearWith(`""`, Unverified),
 				"Precedence":  omitted(Unverified),
@@ -76,18 +78,20 @@ func init() {
 			ZeroIsSet: []string{"Precedence"},
 		},
 		"AWS::Cognito::UserPoolIdentityProvider": {
-			Keys: []Key{{Property: "ProviderName", Scope: []string{"UserPoolId"}}},
-			Ref:  LastPart,
-			Part: true,
+			Parent: "UserPoolId",
+			Keys:   []Key{{Property: "ProviderName", Scope: []string{"UserPoolId"}}},
+			Ref:    LastPart,
+			Part:   true,
 			Removals: Removals{
 				"AttributeMapping": clearWith(`{}`, Unverified),
 				"IdpIdentifiers":   clearWith(`[]`, Unverified),
 			},
 		},
 		"AWS::Cognito::UserPoolResourceServer": {
-			Keys: []Key{{Property: "Identifier", Scope: []string{"UserPoolId"}}},
-			Ref:  LastPart,
-			Part: true,
+			Parent: "UserPoolId",
+			Keys:   []Key{{Property: "Identifier", Scope: []string{"UserPoolId"}}},
+			Ref:    LastPart,
+			Part:   true,
 			Removals: Removals{
 				"Scopes": clearWith(`[]`, Unverified),
 			},

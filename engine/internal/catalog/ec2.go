@@ -88,6 +88,7 @@ func init() {
 			Introduced: []string{"AvailabilityMode"},
 		},
 		"AWS::EC2::NetworkAclEntry": {
+			Parent:    "NetworkAclId",
 			Identical: Identical{Host: Target{"AWS::EC2::NetworkAcl", "NetworkAclId"}},
 			Part:      true,
 			Removals: Removals{
@@ -96,6 +97,7 @@ func init() {
 			Handover: DeleteFirst,
 		},
 		"AWS::EC2::Route": {
+			Parent:    "RouteTableId",
 			Identical: Identical{Host: Target{"AWS::EC2::RouteTable", "RouteTableId"}, Rejected: true},
 			Part:      true,
 			Routing:   true,
@@ -116,6 +118,7 @@ func init() {
 			},
 		},
 		"AWS::EC2::SecurityGroupEgress": {
+			Parent:               "GroupId",
 			DisplacesDefaultRule: true,
 			Part:                 true,
 			Removals: Removals{
@@ -146,8 +149,9 @@ func init() {
 			Replacement: Replacement{Always: []string{"VpcId", "CidrBlock", "AvailabilityZone"}},
 		},
 		"AWS::EC2::SubnetNetworkAclAssociation": {
-			Keys: []Key{{Property: "SubnetId", BlocksReplacement: true}},
-			Part: true,
+			Parent: "SubnetId",
+			Keys:   []Key{{Property: "SubnetId", BlocksReplacement: true}},
+			Part:   true,
 		},
 		"AWS::EC2::SubnetRouteTableAssociation": {
 			Slot:    Slot{ID: []string{"SubnetId"}},
@@ -166,7 +170,8 @@ func init() {
 			},
 		},
 		"AWS::EC2::VPCCidrBlock": {
-			Part: true,
+			Parent: "VpcId",
+			Part:   true,
 		},
 		"AWS::EC2::VPCEndpoint": {
 			CreateDefaults: map[string]string{"VpcEndpointType": "Gateway"},
@@ -186,6 +191,7 @@ func init() {
 			Introduced: []string{"DnsOptions/PrivateDnsPreference"},
 		},
 		"AWS::EC2::VPCGatewayAttachment": {
+			Parent:              "VpcId",
 			Keys:                []Key{{Property: "InternetGatewayId", BlocksReplacement: true}, {Property: "VpnGatewayId", BlocksReplacement: true}},
 			ExclusiveAttachment: true,
 			Part:                true,

@@ -20,6 +20,7 @@ func init() {
 			ID: ARNWithSlash,
 		},
 		"AWS::ECS::ClusterCapacityProviderAssociations": {
+			Parent:    "Cluster",
 			Identical: Identical{Host: Target{"AWS::ECS::Cluster", "Cluster"}, Rejected: true},
 			Resend:    "the request overwrites a single setting",
 			Part:      true,

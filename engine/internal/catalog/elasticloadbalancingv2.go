@@ -34,6 +34,7 @@ func init() {
 			Restated: []string{"DefaultActions/*/ForwardConfig", "DefaultActions/*/TargetGroupArn"},
 		},
 		"AWS::ElasticLoadBalancingV2::ListenerCertificate": {
+			Parent:   "ListenerArn",
 			Resend:   "adding a certificate twice has no effect",
 			Part:     true,
 			Spread:   Spread{Key: "ListenerArn", Targets: []string{"Certificates"}},

@@ -38,8 +38,9 @@ func init() {
 			MayLackHandlers: true,
 		},
 		"AWS::Glue::Table": {
-			Ref:  LastPart,
-			Part: true,
+			Parent: "DatabaseName",
+			Ref:    LastPart,
+			Part:   true,
 			Removals: Removals{
 				"OpenTableFormatInput": rejected(Unverified),
 			},

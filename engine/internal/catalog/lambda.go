@@ -142,6 +142,7 @@ func init() {
 			},
 		},
 		"AWS::Lambda::Version": {
+			Parent:          "FunctionName",
 			Identical:       Identical{Host: Target{"AWS::Lambda::Function", "FunctionName"}, Rejected: true},
 			Resend:          "the same code is not published twice",
 			Part:            true,

@@ -187,6 +187,7 @@ func init() {
 			Unchangeable:   Unchangeable{Properties: []string{"TargetRole"}},
 		},
 		"AWS::RDS::DBProxyTargetGroup": {
+			Parent: "DBProxyName",
 			Permissions: []Permission{
 				{OnDelete: true, Actions: "rds:DeregisterDBProxyTargets"},
 			},

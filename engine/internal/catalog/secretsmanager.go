@@ -32,7 +32,11 @@ func init() {
 			HashedProperty: "GenerateSecretString",
 		},
 		"AWS::SecretsManager::RotationSchedule": {
+			Parent:   "SecretId",
 			Restated: []string{"RotationRules/AutomaticallyAfterDays", "RotationRules/ScheduleExpression"},
+		},
+		"AWS::SecretsManager::SecretTargetAttachment": {
+			Parent: "SecretId",
 		},
 	})
 }

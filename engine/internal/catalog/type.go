@@ -160,8 +160,8 @@ type Type struct {
 	// as a route with its route table.
 	Part bool
 	// Parent is the property that names the resource whose deletion also deletes this one, such as
-	// a listener's LoadBalancerArn. For a type with Part set, provider.Resource.Parent is used
-	// instead.
+	// a listener's LoadBalancerArn. It can be omitted for a type with Part set whose provider names
+	// the property.
 	Parent string
 	// Clears is the resource whose contents or settings a CDK custom resource removes when it is
 	// deleted, such as the bucket of Custom::S3AutoDeleteObjects.

@@ -223,7 +223,7 @@ func (in *Intents) Describe(c *plan.Change) state.Intent {
 // describeFully is like Describe, but adds what a later run needs to know of the template.
 func (in *Intents) describeFully(ctx context.Context, c *plan.Change) state.Intent {
 	i := in.Describe(c)
-	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
+	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c.LogicalID)
 	if i.Name == "" {
 		i.Prerequisites, i.Locator = in.prerequisites(c), in.locator(ctx, c)
 	}

@@ -1,30 +1,36 @@
 package ownership
 
 import (
+	"slices"
+
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// parent returns the logical ID of the resource that will contain a change's resource, or "". The
+// parent returns the logical ID of the resource that will contain child, or "". The
 // create-token ledger stores it, so that a later run can conclude that the child is gone once the
 // parent has left state. A parent with a Retain policy does not count, because it can exist without
 // being in state.
-func (in *Intents) parent(c *plan.Change) string {
+func (in *Intents) parent(child string) string {
 	desired := in.desired.get()
-	r := desired.Resource(c.LogicalID)
+	r := desired.Resource(child)
 	if r == nil {
 		return ""
 	}
 	reference := in.parentReference(r)
 	logicalID := reference.String("Ref")
-	if attribute, _ := reference.Value("Fn::GetAtt").([]any); len(attribute) == 2 && attribute[1] == "Arn" {
+	// Other attributes can identify a different resource, as a subnet's VpcId does.
+	if attribute, _ := reference.Value("Fn::GetAtt").([]any); len(attribute) == 2 && slices.Contains([]any{"Arn", "GroupId", "ApiId"}, attribute[1]) {
 		logicalID, _ = attribute[0].(string)
 	}
 	parent := desired.Resource(logicalID)
-	if parent == nil || restype.Service(parent.Type) != restype.Service(c.Type) || plan.Keeps(parent.DeletionPolicy) || plan.Keeps(parent.UpdateReplacePolicy) {
+	if parent == nil || restype.Service(parent.Type) != restype.Service(r.Type) || plan.Keeps(parent.DeletionPolicy) || plan.Keeps(parent.UpdateReplacePolicy) {
 		return ""
+	}
+	if parent.Type == "AWS::SecretsManager::SecretTargetAttachment" { // its Ref is its secret's ARN
+		return in.parent(parent.LogicalID)
 	}
 	return parent.LogicalID
 }

@@ -26,10 +26,14 @@ func OwnerProperties(router *provider.Router, typ string) []string {
 // ParentProperty returns the property that names a resource's parent, if deleting the parent also
 // deletes the resource. Otherwise it returns "".
 func ParentProperty(router *provider.Router, typ string) string {
-	if driver := router.Driver(typ); driver != nil && IsPart(typ) {
-		return driver.Resource().Parent
+	entry, driver := catalog.Of(typ), router.Driver(typ)
+	if entry.Parent != "" || !entry.Part || driver == nil {
+		return entry.Parent
 	}
-	return catalog.Of(typ).Parent
+	if owners := OwnerProperties(router, typ); len(owners) == 1 && entry.Spread.Targets == nil {
+		return owners[0]
+	}
+	return driver.Resource().Parent
 }
 
 // A Spread describes a type that attaches one item to several resources, such as a policy to roles.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/awssdk"
 )
 
@@ -40,6 +41,17 @@ func TestEveryTypeHasOneWayToRecoverAnInterruptedCreate(t *testing.T) {
 		found := r.Find != nil && !r.Idempotent || r.Holder != nil || r.Lookup != nil || r.Candidates != nil && !resent
 		if n := map[bool]int{true: 1}; n[found]+n[resent]+n[refused] != 1 {
 			t.Errorf("%s: found %t, resent %t, refused %t; want exactly one", r.Type, found, resent, refused)
+		}
+	}
+}
+
+// Without a parent, an interrupted create asks for a manual check even after the parent is deleted.
+func TestEveryTypeThatIsDeletedWithAnotherNamesItsParent(t *testing.T) {
+	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, awssdk.Resources())
+	for typ, entry := range catalog.All() {
+		needsParent := entry.Part && entry.Spread.Targets == nil && typ != "AWS::ApiGateway::Account"
+		if needsParent && restype.ParentProperty(router, typ) == "" {
+			t.Errorf("%s needs a Parent in the catalog", typ)
 		}
 	}
 }

@@ -46,3 +46,20 @@ func TestUnfinishedListenerCreateIsForgottenOnceItsLoadBalancerIsGone(t *testing
 		})
 	}
 }
+
+// The CDK attaches a secret to its database. Neither the attachment nor a rotation can be found by a tag.
+func TestDestroyAfterAKillNeedsNoManualStepForThePartsOfADeletedSecret(t *testing.T) {
+	t.Parallel()
+	const app = `"Secret": {"Type": "AWS::SecretsManager::Secret", "DeletionPolicy": %q, "Properties": {"SecretString": "{}"}},
+		"Attachment": {"Type": "AWS::SecretsManager::SecretTargetAttachment", "Properties": {"SecretId": {"Ref": "Secret"}, "TargetId": "db", "TargetType": "AWS::RDS::DBInstance"}},
+		"Rotation": {"Type": "AWS::SecretsManager::RotationSchedule", "Properties": {"SecretId": {"Ref": "Attachment"}}}`
+	for policy, want := range map[string]result.Outcome{"Delete": result.Success, "Retain": result.Partial} {
+		t.Run(policy, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(fmt.Sprintf(app, policy))
+			s.KillAfter("CreateSecret", s.Process().Deploy, `"Attachment"`, `"Rotation"`)
+			s.Want(s.Process().Destroy(), want)
+		})
+	}
+}

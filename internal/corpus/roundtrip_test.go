@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -276,7 +277,14 @@ func (l *lab) wantNoResourceChanges(t *testing.T, what string, except ...string)
 // by stack and logical ID.
 func (l *lab) checkDrift(t *testing.T, ctx context.Context, mode result.DriftMode, want map[string][]string) {
 	t.Helper()
-	run := newEngine(t, l.s, nil).Drift(ctx, engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Mode: mode})
+	opt := engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Mode: mode}
+	// A revert removes an undeclared protection only from a resource that it is given by name.
+	if mode == result.DriftRevert && slices.Contains(slices.Concat(slices.Collect(maps.Values(want))...), "DeletionProtectionEnabled") {
+		for name := range want {
+			opt.Resources = append(opt.Resources, strings.Replace(name, " ", ":", 1))
+		}
+	}
+	run := newEngine(t, l.s, nil).Drift(ctx, opt)
 	if run.Message != "" {
 		t.Errorf("drift: %s", run.Message)
 	}

@@ -30,7 +30,7 @@ func TestSweepRemovesPreviewAfterKilledFirstDeploy(t *testing.T) {
 	t.Run("worker", func(t *testing.T) { sweepAfterEachKill(t, "worker", killPoints) })
 	t.Run("containers", func(t *testing.T) {
 		tier.Require(t, tier.Full)
-		// moto never completes the rollout of an ECS service.
+		// By default, moto starts no ECS tasks, so a full wait for the service would not end.
 		sweepAfterEachKill(t, "containers", killsAfterChanges, "--wait", "default")
 	})
 }

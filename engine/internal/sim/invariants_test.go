@@ -154,7 +154,7 @@ func (w *world) checkCommand(p *process) {
 	for _, r := range w.untracked {
 		switch {
 		case w.team != nil && w.team.contents[r] != nil && slices.ContainsFunc(w.processes, func(p *process) bool {
-			return p.reported(r) || w.team.contents[r].retainable && slices.Contains(p.retained, r.id)
+			return p.reported(r) || p.warned(r.id+"; its DeletionPolicy is Retain") || w.team.contents[r].retainable && slices.Contains(p.retained, r.id)
 		}):
 			r.retained = true
 		case w.bucket.tracks(r) || !slices.Contains(w.cloud.resources, r):

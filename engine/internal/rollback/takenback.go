@@ -33,10 +33,22 @@ func (g *goal) releaseTakenBack(ctx context.Context) {
 				continue // state is the only record of the resource
 			}
 		}
+		if heir == "" && g.isLastManager(ctx, op, row) {
+			g.stack.Commit(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) { row.DeletionPolicy = "Retain" }})
+			g.report.Warn("%s (%s) stays in this stack, because its previous stack no longer manages %s; its DeletionPolicy is Retain until the next deploy",
+				id, row.ResourceType, row.PhysicalID)
+			continue
+		}
 		g.stack.Commit(inventory.Removed{LogicalID: id, PhysicalID: row.PhysicalID})
 		g.report.Observe(run.Event{Kind: run.Notice, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID,
 			Text: "not deleted: it existed before the deploy"})
 	}
+}
+
+// isLastManager reports whether op took a resource from a stack that has since removed it from state
+// without retaining it. Every other resource that is taken back starts with a policy that retains it.
+func (g *goal) isLastManager(ctx context.Context, op *state.Operation, row *state.Resource) bool {
+	return !plan.Keeps(op.Previous.DeletionPolicy) && !g.prover.Claims.ManagedElsewhere(ctx, op.LogicalID, row)
 }
 
 // mayRelease reports whether a resource is as it was before op, and nothing in state depends on it.

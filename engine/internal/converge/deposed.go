@@ -87,7 +87,13 @@ func (l *Loop) removableDeposed(ctx context.Context, deposed []inventory.Instanc
 			unwanted = append(unwanted, in)
 		}
 	}
-	removable, _ := l.inv.Removable(l.cloud.Router(), unwanted)
+	removable, held := l.inv.Removable(l.cloud.Router(), unwanted)
+	for _, h := range held {
+		// The saved state entry now decides whether the resource is deleted or retained.
+		if inventory.InUse(l.stack.State.Written(), h.By, h.Row) {
+			l.inv.Apply(inventory.Disposed{LogicalID: h.LogicalID, Row: h.Row})
+		}
+	}
 	return removable
 }
 

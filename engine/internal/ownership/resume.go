@@ -196,7 +196,7 @@ func (p *Prover) FindConflicting(ctx context.Context, c *plan.Change, req *provi
 			continue
 		}
 		if read, err := p.Cloud.Read(ctx, key, row); sameKey || err == nil && p.Names.Collides(req, staterow.New(c.Type, row.PhysicalID, read)) {
-			req.OwnerTag = tag
+			req.OwnerTag, req.Held = tag, req.Held && tag == ""
 			return row.PhysicalID
 		}
 	}

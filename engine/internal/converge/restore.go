@@ -45,6 +45,12 @@ func (g *Template) restore(ctx context.Context, def step.Definition, original, d
 	if err != nil {
 		return g.report.Fail(def.Change, original.PhysicalID, err)
 	}
+	if id := def.Change.LogicalID; g.inv.InDoubt(id) != nil {
+		// An interrupted update is forgotten once its resource leaves state, so record its effects.
+		if displaced, err = drifts.WithActualValues(ctx, g.loop.cloud, id, displaced); err != nil {
+			return g.report.Fail(def.Change, original.PhysicalID, err)
+		}
+	}
 	def.Decision, def.Resolved = decision, cloud.WithoutDropped(def.Resolved, decision)
 	s := step.Restore{Definition: def, Row: original, Replaces: displaced, Policy: g.plan.DisplacedPolicy(def.Change, displaced)}
 	if err := g.failure(s.Change, g.loop.repairer.Apply(ctx, s)); err != nil {

@@ -174,7 +174,7 @@ type Restored struct {
 func (t Restored) apply(v *Inventory) {
 	v.verifyDeposed(t.LogicalID, v.current.record.Row(t.LogicalID))
 	v.verifyRestorable(t.LogicalID, t.Row)
-	displaced := Depose(t.LogicalID, v.current.record.Row(t.LogicalID), t.Policy)
+	displaced := Depose(t.LogicalID, withUsesOf(v.resource(t.LogicalID).pending.inDoubt, v.current.record.Row(t.LogicalID)), t.Policy)
 	v.deposed.entry(displaced).replaced = &displaced
 	v.current.set(t.LogicalID, t.Row)
 	r := v.resource(t.LogicalID)

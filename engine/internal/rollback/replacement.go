@@ -31,7 +31,7 @@ func (g *goal) undoReplacement(ctx context.Context, op *state.Operation, row *st
 		exists = false
 	}
 	if exists {
-		return g.restoreDeposed(ctx, op, row)
+		return g.restoreOriginal(ctx, op, row)
 	}
 	if op.OldRetained && !staterow.SameInstance(row, op.Previous) && g.owner.neverDeleted(op, cmp.Or(row, op.Previous)) { // no run deleted the original, but AWS reports that it is gone
 		g.inv.Apply(inventory.Disposed{LogicalID: op.LogicalID, Row: op.Previous})
@@ -41,10 +41,21 @@ func (g *goal) undoReplacement(ctx context.Context, op *state.Operation, row *st
 	return g.recreateOriginal(ctx, g.restored.rebase(op), row)
 }
 
-// restoreDeposed undoes a replacement whose original resource still exists. It puts the original
-// back in state and removes row, the replacement.
-func (g *goal) restoreDeposed(ctx context.Context, op *state.Operation, row *state.Resource) error {
-	restore := inventory.Recorded{LogicalID: op.LogicalID, Row: op.Previous.Clone()}
+// restoreOriginal undoes a replacement whose original resource still exists. If later deploys restored,
+// updated and displaced the original, it also reverts that update, which may not be in the journal.
+func (g *goal) restoreOriginal(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	original, latest := op.Previous.Clone(), g.inv.InheritedRow(op.LogicalID, op.Previous, state.RunBegan(g.scope.runID))
+	if g.sameRun() || latest == nil || latest.Properties == nil || value.Equal(latest.Properties, original.Properties) {
+		return g.restoreDeposed(ctx, op, original, row)
+	}
+	original.Properties, original.Dependencies = latest.Properties, latest.Dependencies
+	err := g.restoreDeposed(ctx, op, original, row)
+	return cmp.Or(g.revertRestored(ctx, op, g.inv.Row(op.LogicalID)), err)
+}
+
+// restoreDeposed puts original back in state and removes row, its replacement.
+func (g *goal) restoreDeposed(ctx context.Context, op *state.Operation, original, row *state.Resource) error {
+	restore := inventory.Recorded{LogicalID: op.LogicalID, Row: original}
 	if row == nil {
 		g.stack.Commit(restore)
 		return nil

@@ -82,12 +82,13 @@ func Detect(ctx context.Context, account, region string, stacks []Planned, known
 		d.pair(from, find(d.created, m.To, m))
 	}
 	reliable := [][]test{
-		{d.sameProperties}, {sameID, d.sameProperties}, {d.sameConstruct, d.sameProperties}, {sameStack, d.sameProperties},
+		{d.sameProperties}, {sameID, d.sameProperties}, {d.sameConstruct, d.sameProperties}, {sameStack, d.sameProperties, d.leavesNoTwin},
 		{d.sameConstruct, d.involvesNoData},
 	}
 	guesses := [][]test{
 		{holdsData, d.sameConstruct}, {d.sameProperties, sameLastWord},
-		{holdsData, sameID}, {holdsData, sameStack, sameLastWord}, {holdsData, sameStack}, {holdsData, sameLastWord}, {holdsData},
+		{holdsData, sameID}, {holdsData, sameStack, sameLastWord, d.leavesNoTwin}, {holdsData, sameStack, d.leavesNoTwin},
+		{holdsData, sameLastWord}, {holdsData},
 	}
 	// Each new pair is evidence for further pairs, so start again from the most reliable rule
 	// whenever a rule finds one.
@@ -207,6 +208,21 @@ func sameLastWord(from, to *resource) bool {
 }
 
 func (d *detector) sameProperties(from, to *resource) bool { return d.match(to)[from] }
+
+// leavesNoTwin reports whether being in the same stack is enough to choose from as the source of to.
+// It is not if another stack removes a data store that matches too, and there are too few new stores
+// for all removed ones: either may hold the data that the app uses.
+func (d *detector) leavesNoTwin(from, to *resource) bool {
+	if !plan.RemovalNeedsConsent(to.typ) {
+		return true
+	}
+	unpaired := func(all []*resource) []*resource {
+		return slices.DeleteFunc(slices.Clone(all), func(r *resource) bool { return r.typ != to.typ || r.partner != nil || r.outside })
+	}
+	removed := unpaired(d.removedOfType[to.typ])
+	hasTwin := slices.ContainsFunc(removed, func(r *resource) bool { return !sameStack(r, from) && d.sameProperties(r, to) })
+	return !hasTwin || len(removed) <= len(unpaired(d.created))
+}
 
 func (d *detector) sameRevision(from, to *resource) bool {
 	return !d.supersedes(from, to, func(expression any) (all []renaming) {

@@ -67,6 +67,25 @@ func TestMatchingRemovedAndCreatedResourcesAreSuggestedAsMoves(t *testing.T) {
 	}
 }
 
+func TestStackDecidesBetweenIdenticalStoresOnlyIfEachHasASuccessor(t *testing.T) {
+	for _, c := range []struct{ name, removed, created, want string }{
+		{"both renamed", `{"Data3": {}}`, `{"Data4": {}}`, "[A.Data1] [A.Data2], [B.Data3] [B.Data4]"},
+		{"identical store removed", `{"Data3": {}}`, `{}`, "[A.Data1 B.Data3] [A.Data2]"},
+		{"different store removed", `{"Data3": {"a": 1}}`, `{}`, "[A.Data1] [A.Data2]"},
+	} {
+		var found []string
+		for _, m := range Detect(t.Context(), "", "", []Planned{
+			planned(t, "A", plan.Retain, `{"Data1": {}}`), planned(t, "A", plan.Create, `{"Data2": {}}`),
+			planned(t, "B", plan.Retain, c.removed), planned(t, "B", plan.Create, c.created),
+		}, nil) {
+			found = append(found, fmt.Sprint(m.From, m.To))
+		}
+		if got := strings.Join(found, ", "); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
 // movedFunctionPlans returns the plans for moving n functions under a new parent construct. Their
 // roles are identical, so each role matches all others.
 func movedFunctionPlans(t testing.TB, n int) []Planned {

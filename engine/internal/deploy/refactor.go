@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/app"
@@ -12,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // Moves lists resources to move in state. The zero value moves nothing.
@@ -152,6 +154,19 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 		locked[m.To.Stack].report.Observe(run.Event{Kind: run.Notice, LogicalID: m.To.LogicalID, Type: m.Type, Text: "moved from " + m.From.String()})
 	}
 	return nil
+}
+
+// adviseRefactorBeforeImport completes a plan's advice to import a resource at the destination of a
+// move. The plan assumes the move but does not save it, so the import alone would block the move.
+func (s *stack) adviseRefactorBeforeImport(failures []result.Failure) {
+	const note = "\nBefore the import, apply the same mapping file to state: "
+	for i, f := range failures {
+		importsAtDestination := strings.Contains(f.Remedy, advice.Command("import")) &&
+			slices.ContainsFunc(s.session.selected.Moves(s.target), func(m plan.Move) bool { return strings.Contains(f.Remedy, m.To.LogicalID+"=") })
+		if importsAtDestination && s.session.run.Options.DryRun && !strings.Contains(f.Remedy, note) {
+			failures[i].Remedy += note + advice.Command("refactor", s.target.Name)
+		}
+	}
 }
 
 // moveTarget returns the Target of a stack that resources move from or to. The stack need not be in

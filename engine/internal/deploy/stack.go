@@ -152,6 +152,7 @@ func (s *stack) outcome(err error) *result.Stack {
 	case err != nil:
 		s.env.FailStack(res, err)
 		s.report.AdviseAfterExpiry()
+		s.adviseRefactorBeforeImport(res.Failures)
 	case len(res.Unaddressed) > 0:
 		res.Outcome = result.Partial
 	case res.Changed:

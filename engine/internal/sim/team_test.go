@@ -142,12 +142,7 @@ func (m *team) follow(p *process, keep bool) bool {
 	}
 	switch {
 	case kindOf(f) == guide.MoveIncomplete:
-		return m.editState("refactor", func(ctx context.Context, e *engine.Engine) error {
-			var options engine.RefactorOptions
-			options.Assembly, options.All = m.dir, true
-			_, err := e.Refactor(ctx, options)
-			return err
-		})
+		return m.refactor(engine.Moves{})
 	case advisedDiscard.MatchString(f.Remedy):
 		advised := advisedDiscard.FindStringSubmatch(f.Remedy)
 		return m.orphan(engine.OrphanOptions{Stacks: advised[1:2], Pending: advised[2:]})
@@ -164,6 +159,11 @@ func (m *team) follow(p *process, keep bool) bool {
 		advised := advisedOrphan.FindStringSubmatch(f.Remedy)
 		return m.orphan(engine.OrphanOptions{Stacks: advised[1:2], Resources: advised[2:]})
 	case advisedImport.MatchString(f.Remedy):
+		if first := advisedMoves.FindStringSubmatch(f.Remedy); first != nil {
+			if moves, err := engine.ParseMoves(m.tree.mappingFile()); err != nil || !m.refactor(moves, first[1]) {
+				return false
+			}
+		}
 		advised := advisedImport.FindStringSubmatch(f.Remedy)
 		return m.importStore(advised[1], advised[2], advised[3], advised[4] != "")
 	case advisedDestroy.MatchString(f.Remedy):
@@ -207,8 +207,19 @@ var (
 	advisedOrphan  = regexp.MustCompile(`remove it from the state of (\S+): cdkd-action state orphan .* --resource (\w+)`)
 	advisedDiscard = regexp.MustCompile(`^check its owner, then discard the pending operation: cdkd-action state orphan (\S+) .*--pending (\w+)`)
 	advisedDestroy = regexp.MustCompile(`try again: cdkd-action state destroy (\S+)`)
+	advisedMoves   = regexp.MustCompile(`Before the import, .*: cdkd-action refactor (\S+)`)
 	advisedImport  = regexp.MustCompile(`cdkd-action import (\S+) --resource (\w+)=(\S+)( --force)?`)
 )
+
+// refactor applies the moves of the given stacks, or of all stacks.
+func (m *team) refactor(moves engine.Moves, stacks ...string) bool {
+	options := engine.RefactorOptions{Moves: moves}
+	options.Assembly, options.Patterns, options.All = m.dir, stacks, stacks == nil
+	return m.editState("refactor", func(ctx context.Context, e *engine.Engine) error {
+		_, err := e.Refactor(ctx, options)
+		return err
+	})
+}
 
 func (m *team) orphan(options engine.OrphanOptions) bool {
 	options.Region = region

@@ -136,7 +136,7 @@ func (m *team) follow(p *process, keep bool) bool {
 		if moved == nil {
 			moved = m.addSuggestedMoves(p)
 		}
-		if moved != nil && !importsAnother(f.Remedy, m.tree.moves) {
+		if moved != nil && !importsAnother(f.Remedy, m.tree.moves) && !advisedEntry.MatchString(f.Remedy) {
 			return true
 		}
 	}

@@ -49,6 +49,8 @@ type Inputs struct {
 var (
 	onApp   = []string{"deploy", "diff", "destroy", "import", "export", "refactor", "orphan", "scrub"}
 	onState = []string{"rollback", "drift", "events", "force-unlock", "state list", "state show", "state resources", "state orphan", "state destroy"}
+	// These commands read the mapping file.
+	withMapping = []string{"deploy", "diff", "refactor"}
 	// These commands get no --role-arn, because they are suggested when the run's role lacks
 	// permissions.
 	withoutRole = []string{"bootstrap"}
@@ -70,7 +72,8 @@ func (in Inputs) Complete(text string) string {
 		for _, flag := range in.App {
 			// The drift command needs no app, but passes the version on to the deploy that it suggests.
 			passesOn := name == "drift" && flag[0] == "--behavior-version"
-			if ours && (slices.Contains(onApp, name) || passesOn) {
+			accepted := flag[0] != "--override-file" || slices.Contains(withMapping, name)
+			if ours && accepted && (slices.Contains(onApp, name) || passesOn) {
 				flags = append(flags, flag)
 			}
 		}

@@ -26,6 +26,7 @@ func (s *step) appFlags() (flags [][2]string) {
 		}
 		add("--context", entry, true)
 	}
+	add("--override-file", in.OverrideFile, true)
 	add("--region", in.Region, true)
 	add("--behavior-version", strconv.Itoa(in.BehaviorVersion), s.explicit("behavior-version"))
 	return flags

@@ -72,9 +72,6 @@ func (s *step) mappingAdvice() result.Mapping {
 	if s.in.Exclusively {
 		args = append(args, "--exclusively")
 	}
-	if s.in.OverrideFile != "" {
-		args = append(args, "--override-file", s.in.OverrideFile)
-	}
 	return result.Mapping{
 		File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: s.engine.Aim(advice.Command("refactor", args...)),
 	}

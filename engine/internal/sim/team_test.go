@@ -207,7 +207,7 @@ var (
 	advisedOrphan  = regexp.MustCompile(`remove it from the state of (\S+): cdkd-action state orphan .* --resource (\w+)`)
 	advisedDiscard = regexp.MustCompile(`^check its owner, then discard the pending operation: cdkd-action state orphan (\S+) .*--pending (\w+)`)
 	advisedDestroy = regexp.MustCompile(`try again: cdkd-action state destroy (\S+)`)
-	advisedMoves   = regexp.MustCompile(`Before the import, .*: cdkd-action refactor (\S+)`)
+	advisedMoves   = regexp.MustCompile(`save the planned moves with .cdkd-action refactor (\w+)`)
 	advisedImport  = regexp.MustCompile(`cdkd-action import (\S+) --resource (\w+)=(\S+)( --force)?`)
 )
 

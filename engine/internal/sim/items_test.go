@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/org/cdkd-action/engine/result"
 )
 
 // served is the stream or queue that currently holds the application's data.
@@ -48,7 +50,7 @@ func (m *team) wasRetained(r *resource) bool {
 
 // forgetUnreferenced stops checking the data stores of stack Data once the app no longer has that
 // stack, because the engine then has no reason to look at them. A store is still checked if stack
-// App refers to it or the mapping file moves it.
+// App refers to it or the mapping file moves it there. Other entries may be for another environment.
 func (m *team) forgetUnreferenced() {
 	if resources, _ := m.tree.templates(""); len(resources[otherStackName]) > 0 {
 		return
@@ -56,7 +58,8 @@ func (m *team) forgetUnreferenced() {
 	maps.DeleteFunc(m.serving, func(_ string, s served) bool {
 		location := s.contents.location()
 		reader := m.cloud.first(func(r *resource) bool { return r.uses(s.resource) && m.bucket.tracks(r) })
-		return topStack(location) == otherStackName && m.tree.moves[location] == "" && reader == nil
+		involvesApp := slices.ContainsFunc(m.tree.route(location), func(l string) bool { return topStack(l) != otherStackName })
+		return !involvesApp && reader == nil
 	})
 }
 
@@ -64,7 +67,10 @@ func (m *team) maySwitchStore(c *contents, s store, a action, p *process) bool {
 	stack := topStack(c.location())
 	// If a data store moves to another stack and the stacks are deployed separately, no run sees
 	// both the removal and the create, so the engine cannot detect the move.
-	if m.consents(c) || a.option("only") != "" && stack != topStack(s.location) {
+	// Before version 3, stacks are not planned in advance, so a cancel can separate them too.
+	cancelledUnplanned := m.version < 3 && p.result != nil && p.result.Outcome == result.Cancelled && p.deployed(topStack(s.location)) &&
+		slices.ContainsFunc(p.result.Stacks, func(s *result.Stack) bool { return s.Name == stack && s.Plan == nil })
+	if m.consents(c) || (a.option("only") != "" || cancelledUnplanned) && stack != topStack(s.location) {
 		return true
 	}
 	return m.version < 3 && (p.warned("stack "+stack, "stops using the data") || slices.ContainsFunc(m.tree.route(c.location()), func(location string) bool {

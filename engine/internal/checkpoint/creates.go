@@ -143,7 +143,8 @@ func (l *Ledger) ReplacementUnconfirmed(ctx context.Context, logicalID string) b
 	}
 	v := l.stack.Inventory
 	fate, _ := v.Fate(logicalID)
-	return fate == state.FateUnknown && v.Row(logicalID) == nil || v.HasEarlierCreate(logicalID) && fate != state.FateOver
+	unanswered := fate == state.FateUnknown || fate == state.FateOpen
+	return unanswered && v.Row(logicalID) == nil || v.HasEarlierCreate(logicalID) && fate != state.FateOver
 }
 
 // Settle writes the outcomes of this run's creates to the create-token ledger. It is called at the

@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
@@ -96,8 +97,10 @@ func (u *Unconfirmed) CreatedBy(completed []*state.Operation) map[string]*state.
 	rows := map[string]*state.Resource{}
 	deletes := func(in inventory.Instance) bool { return step.Decide(u.stack, in, inventory.OnRollback).Deletes() }
 	for _, op := range completed {
+		// A custom resource's update also creates a resource if its handler returns a new ID.
+		replaced := staterow.Replaced(op) || restype.IsCustom(op.ResourceType) && op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID
 		if row := u.stack.Inventory.Row(op.LogicalID); row != nil && row.PhysicalID == op.PhysicalID &&
-			(op.ChangeType == state.OpCreate && deletes(inventory.CurrentOf(op.LogicalID, row)) || staterow.Replaced(op) && deletes(inventory.DeposeUndone(op.LogicalID, row))) {
+			(op.ChangeType == state.OpCreate && deletes(inventory.CurrentOf(op.LogicalID, row)) || replaced && deletes(inventory.DeposeUndone(op.LogicalID, row))) {
 			rows[op.LogicalID] = row
 		}
 	}

@@ -117,6 +117,9 @@ func (p *Plan) checkConsent(c *plan.Change, in inventory.Instance, v inventory.V
 // warnUnprotected warns of a destructive change that a newer behavior version would refuse without
 // the user's confirmation.
 func (p *Plan) warnUnprotected(c *plan.Change, what string) {
-	p.dataLossWarnings = run.AppendUnique(p.dataLossWarnings,
-		fmt.Sprintf("%s.%s (%s) %s; %s requires consent for this", p.target.Name, c.LogicalID, c.OldType(), what, advice.NewestVersion))
+	p.dataLossWarnings = run.AppendUnique(p.dataLossWarnings, p.unprotectedWarning(c, what))
+}
+
+func (p *Plan) unprotectedWarning(c *plan.Change, what string) string {
+	return fmt.Sprintf("%s.%s (%s) %s; %s requires consent for this", p.target.Name, c.LogicalID, c.OldType(), what, advice.NewestVersion)
 }

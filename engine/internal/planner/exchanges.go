@@ -75,6 +75,8 @@ func (p *Plan) WarnOfLateExchange(c *plan.Change, old *state.Resource) {
 	if planned := p.Plan.Change(c.LogicalID); planned.Exchange == "" {
 		if text := p.replacedWarning(c, old); text != "" {
 			p.stack.Report.Warn("%s", text)
+		} else if planned.Restores != "" && p.decideReplaced(c, old).Lacks != "" {
+			p.stack.Report.Warn("%s", p.unprotectedWarning(c, "is replaced and its data is deleted, because "+planned.Restores+" cannot be restored"))
 		}
 	}
 }

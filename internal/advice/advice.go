@@ -39,7 +39,7 @@ func Words(args ...string) string {
 
 // Inputs are the settings of a run that a later command needs, as pairs of flag and value.
 type Inputs struct {
-	App   [][2]string // flags that select the app and how it is read
+	App   [][2]string // flags that select the app and how it is read, and --profile
 	Role  string
 	State [][2]string // flags that select the state bucket and prefix
 }
@@ -54,6 +54,8 @@ var (
 	// These commands get no --role-arn, because they are suggested when the run's role lacks
 	// permissions.
 	withoutRole = []string{"bootstrap"}
+	// These commands get only --profile.
+	onAccount = []string{"permissions", "gc", "state migrate"}
 )
 
 // Complete finds the suggested commands in text, and appends the run's flags to each. It skips
@@ -65,24 +67,23 @@ func (in Inputs) Complete(text string) string {
 	return printed.ReplaceAllStringFunc(text, func(command string) string {
 		m := printed.FindStringSubmatch(command)
 		ours, name, args := m[1] != "", m[2], strings.Fields(m[3])
-		if !slices.Contains(slices.Concat(onApp, onState, withoutRole), name) {
+		onlyProfile := slices.Contains(onAccount, name)
+		if !onlyProfile && !slices.Contains(slices.Concat(onApp, onState, withoutRole), name) {
 			return command
 		}
 		var flags [][2]string
 		for _, flag := range in.App {
-			// The drift command needs no app, but passes the version on to the deploy that it suggests.
-			passesOn := name == "drift" && flag[0] == "--behavior-version"
-			accepted := flag[0] != "--override-file" || slices.Contains(withMapping, name)
-			if ours && accepted && (slices.Contains(onApp, name) || passesOn) {
+			// Without the profile, a command would act on a stack of the same name in another account.
+			if flag[0] == "--profile" || ours && needs(name, flag[0]) {
 				flags = append(flags, flag)
 			}
 		}
-		if in.Role != "" && !slices.Contains(withoutRole, name) {
+		if in.Role != "" && !onlyProfile && !slices.Contains(withoutRole, name) {
 			flags = append(flags, [2]string{"--role-arn", in.Role})
 		}
 		// If the command already names a state bucket, add no state flags, because this run's
 		// prefix may not apply to that bucket.
-		if !slices.Contains(args, "--state-bucket") {
+		if !onlyProfile && !slices.Contains(args, "--state-bucket") {
 			flags = append(flags, in.State...)
 		}
 		for _, flag := range flags {
@@ -92,4 +93,15 @@ func (in Inputs) Complete(text string) string {
 		}
 		return command
 	})
+}
+
+// needs reports whether a command needs one of the flags that select the app.
+func needs(command, flag string) bool {
+	switch {
+	case flag == "--override-file":
+		return slices.Contains(withMapping, command)
+	case command == "drift": // needs no app, but passes the version on to the deploy that it suggests
+		return flag == "--behavior-version"
+	}
+	return slices.Contains(onApp, command)
 }

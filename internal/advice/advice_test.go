@@ -37,8 +37,10 @@ func TestSuggestedCommandsGetTheFlagsOfTheCurrentRun(t *testing.T) {
 // The test finds every suggested cdkd-action command in the source code. Each must parse after
 // Inputs.Complete has added all possible flags.
 func TestCommandsSuggestedInMessagesAreValid(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "") // --profile rejects it
+	t.Setenv("AWS_PROFILE", "")       // --profile sets it
 	in := advice.Inputs{
-		App:   [][2]string{{"--app", "cdk.out"}, {"--working-directory", "infra"}, {"--context", "a=b"}, {"--region", "eu-west-1"}, {"--behavior-version", "3"}},
+		App:   [][2]string{{"--app", "cdk.out"}, {"--working-directory", "infra"}, {"--context", "a=b"}, {"--region", "eu-west-1"}, {"--behavior-version", "3"}, {"--override-file", "moves.json"}, {"--profile", "dev"}},
 		Role:  "arn:aws:iam::111122223333:role/deploy",
 		State: [][2]string{{"--state-bucket", "b"}, {"--state-prefix", "p"}},
 	}
@@ -52,6 +54,9 @@ func TestCommandsSuggestedInMessagesAreValid(t *testing.T) {
 			for node := range ast.Preorder(file) {
 				for _, command := range commandsIn(node) {
 					found++
+					if acceptsProfile := parse(command+" --profile dev") == nil; acceptsProfile && !strings.Contains(in.Complete(command), "--profile dev") {
+						t.Errorf("%s: %s gets no --profile", path, command)
+					}
 					if err := parse(in.Complete(command)); err != nil {
 						t.Errorf("%s: %s: %v", path, command, err)
 					}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"strconv"
 	"strings"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// appFlags returns the flags that a suggested command needs to read the same app. In a workflow,
+// appFlags returns the flags that a suggested command needs to read the same app and account. In a workflow,
 // suggestions appear in pull request comments, so values that could contain a secret are omitted.
 func (s *step) appFlags() (flags [][2]string) {
 	add := func(flag, value string, wanted bool) {
@@ -29,6 +30,7 @@ func (s *step) appFlags() (flags [][2]string) {
 	add("--override-file", in.OverrideFile, true)
 	add("--region", in.Region, true)
 	add("--behavior-version", strconv.Itoa(in.BehaviorVersion), s.explicit("behavior-version"))
+	add("--profile", os.Getenv("AWS_PROFILE"), s.explicit("profile"))
 	return flags
 }
 

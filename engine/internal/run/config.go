@@ -52,7 +52,7 @@ type Config struct {
 	// called both under the stack's lock and, as for plans and reports, without it.
 	CheckStack func(StackStatus) (warnings []error, refusal error)
 	// AppFlags are flag and value pairs that are added to the commands suggested in messages, if
-	// those commands read the app.
+	// those commands read the app. --profile is added to the other commands too.
 	AppFlags [][2]string
 
 	// Environ is the unfiltered environment for programs that build assets.

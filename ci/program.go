@@ -221,6 +221,24 @@ func (c *collector) Set(v string) error {
 	return nil
 }
 
+// Arguments returns the arguments that set the input again, or nil if its values may be secret.
+func (c *collector) Arguments() (args []string) {
+	if _, isMap := c.in.Field(&Inputs{}).(*map[string]string); isMap || c.in.pairs || c.in.Secret {
+		return nil
+	}
+	for _, v := range c.g[c.in.Name] {
+		switch flag := "--" + c.in.Name; {
+		case c.in.isBool() && v == "true":
+			args = append(args, flag)
+		case c.in.isBool(), strings.HasPrefix(v, "-"):
+			args = append(args, flag+"="+v)
+		default:
+			args = append(args, flag, v)
+		}
+	}
+	return args
+}
+
 func (p Program) action(ctx context.Context) error {
 	g, unknown := fromEnvironment(p.Surface.environ)
 	var faults []Fault

@@ -24,7 +24,7 @@ type TextOptions struct {
 	Width int
 	// Deploy is the command that applies a plan. If it is "", the report suggests none.
 	Deploy string
-	// SameFlags names the flags that Deploy lacks because their values may be secret.
+	// SameFlags names the flags that the next command lacks because their values may be secret.
 	SameFlags []string
 }
 
@@ -286,7 +286,7 @@ func (t *layout) next() string {
 	run, rename := t.run, renameCommand(t.source)
 	switch {
 	case rename != "":
-		return oneLine(rename)
+		return oneLine(rename) + t.flagsToAdd(nil)
 	case slices.ContainsFunc(t.refusals, refusal.needsEdit):
 		return "resolve what is refused above, then run the same command again"
 	case len(t.remedies()) > 0:
@@ -296,18 +296,18 @@ func (t *layout) next() string {
 	case failed(run):
 		return "fix the error above, then run the same command again"
 	case planned(run) && run.Changed() && !fromTemplates(run) && t.Deploy != "":
-		return oneLine(t.Deploy) + t.flagsToAdd()
+		return oneLine(t.Deploy) + t.flagsToAdd(t.omitted)
 	}
 	return ""
 }
 
-// flagsToAdd names what the deploy command lacks. It has its own line, so that the command can be pasted.
-func (t *layout) flagsToAdd() string {
+// flagsToAdd names what the next command lacks. It has its own line, so that the command can be pasted.
+func (t *layout) flagsToAdd(parameters []string) string {
 	var parts []string
 	if len(t.SameFlags) > 0 {
 		parts = append(parts, "the same "+strings.Join(t.SameFlags, ", "))
 	}
-	for _, name := range t.omitted {
+	for _, name := range parameters {
 		parts = append(parts, "--parameters "+name+"=VALUE")
 	}
 	if parts == nil {

@@ -17,7 +17,6 @@ import (
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A mappingFile is the content of the file that maps old logical IDs to new ones.
@@ -68,13 +67,17 @@ func (s *step) mappingAdvice() result.Mapping {
 		return result.Mapping{}
 	}
 	f, _ := s.readMapping() // the command has already read it
+	command, _ := s.recordCommand()
+	return result.Mapping{File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: command}
+}
+
+// recordCommand returns the command that records this run's possible moves. See [step.followUp].
+func (s *step) recordCommand() (command string, same []string) {
 	args := append(slices.Clone(s.in.Stacks), "--write")
 	if s.in.Exclusively {
 		args = append(args, "--exclusively")
 	}
-	return result.Mapping{
-		File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: s.engine.Aim(advice.Command("refactor", args...)),
-	}
+	return s.followUp(ci.Refactor, args, "all", "yes", "force", "resource")
 }
 
 const byteOrderMark = "\ufeff"

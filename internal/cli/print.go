@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"os"
 	"slices"
 	"strings"
 
@@ -16,6 +15,9 @@ func (s *step) printRun(run *result.Run) {
 	opt := s.surface.TextOptions()
 	if s.onlyPlans() && s.in.Command != ci.Check && !s.surface.InStep() && run.Outcome.ExitCode() == 0 {
 		opt.Deploy, opt.SameFlags = s.deployCommand()
+	}
+	if len(run.PossibleMoves) > 0 {
+		_, opt.SameFlags = s.recordCommand()
 	}
 	s.printColored(opt.Text(run))
 }
@@ -33,8 +35,7 @@ func (s *step) printColored(text string) {
 	}
 }
 
-// deployCommand returns the command that deploys what this run planned. It leaves out the flags
-// in same, whose values may be secret.
+// deployCommand returns the command that deploys what this run planned. See [step.followUp].
 func (s *step) deployCommand() (command string, same []string) {
 	args := slices.Clone(s.in.Stacks)
 	if s.in.All || len(args) == 0 && s.in.Command == ci.Diff {
@@ -43,14 +44,25 @@ func (s *step) deployCommand() (command string, same []string) {
 	if s.in.Exclusively {
 		args = append(args, "--exclusively")
 	}
-	if s.hasFlag("profile") {
-		args = append(args, "--profile", os.Getenv("AWS_PROFILE"))
+	return s.followUp(ci.Deploy, args)
+}
+
+// followUp returns a command with those flags of this run that it accepts, except the ones in skip.
+// It leaves out the flags in same, whose values may be secret.
+func (s *step) followUp(name ci.Name, args []string, skip ...string) (command string, same []string) {
+	command = s.engine.Aim(advice.Command(string(name), args...))
+	if s.surface.InStep() { // the command may appear in a comment
+		return command, nil
 	}
-	command = s.engine.Aim(advice.Command("deploy", args...))
-	onlyReports := []string{"dry-run", "verbose", "show-values", "plan-file", "progress"}
+	onlyReports := []string{"dry-run", "json", "verbose", "show-values", "plan-file", "progress"}
 	for _, in := range ci.Table() {
 		repeated := slices.Contains(strings.Fields(command), "--"+in.Name)
-		if in.Of(ci.Deploy) && s.hasFlag(in.Name) && !repeated && !slices.Contains(onlyReports, in.Name) {
+		if !in.Of(name) || !s.hasFlag(in.Name) || repeated || slices.Contains(slices.Concat(onlyReports, skip), in.Name) {
+			continue
+		}
+		if flag, ok := s.flags.Lookup(in.Name).Value.(interface{ Arguments() []string }); ok && flag.Arguments() != nil {
+			command += advice.Words(flag.Arguments()...)
+		} else {
 			same = append(same, "--"+in.Name)
 		}
 	}

@@ -90,3 +90,15 @@ func TestGrantOnAReplacedResourceNamesTheReplacement(t *testing.T) {
 		Plan: &plan.Plan{Stack: "Data", Account: "123456789012", Region: "eu-west-1", Changes: []*plan.Change{table}}})
 	wantParts(t, Text(run), "+ the same 3 actions on the new Data/Orders instead of the one it replaces\n")
 }
+
+func TestUnfinishedDestroyCountsRetainedResources(t *testing.T) {
+	kept := &plan.Change{LogicalID: "Users", Type: "AWS::DynamoDB::Table", Action: plan.Retain, DeletionPolicy: "Retain"}
+	for _, outcome := range []result.Outcome{result.Success, result.Partial, result.Failed, result.Cancelled} {
+		run := &result.Run{Command: "destroy"}
+		run.Add(&result.Stack{Name: "Data", Outcome: result.Success, Changed: true, Plan: &plan.Plan{Stack: "Data", Changes: []*plan.Change{kept}}})
+		run.Add(&result.Stack{Name: "Web", Outcome: outcome})
+		if got := Text(run); strings.Count(got, "1 retained") != 1 {
+			t.Errorf("%s: want the retained resource counted once in:\n%s", outcome, got)
+		}
+	}
+}

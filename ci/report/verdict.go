@@ -107,6 +107,9 @@ func (o *outline) sumUpResult() {
 	if text := resultCountsText(counts); text != "" {
 		o.figures = append(o.figures, text)
 	}
+	if n := retained(run); n > 0 && run.Command == "destroy" && run.Outcome != result.Success {
+		o.figures = append(o.figures, fmt.Sprintf("%d retained", n))
+	}
 }
 
 // noteSkipped names the stacks that were not started, once for each reason.

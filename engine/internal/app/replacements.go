@@ -74,6 +74,9 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 					Page: guide.UnknownResource,
 				}
 			}
+			if isPath := strings.LastIndex(entry, "/") > strings.LastIndex(entry, ":"); isPath {
+				s.env.WarnConfig("%s: %q has no effect, because it is a construct path; specify LogicalID or Stack:LogicalID", input.name, entry)
+			}
 		}
 	}
 	for _, entry := range r.ViaCloudControl {

@@ -59,9 +59,18 @@ func mayReplace(c *plan.Change) bool { return c.Action == plan.Replace || c.Acti
 // or other unique value that the old resource still has. It reports whether the old resource must
 // be deleted before the new one is created.
 func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *state.Resource) (deleteFirst bool, err error) {
-	if err := cmp.Or(p.checkUnchangeable(c, old), p.checkDataLoss(c, old)); err != nil {
-		return false, err
+	deleteFirst, conflict := p.checkUniqueValues(c, properties, old)
+	refused := cmp.Or(p.checkUnchangeable(c, old), p.checkDataLoss(c, old), conflict)
+	if refused == nil {
+		return deleteFirst, nil
 	}
+	if conflict != nil && refused != conflict {
+		refused.Next += "\nReplacing it needs a second change, because " + conflict.Because + ": " + conflict.Next
+	}
+	return false, refused
+}
+
+func (p *Plan) checkUniqueValues(c *plan.Change, properties *value.Object, old *state.Resource) (deleteFirst bool, conflict *ReplacementError) {
 	router, retained := p.cloud.Router(), c.UpdateReplacePolicy == "Retain"
 	if p.target.MustDeleteFirst(router, c) {
 		return true, nil
@@ -140,7 +149,7 @@ func (p *Plan) lacksSnapshot(v inventory.Verdict, row *state.Resource) bool {
 	return v.Action() == inventory.Snapshot && v.Policy != "" && !p.cloud.TakesSnapshot(row)
 }
 
-func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
+func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) *ReplacementError {
 	switch v := p.decideReplaced(c, old); {
 	case p.lacksSnapshot(v, old):
 		return replacementError(c, old, "its UpdateReplacePolicy requires a final snapshot, which cannot be taken",
@@ -170,7 +179,7 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 // checkUnchangeable refuses to replace a resource if CloudFormation would reject the property
 // change instead of replacing the resource. UpdateReplacePolicy Retain does not lift the refusal,
 // because the app would still switch to an empty resource.
-func (p *Plan) checkUnchangeable(c *plan.Change, old *state.Resource) error {
+func (p *Plan) checkUnchangeable(c *plan.Change, old *state.Resource) *ReplacementError {
 	names, always := c.Unchangeable()
 	enforced := p.target.Features.RejectUnchangeable
 	if plan.HoldsData(c.Type) {

@@ -26,6 +26,8 @@ type Own struct {
 	Recorded bool
 	// Managed means that Last is the entry of another logical ID or stack, which is giving it up.
 	Managed bool
+	// From is the location of Last, if that is in another stack.
+	From plan.Location
 
 	left state.Kept // what identified the resource when it left the stack; zero if it has not left
 }
@@ -147,7 +149,10 @@ func (p *Prover) givenUp(ctx context.Context, req *provider.Request) (own *Own) 
 			return own
 		}
 	}
-	_, _, _ = p.Claims.Manager(ctx, req.Type, matches) // Claims.TakeName reports a failed read
+	// Claims.TakeName reports a failed read.
+	if from, _, _ := p.Claims.Manager(ctx, req.Type, matches); own != nil {
+		own.From = from
+	}
 	return own
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -182,6 +183,24 @@ func (p *Plan) planExisting(c *plan.Change, e *Existing) {
 		p.reporter().Warn("%s", text)
 	}
 	p.WarnOfRisks(e)
+	if c.HoldsData() && p.mayBeDeletedFirst(e) {
+		to := plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}
+		text := fmt.Sprintf("%s (%s) may start empty, because stack %s can delete the existing one first; to keep its data, add %q: %q to the mapping file",
+			to, c.Type, e.From.Stack, e.From, to)
+		p.reporter().WarnOnce(p.target.Region+text, "%s", text)
+	}
+}
+
+// mayBeDeletedFirst reports whether the stack that gives up a resource is deployed by this run, and
+// does not wait for the stack that takes it.
+func (p *Plan) mayBeDeletedFirst(e *Existing) bool {
+	stacks, self := p.options.Stacks, p.stack.Top().Target
+	if stacks == nil || plan.Keeps(e.Last.DeletionPolicy) || e.From.TopStack() == self.Name {
+		return false
+	}
+	return slices.ContainsFunc(stacks.Targets, func(t *app.Target) bool {
+		return t.Name == e.From.TopStack() && t.Region == self.Region && !slices.Contains(stacks.Prerequisites(t), self.Key())
+	})
 }
 
 // reporter returns the reporter whose warnings reach the result. A nested stack that is planned along

@@ -39,11 +39,12 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 			c.Pending = "unconfirmed update" + resultMayBeDeleted
 		}
 	}
+	destroying := p.options.lock != nil && p.options.lock.Operation == state.Destroying
 	for _, in := range p.stack.Inventory.Inherited() {
 		// An earlier run replaced this resource, and the plan may put it back into use. But if an
 		// earlier run's unfinished delete removes the replacement, the deploy plans a create
 		// instead, so this resource may be deleted after all.
-		deleting := slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool {
+		deleting := destroying || slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool {
 			return op.ChangeType == state.OpDelete && op.LogicalID == in.LogicalID && op.PhysicalID != in.PhysicalID
 		})
 		if deleting && p.decideDeposed(in).Action() == inventory.Restore && !p.restoreMayFail(in.LogicalID) {

@@ -100,7 +100,6 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 		return err
 	}
 	pl.AssumePending(other.pending)
-	pl.AssumeLock(other.lock)
 	s.prover.Names.AssumeRetained(other.retained)
 	other.warn(s)
 	s.report.Edit(func(res *result.Stack) { res.Deployments = other.status.Deployments })

@@ -64,10 +64,6 @@ func (pl *Planner) AssumePending(pending *state.Pending) {
 	pl.assumeDeposed(pending)
 }
 
-// AssumeLock makes a dry run's plan account for another run's lock. That of a destroy stands for a
-// pending delete of every resource, also in nested stacks. Call it before Plan. lock may be nil.
-func (pl *Planner) AssumeLock(lock *state.LockRecord) { pl.options.lock = lock }
-
 func (pl *Planner) assumeDeposed(pending *state.Pending) {
 	deposed := slices.DeleteFunc(inventory.DeposedIn(pending), func(in inventory.Instance) bool { return in.Void || in.Malformed != "" })
 	pl.stack.Inventory.Apply(inventory.Inherited{Instances: deposed})

@@ -27,8 +27,6 @@ type Options struct {
 	Upstream []*plan.Plan
 	// Tolerant turns errors in conditions and nested stacks into warnings.
 	Tolerant bool
-
-	lock *state.LockRecord // see [Planner.AssumeLock]
 }
 
 // A Planner computes the plans of one stack.

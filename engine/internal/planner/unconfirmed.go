@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/iosync"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -39,15 +40,20 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 			c.Pending = "unconfirmed update" + resultMayBeDeleted
 		}
 	}
-	destroying := p.options.lock != nil && p.options.lock.Operation == state.Destroying
+	// A destroy's lock stands for a pending delete of every resource in its stack.
+	destroying := iosync.OnceValue(func() bool {
+		lock, err := p.stack.Objects.Peek(ctx)
+		return err != nil || lock != nil && lock.Operation == state.Destroying
+	})
 	for _, in := range p.stack.Inventory.Inherited() {
 		// An earlier run replaced this resource, and the plan may put it back into use. But if an
 		// earlier run's unfinished delete removes the replacement, the deploy plans a create
 		// instead, so this resource may be deleted after all.
-		deleting := destroying || slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool {
+		deleting := slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool {
 			return op.ChangeType == state.OpDelete && op.LogicalID == in.LogicalID && op.PhysicalID != in.PhysicalID
 		})
-		if deleting && p.decideDeposed(in).Action() == inventory.Restore && !p.restoreMayFail(in.LogicalID) {
+		expectsRestore := p.decideDeposed(in).Action() == inventory.Restore && !p.restoreMayFail(in.LogicalID)
+		if expectsRestore && (deleting || destroying()) {
 			p.addDeleteUnlessRestored(in)
 		}
 	}

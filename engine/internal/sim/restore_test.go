@@ -95,3 +95,28 @@ func (w *world) mustRestore(s step, a app, originals []*resource) {
 	}
 	w.checkDeployed(a)
 }
+
+// A destroy records no deletes, so only its lock shows that a replacement may be gone. The plan of
+// the revert must still list every delete (invariant 10).
+func TestPlanOfRevertListsItsDeletesAfterKilledRemoval(t *testing.T) {
+	original := app{"Vpc": "a0", "InnerStrategy": "a0"}
+	changed := app{"Vpc": "b0", "InnerStrategy": "b0", brokenID: "a0"}
+	for name, removal := range map[string]step{
+		"destroy":      {command: "destroy"},
+		"nested stack": {command: "deploy", app: app{"Vpc": "b0"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for nth, faultInjected := 0, true; faultInjected && !t.Failed(); nth++ {
+				simulateMoves(t, 0, func(w *world) {
+					w.newest = true
+					w.run(step{command: "deploy", app: original})
+					w.run(step{command: "deploy", app: changed, noRollback: true})
+					removal.fault, removal.unlock = fault{killAfter, string(change), nth}, "expiry"
+					faultInjected = w.run(removal).faultedCall != nil
+					w.sleep(time.Hour)
+					w.run(step{command: "deploy", app: original})
+				})
+			}
+		})
+	}
+}

@@ -38,12 +38,12 @@ type Plan struct {
 	input         plan.Input
 	compared      *state.Record // nil for a new stack
 	readopted     bool
-	reimported    map[string]bool     // logical IDs whose resource a rollback left, and which are in state again
-	reclaimed     map[string]bool     // logical IDs whose create reuses a retained resource
-	lastRetained  map[string]string   // the physical ID of the data store last retained under each logical ID
-	refusals      map[string]error    // by logical ID
-	exportSources map[string][]string // the logical IDs that each export refers to
-	outputs       map[string]output   // the results of Output
+	reimported    map[string]bool       // logical IDs whose resource a rollback left, and which are in state again
+	reclaimed     map[string]bool       // logical IDs whose create reuses a retained resource
+	lastRetained  map[string]state.Kept // the data store last retained under each logical ID
+	refusals      map[string]error      // by logical ID
+	exportSources map[string][]string   // the logical IDs that each export refers to
+	outputs       map[string]output     // the results of Output
 
 	notices, warnings []string
 	dataLossWarnings  []string // warnings of data loss that the plan does not refuse

@@ -64,10 +64,23 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 	if refused == nil {
 		return deleteFirst, nil
 	}
+	conflict = cmp.Or(conflict, p.checkRetainedName(c, properties, old))
 	if conflict != nil && refused != conflict {
 		refused.Next += "\nReplacing it needs a second change, because " + conflict.Because + ": " + conflict.Next
 	}
 	return false, refused
+}
+
+// checkRetainedName reports that a replacement declares the name of the data store that the stack
+// retained earlier. That is no reason to refuse it, because the store may have been deleted since.
+func (p *Plan) checkRetainedName(c *plan.Change, properties *value.Object, old *state.Resource) *ReplacementError {
+	original := p.lastRetained[c.LogicalID].Properties
+	name := plan.PhysicalName(p.target.Name, c.LogicalID, c.Type, properties)
+	declared := name.Value != "" && !name.Generated && !name.Shared
+	if original == nil || !declared || name.Value != plan.PhysicalName(p.target.Name, c.LogicalID, c.Type, original).Value {
+		return nil
+	}
+	return replacementError(c, old, "the retained one has the same name, "+name.Value, "change the declared "+name.Property+advice.RenameEffect)
 }
 
 func (p *Plan) checkUniqueValues(c *plan.Change, properties *value.Object, old *state.Resource) (deleteFirst bool, conflict *ReplacementError) {
@@ -158,7 +171,7 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) *ReplacementEr
 		because, next := "its data would be lost", "set UpdateReplacePolicy to Retain to keep the old resource; to accept the data loss, "+p.target.ConsentAdvice(c.LogicalID)
 		source, pin := p.externalCause(c)
 		keep := "to keep using its data, " + cmp.Or(pin, "revert the change")
-		if original := p.lastRetained[c.LogicalID]; original != "" && pin == "" {
+		if original := p.lastRetained[c.LogicalID].PhysicalID; original != "" && pin == "" {
 			keep = fmt.Sprintf("if the app describes the retained %s again, %s. To keep using %s, revert the change",
 				original, reimportAdvice(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, original), old.PhysicalID)
 		}

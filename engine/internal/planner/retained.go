@@ -35,7 +35,7 @@ func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
 		p.warnings = append(p.warnings, fmt.Sprintf("could not check whether new data stores have retained originals: %v", err))
 		return nil
 	}
-	p.reclaimed, p.lastRetained = map[string]bool{}, map[string]string{}
+	p.reclaimed, p.lastRetained = map[string]bool{}, map[string]state.Kept{}
 	for _, c := range leftovers {
 		p.warnOfRetainedStores(c, retained)
 	}
@@ -79,7 +79,8 @@ func (p *Plan) warnOfRetainedStores(c *plan.Change, retained []state.Kept) {
 	if ids == nil {
 		return
 	}
-	p.lastRetained[c.LogicalID] = ids[len(ids)-1]
+	last := slices.IndexFunc(retained, func(k state.Kept) bool { return k.ResourceType == c.Type && k.PhysicalID == ids[len(ids)-1] })
+	p.lastRetained[c.LogicalID] = retained[last]
 	// The plan has already refused this replacement. Build that error again, so that its advice
 	// mentions the retained data store that was just found.
 	if run.Is[*ReplacementError](p.refusals[c.LogicalID]) && c.Needs == plan.ConsentToReplace {

@@ -19,7 +19,7 @@ import (
 // CancelAfter starts a deploy and sends it SIGINT once it has called each of the given AWS actions.
 func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 	s.T.Helper()
-	r := s.processWithoutDeadline()
+	r := s.ProcessWithoutDeadline()
 	done := make(chan *result.Stack, 1)
 	go func() { defer close(done); done <- r.Deploy() }()
 	for _, a := range actions {
@@ -54,7 +54,7 @@ func (s *Stack) wantPendingSavedBeforeUnlock() {
 func (s *Stack) CancelAt(action string, run func(*Process) *result.Stack) {
 	s.ClearLog()
 	defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: action, After: true, Hold: true}))
-	r, done := s.processWithoutDeadline(), make(chan *result.Stack, 1)
+	r, done := s.ProcessWithoutDeadline(), make(chan *result.Stack, 1)
 	go func() { defer close(done); done <- run(r) }()
 	s.AwaitRequest(action)
 	r.Signals <- syscall.SIGINT
@@ -65,7 +65,7 @@ func (s *Stack) CancelAt(action string, run func(*Process) *result.Stack) {
 // resource, in a message that contains the given text.
 func (s *Stack) CancelWhileWaiting(what string) *result.Stack {
 	s.T.Helper()
-	r := s.processWithoutDeadline()
+	r := s.ProcessWithoutDeadline()
 	cancel := sync.OnceFunc(func() { r.Signals <- syscall.SIGINT })
 	s.OnEvent = func(ev engine.Event) {
 		if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, what) {
@@ -126,7 +126,7 @@ func (s *Stack) KillAt(nth int, after bool, of func(*http.Request) bool) (revive
 		s.Intercept = nil
 		reached := dead
 		s.Mu.Unlock()
-		if _, err := s.processWithoutDeadline().Engine.ForceUnlock(s.T.Context(), []string{"Slow"}, "us-east-1"); err != nil {
+		if _, err := s.ProcessWithoutDeadline().Engine.ForceUnlock(s.T.Context(), []string{"Slow"}, "us-east-1"); err != nil {
 			s.T.Fatal(err)
 		}
 		return reached

@@ -26,9 +26,9 @@ type Process struct {
 // Process starts a new process.
 func (s *Stack) Process() *Process { return s.process(true) }
 
-// processWithoutDeadline starts a process that behaves as it would outside GitHub Actions. Its
+// ProcessWithoutDeadline starts a process that behaves as it would outside GitHub Actions. Its
 // cleanup after a signal then has no deadline that a busy test machine could miss.
-func (s *Stack) processWithoutDeadline() *Process { return s.process(false) }
+func (s *Stack) ProcessWithoutDeadline() *Process { return s.process(false) }
 
 func (s *Stack) process(actions bool) *Process {
 	r := &Process{s: s, Signals: make(chan os.Signal, 1)}

@@ -120,7 +120,7 @@ func (m *stageRun) cancelAll() {
 	if m.unanswered != "" {
 		defer m.RemoveFault(m.AddFault(sandbox.Fault{Action: m.unanswered, Hold: true, After: true}))
 	}
-	r := m.Process()
+	r := m.ProcessWithoutDeadline()
 	done := make(chan map[string]*result.Stack, 1)
 	go func() { done <- m.deployAll(r) }()
 	ctx, cancel := context.WithTimeout(m.T.Context(), time.Minute)
@@ -344,13 +344,9 @@ func TestRunningCdkdCLIBeforeResumingADeployDuplicatesNothing(t *testing.T) {
 	enginetest.ConsentToDataLoss(t)
 	var all sync.WaitGroup
 	defer all.Wait()
-	atOnce := make(chan struct{}, 4)
-	// Run the stages concurrently, because half of them mostly wait for the deadline that follows a
-	// cancel. Limit their number, because an overloaded machine would miss that deadline.
+	// Run the stages concurrently, because half of them mostly wait for a call that gets no response.
 	for _, g := range stages {
 		all.Go(func() {
-			atOnce <- struct{}{}
-			defer func() { <-atOnce }()
 			t.Run(g.name, func(t *testing.T) {
 				m := &stageRun{enginetest.StartStack(t, "{}"), g}
 				m.TableReady.Store(g.name != "SettlingTable")

@@ -99,6 +99,10 @@ func (o *outline) sumUpResult() {
 			c := s.Counts
 			return !finished(s) && !s.RolledBack && !s.RollbackIncomplete && c.Created+c.Updated+c.Deleted > 0
 		})
+		rolledBack := o.stacks(func(s *result.Stack) bool { return s.RolledBack || s.RollbackIncomplete })
+		if n := len(movesOf(&result.Run{Stacks: rolledBack})); n > 0 {
+			o.notes = append(o.notes, amount.Of(n, "resource")+amount.Form(n, " stays", " stay")+" moved in state: a rollback does not undo moves.")
+		}
 		counts = result.Counts{Failed: counts.Failed, Skipped: counts.Skipped}
 		if onlyRefused(run) {
 			counts.Failed = 0

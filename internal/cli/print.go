@@ -50,6 +50,11 @@ func (s *step) deployCommand() (command string, same []string) {
 // followUp returns a command with those flags of this run that it accepts, except the ones in skip.
 // It leaves out the flags in same, whose values may be secret.
 func (s *step) followUp(name ci.Name, args []string, skip ...string) (command string, same []string) {
+	if len(s.in.RoleARNs) > 1 { // Aim would add only the first account's role
+		for _, role := range s.in.RoleARNs {
+			args = append(args, "--role-arn", role)
+		}
+	}
 	command = s.engine.Aim(advice.Command(string(name), args...))
 	if s.surface.InStep() { // the command may appear in a comment
 		return command, nil

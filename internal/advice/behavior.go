@@ -7,3 +7,6 @@ const (
 	// CDKDefaults names the inputs that select the defaults of the cdk CLI.
 	CDKDefaults = NewestVersion + " or cdk-compat"
 )
+
+// AllowExportChanges is the setting that lets a deploy change exports that other stacks import.
+const AllowExportChanges = "--exports-in-use warn (in a workflow, exports-in-use: warn)"

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A moveChooser decides which possible moves to record. It considers each source once, so a loop that
@@ -178,7 +179,7 @@ func exportsAdvice(diff *result.Run) string {
 		return ""
 	}
 	return "\nIt also changes exports that other stacks import, so deploy those stacks in the same run,\n" +
-		"with --exports-in-use warn (in a workflow, exports-in-use: warn)."
+		"with " + advice.AllowExportChanges + "."
 }
 
 func recordedText(verb, file string, added, replaced []mappingEntry) string {

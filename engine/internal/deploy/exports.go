@@ -46,10 +46,10 @@ func (e *ExportInUseError) Remedy() string {
 		}
 	}
 	if len(e.Gone) == 0 {
-		return "deploy all these stacks in one run with exports-in-use: warn, so that the importing stacks get the new values"
+		return "deploy all these stacks in one run with " + advice.AllowExportChanges + ", so that the importing stacks get the new values"
 	}
 	return "if the app imports them under new names, as after a rename or move, or not at all, deploy all these stacks in one run " +
-		"with exports-in-use: warn; otherwise remove the imports first, while the CDK's exportValue keeps the export"
+		"with " + advice.AllowExportChanges + "; otherwise remove the imports first, while the CDK's exportValue keeps the export"
 }
 
 // describeConflicts describes the change to each export and lists its importers.

@@ -42,6 +42,8 @@ type Inputs struct {
 	App   [][2]string // flags that select the app and how it is read, and --profile
 	Role  string
 	State [][2]string // flags that select the state bucket and prefix
+
+	Region string // the region of the stack that the text is about, if any, for AWS CLI commands
 }
 
 // The commands to which [Inputs.Complete] adds flags. Only the commands in onApp get the flags that
@@ -61,6 +63,7 @@ var (
 // Complete finds the suggested commands in text, and appends the run's flags to each. It skips
 // flags that the command does not accept or already has.
 func (in Inputs) Complete(text string) string {
+	text = in.completeAWS(text)
 	if !strings.Contains(text, "cdkd") {
 		return text
 	}
@@ -86,13 +89,18 @@ func (in Inputs) Complete(text string) string {
 		if !onlyProfile && !slices.Contains(args, "--state-bucket") {
 			flags = append(flags, in.State...)
 		}
-		for _, flag := range flags {
-			if !slices.Contains(args, flag[0]) {
-				command += Words(flag[:]...)
-			}
-		}
-		return command
+		return command + missing(flags, args)
 	})
+}
+
+// missing formats the flags that are not in args.
+func missing(flags [][2]string, args []string) (text string) {
+	for _, flag := range flags {
+		if !slices.Contains(args, flag[0]) {
+			text += Words(flag[:]...)
+		}
+	}
+	return text
 }
 
 // needs reports whether a command needs one of the flags that select the app.

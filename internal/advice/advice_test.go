@@ -45,6 +45,57 @@ func TestCommandsSuggestedInMessagesAreValid(t *testing.T) {
 		State: [][2]string{{"--state-bucket", "b"}, {"--state-prefix", "p"}},
 	}
 	found := 0
+	inspectSource(t, func(path string, node ast.Node) {
+		for _, command := range commandsIn(node) {
+			found++
+			if acceptsProfile := parse(command+" --profile dev") == nil; acceptsProfile && !strings.Contains(in.Complete(command), "--profile dev") {
+				t.Errorf("%s: %s gets no --profile", path, command)
+			}
+			if err := parse(in.Complete(command)); err != nil {
+				t.Errorf("%s: %s: %v", path, command, err)
+			}
+		}
+	})
+	if found < 30 {
+		t.Errorf("found only %d commands", found)
+	}
+}
+
+// The test finds every suggested AWS CLI command in the source code.
+func TestSuggestedAWSCommandsGetTheProfileAndRegion(t *testing.T) {
+	in := advice.Inputs{App: [][2]string{{"--app", "cdk.out"}, {"--profile", "dev"}}, Region: "eu-west-1"}
+	suggestion := regexp.MustCompile("\\baws [a-z0-9-]+ [a-z][^;`]*")
+	found, end := 0, map[string]token.Pos{}
+	inspectSource(t, func(path string, node ast.Node) {
+		expr, ok := node.(ast.Expr)
+		if !ok || node.Pos() < end[path] || !suggestion.MatchString(sample(expr)) {
+			return
+		}
+		found++
+		end[path] = node.End()
+		text, flags := sample(expr), " --profile dev"
+		command := suggestion.FindString(text)
+		if !strings.Contains(command, "--region") && !strings.HasPrefix(command, "aws s3api") {
+			flags = " --region eu-west-1" + flags
+		}
+		name, _, _ := strings.Cut(command, " --")
+		want := strings.Replace(text, name, name+flags, 1)
+		if got := in.Complete(in.Complete(text)); got != want {
+			t.Errorf("%s:\ngot  %s\nwant %s", path, got, want)
+		}
+	})
+	if found < 20 {
+		t.Errorf("found only %d commands", found)
+	}
+	for _, text := range []string{"RUN aws ssm get-parameter --name a", "create one with `aws configure sso`"} {
+		if got := in.Complete(text); got != text {
+			t.Errorf("changed %s to %s", text, got)
+		}
+	}
+}
+
+// inspectSource visits every node of the code that prints advice.
+func inspectSource(t *testing.T, visit func(path string, node ast.Node)) {
 	for _, dir := range []string{"../../engine", "../../ci/report", "../cli"} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -52,24 +103,13 @@ func TestCommandsSuggestedInMessagesAreValid(t *testing.T) {
 			}
 			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 			for node := range ast.Preorder(file) {
-				for _, command := range commandsIn(node) {
-					found++
-					if acceptsProfile := parse(command+" --profile dev") == nil; acceptsProfile && !strings.Contains(in.Complete(command), "--profile dev") {
-						t.Errorf("%s: %s gets no --profile", path, command)
-					}
-					if err := parse(in.Complete(command)); err != nil {
-						t.Errorf("%s: %s: %v", path, command, err)
-					}
-				}
+				visit(path, node)
 			}
 			return err
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	if found < 30 {
-		t.Errorf("found only %d commands", found)
 	}
 }
 
@@ -107,6 +147,9 @@ func sample(e ast.Expr) string {
 	case *ast.CallExpr:
 		if types.ExprString(e.Fun) == "append" {
 			return samples(e.Args)
+		}
+		if types.ExprString(e.Fun) == "advice.Words" {
+			return " " + samples(e.Args)
 		}
 	}
 	return "X"

@@ -67,10 +67,13 @@ func (e *RemedyError) Remedy() string { return e.Next }
 // name is part of the stored format, so it need not match the Go type.
 func (*RemedyError) HistoryName() string { return "*engine.keptError" }
 
-// Aim completes the cdkd-action commands that text suggests, by adding the flags for the run's app
+// Aim completes the commands that text suggests, by adding the flags for the run's app
 // and for this account's role, state bucket and prefix.
-func (e *Env) Aim(text string) string {
-	in := advice.Inputs{App: e.Config.AppFlags, Role: e.Config.RoleARN}
+func (e *Env) Aim(text string) string { return e.aimIn("", text) }
+
+// aimIn is like [Env.Aim], and also adds a stack's region to suggested AWS CLI commands.
+func (e *Env) aimIn(region, text string) string {
+	in := advice.Inputs{App: e.Config.AppFlags, Role: e.Config.RoleARN, Region: region}
 	if e.Config.Bucket.Input != "" {
 		in.State = append(in.State, [2]string{"--state-bucket", e.Config.Bucket.Input})
 	}
@@ -89,13 +92,18 @@ func (e *Env) RunRemedy(err error) string {
 	return e.Aim(Remedy(err))
 }
 
-// AimAll adds the run's flags to the suggested commands in every remedy of a result. See [Env.Aim].
+// AimAll adds the run's flags to the suggested commands in a result. See [Env.Aim].
 func (e *Env) AimAll(s *result.Stack) {
-	s.Remedy = e.Aim(s.Remedy)
+	aim := func(text *string) { *text = e.aimIn(s.Region, *text) }
+	aim(&s.Remedy)
 	for i := range s.Failures {
-		s.Failures[i].Remedy = e.Aim(s.Failures[i].Remedy)
+		aim(&s.Failures[i].Remedy)
 	}
 	for i := range s.Unaddressed {
-		s.Unaddressed[i].Remedy = e.Aim(s.Unaddressed[i].Remedy)
+		aim(&s.Unaddressed[i].Reason)
+		aim(&s.Unaddressed[i].Remedy)
+	}
+	for i := range s.Unawaited {
+		aim(&s.Unawaited[i].Command)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // Tagged selects resources by tag and maps them to the template.
@@ -116,19 +116,9 @@ func asArguments(filters []types.TagFilter) string {
 		if len(f.Values) > 0 {
 			text += ",Values=" + strings.Join(f.Values, ",")
 		}
-		b.WriteString(" " + quoted(text))
+		b.WriteString(advice.Words(text))
 	}
 	return b.String()
-}
-
-var plainArgument = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`)
-
-// quoted quotes a shell argument if necessary.
-func quoted(text string) string {
-	if plainArgument.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // taggedAs returns the logical ID that a resource's tag refers to, or "".

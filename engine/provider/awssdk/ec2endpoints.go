@@ -109,7 +109,7 @@ func vpcEndpoint() provider.Resource {
 				if isGatewayEndpoint(r) {
 					return ""
 				}
-				return "aws ec2 describe-vpc-endpoints --vpc-endpoint-ids " + r.PhysicalID + " --query VpcEndpoints[].State"
+				return "aws ec2 describe-vpc-endpoints --vpc-endpoint-ids " + r.PhysicalID + " --query 'VpcEndpoints[].State'"
 			},
 		},
 		DeleteWait: &provider.Waiter{

@@ -267,7 +267,7 @@ func natGateway() provider.Resource {
 				return s, detail, err
 			},
 			Command: func(r *provider.Request) string {
-				return "aws ec2 describe-nat-gateways --nat-gateway-ids " + r.PhysicalID + " --query NatGateways[].State"
+				return "aws ec2 describe-nat-gateways --nat-gateway-ids " + r.PhysicalID + " --query 'NatGateways[].State'"
 			},
 		},
 		DeleteWait: &provider.Waiter{

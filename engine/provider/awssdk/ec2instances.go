@@ -99,7 +99,7 @@ func instance() provider.Resource {
 			Failed: []string{"shutting-down", "terminated"},
 			First:  2 * time.Second, Growth: 1.02, Cap: 5 * time.Second, Timeout: 5 * time.Minute, Read: runningWithProfile,
 			Command: func(r *provider.Request) string {
-				return "aws ec2 describe-instances --instance-ids " + r.PhysicalID + " --query Reservations[].Instances[].[State.Name,IamInstanceProfile.Arn]"
+				return "aws ec2 describe-instances --instance-ids " + r.PhysicalID + " --query 'Reservations[].Instances[].[State.Name,IamInstanceProfile.Arn]'"
 			},
 		},
 		DeleteWait: &provider.Waiter{

@@ -120,7 +120,7 @@ func (s *pass) predict(ctx context.Context) {
 		}
 		risks = append(risks, result.Risk{
 			Kind: f.kind, Stack: f.of.location().Stack, LogicalID: f.of.LogicalID, Type: f.of.Type, Path: f.of.Path,
-			Message: s.env.Mask(f.message), Remedy: s.env.Mask(s.env.Aim(f.remedy)),
+			Message: s.env.Mask(f.message), Remedy: s.env.Printable(s.top.Stack().Target.Region, f.remedy),
 		})
 	}
 	s.top.Stack().Report.Edit(func(res *result.Stack) { res.Risks, res.Unchecked = slices.Compact(risks), unchecked })

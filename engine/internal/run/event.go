@@ -91,7 +91,7 @@ func (e *Env) Observe(ev Event) {
 		ev.Time = time.Now()
 	}
 	ev.Account = e.label
-	ev.Text = e.Mask(e.aimIn(ev.Region, ev.Text))
+	ev.Text = e.Printable(ev.Region, ev.Text)
 	e.Config.Observe(ev)
 }
 

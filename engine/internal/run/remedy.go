@@ -83,6 +83,10 @@ func (e *Env) aimIn(region, text string) string {
 	return in.Complete(text)
 }
 
+// Printable masks text and completes the commands that it suggests. It masks before, because a flag
+// added inside a secret would prevent the match, and after, because a flag may contain a secret.
+func (e *Env) Printable(region, text string) string { return e.Mask(e.aimIn(region, e.Mask(text))) }
+
 // RunRemedy returns the advice for a failure of the whole run. If the run has several accounts,
 // suggested commands get no role or state bucket flags, because it is unknown which account failed.
 func (e *Env) RunRemedy(err error) string {

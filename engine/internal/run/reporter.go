@@ -100,7 +100,7 @@ func (r *Reporter) Detail(format string, args ...any) {
 
 // Warn emits a warning and adds it to the result.
 func (r *Reporter) Warn(format string, args ...any) {
-	text := r.env.Mask(r.env.aimIn(r.stack.Region, fmt.Sprintf(format, args...)))
+	text := r.env.Printable(r.stack.Region, fmt.Sprintf(format, args...))
 	if r.repeatsExpiry(text) {
 		r.Detail("%s", text)
 		return

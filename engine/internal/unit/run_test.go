@@ -100,3 +100,18 @@ func TestResultListsEachUndeletedResourceOnce(t *testing.T) {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }
+
+func TestSecretThatLooksLikeAdviceStaysMasked(t *testing.T) {
+	for _, script := range []string{"aws ssm put-parameter --value hunter2", "cdkd-action deploy; hunter2"} {
+		var texts []string
+		env := run.NewEnv(run.Config{
+			AppFlags: [][2]string{{"--profile", "dev"}},
+			Observe:  func(ev run.Event) { texts = append(texts, ev.Text) },
+		}, run.Catalog{})
+		env.Config.Secrets.AddNoEcho(script)
+		env.Observe(run.Event{Region: "eu-west-1", Text: "rejected: " + script})
+		if len(texts) != 1 || texts[0] != "rejected: ***" {
+			t.Errorf("got %q", texts)
+		}
+	}
+}

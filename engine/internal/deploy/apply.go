@@ -26,9 +26,10 @@ func (d *deployer) apply(ctx context.Context) error {
 	}
 	s.setPlan(d.plan.Plan, d.plan.Plan.Changed())
 	cp.Inventory.Apply(addedReferences(d.plan.Evaluator()))
-	if changing && d.recordValuesRead(false) && !d.initial() {
-		// Save the values read from other stacks now. A nested stack may start using them long
-		// before this stack's state is next saved.
+	readsNewValues := changing && (d.recordValuesRead(false) || cp.State.LacksReferences())
+	if readsNewValues && !d.initial() {
+		// Save what was read from other stacks now. A resource may start using it long before this
+		// stack's state is next saved.
 		cp.Commit()
 	}
 	imports := watchImports(ctx, cp, d.plan.Evaluator(), d.before.Record)

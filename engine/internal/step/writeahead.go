@@ -113,9 +113,11 @@ func (x *Executor) deposeAfterCall(ctx context.Context, instance inventory.Insta
 // the update must not be sent.
 func (x *Executor) writeAheadUpdate(ctx context.Context, op *checkpoint.Operation) error {
 	if tracksItself(op.Request().Type) {
+		x.stack.State.AwaitReferences(ctx)
 		return nil
 	}
-	if op.WriteAhead(ctx, x.plannedUpdates); x.env.Config.Window.Interrupted() {
+	op.WriteAhead(ctx, x.plannedUpdates)
+	if x.stack.State.AwaitReferences(ctx); x.env.Config.Window.Interrupted() {
 		return fmt.Errorf("%w: %w", run.ErrNotStarted, provider.ErrDraining)
 	}
 	return x.stack.CheckLock(ctx)

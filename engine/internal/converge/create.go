@@ -165,7 +165,7 @@ func (g *Template) freeName(ctx context.Context, c *plan.Change, req *provider.R
 	if stacks, err := l.stack.Run.Store.Query(ctx, state.Query{Shared: true}); err != nil || l.prover.Claims.RecordedBy(stacks, row) != "" {
 		return false, err
 	}
-	gone, err := l.prover.BeginDeposedDelete(ctx, id, row, inherited[i].Since)
+	gone, err := l.prover.BeginDeposedDelete(ctx, inherited[i])
 	if !gone && err == nil {
 		s := step.Delete{Cause: step.Deploy, Instance: step.Untracked, LogicalID: id, Row: row, Verdict: verdict}
 		err = l.repairer.Apply(ctx, s).Failure()

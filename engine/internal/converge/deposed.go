@@ -124,7 +124,7 @@ func (p deposedPolicy) Decide(ctx context.Context, in inventory.Instance) (Decis
 		return Decision{}, errStopped
 	}
 	if in.Inherited {
-		if gone, err := p.loop.prover.BeginDeposedDelete(ctx, in.LogicalID, in.Row, in.Since); gone || err != nil {
+		if gone, err := p.loop.prover.BeginDeposedDelete(ctx, in); gone || err != nil {
 			return Decision{}, err
 		}
 	}

@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -98,16 +99,17 @@ func (p *Prover) SinceDelete(ctx context.Context, logicalID string, row *state.R
 }
 
 // BeginDeposedDelete prepares to delete a replaced resource that an earlier run left for deletion.
-// If a different resource now has the same physical ID, the stack stops tracking the replaced
-// resource and gone is true. Otherwise the delete is first recorded in pending.json, because the
+// If that run has deleted it, or a different resource now has the same physical ID, the stack stops
+// tracking it and gone is true. Otherwise the delete is first recorded in pending.json, because the
 // earlier run's rollback journal still says that the resource can be restored.
-func (p *Prover) BeginDeposedDelete(ctx context.Context, logicalID string, row *state.Resource, since time.Time) (gone bool, err error) {
+func (p *Prover) BeginDeposedDelete(ctx context.Context, in inventory.Instance) (gone bool, err error) {
+	logicalID, row := in.LogicalID, in.Row
 	if restype.IsCustom(row.ResourceType) {
 		// Nothing needs recording here, because every request to a custom resource's handler is
 		// recorded before it is sent.
 		return false, nil
 	}
-	switch _, sameness, err := p.Successor(ctx, p.Cloud.Request(logicalID, row.ResourceType), row, since); {
+	switch held, sameness, err := p.Successor(ctx, p.Cloud.Request(logicalID, row.ResourceType), row, in.Since); {
 	case err != nil:
 		return false, err
 	case sameness == authorship.Unsure:
@@ -119,8 +121,18 @@ func (p *Prover) BeginDeposedDelete(ctx context.Context, logicalID string, row *
 	case sameness == authorship.Another:
 		p.Stack.Report.Warn("%s (%s): instance %s from an earlier run: %s; the new resource was left unchanged",
 			logicalID, row.ResourceType, row.PhysicalID, RecreatedElsewhere)
-		p.Stack.Inventory.Apply(inventory.Disposed{LogicalID: logicalID, Row: row})
-		return true, nil
+	case held != nil || !p.deleteFreedName(ctx, in):
+		return false, p.Stack.Pending.MarkDeleting(ctx, row)
 	}
-	return false, p.Stack.Pending.MarkDeleting(ctx, row)
+	p.Stack.Inventory.Apply(inventory.Disposed{LogicalID: logicalID, Row: row})
+	return true, nil
+}
+
+// deleteFreedName reports whether an earlier run's delete of a named resource took effect. Repeating
+// it could only reach a resource that someone else has just created under that name.
+func (p *Prover) deleteFreedName(ctx context.Context, in inventory.Instance) bool {
+	driver := p.Cloud.Router().Driver(in.Row.ResourceType)
+	named := driver != nil && (driver.Resource().Lookup != nil || driver.Resource().Holder != nil)
+	return named && in.Status == inventory.DeleteUnknown &&
+		errors.Is(p.Probe(ctx, p.Cloud.Request(in.LogicalID, in.Row.ResourceType), in.Row), provider.ErrNotFound)
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -118,5 +119,30 @@ func TestPlanOfRevertListsItsDeletesAfterKilledRemoval(t *testing.T) {
 				})
 			}
 		})
+	}
+}
+
+// Once a name is free, a second delete could reach another owner's resource (invariant 4).
+func TestKilledRunsDeleteOfReplacedResourceIsNotRepeated(t *testing.T) {
+	for _, id := range []string{"Queue", "Stream", "Parameter"} {
+		changed := app{id: "c0"}
+		for _, last := range []step{{command: "deploy", app: changed}, {command: "destroy"}} {
+			t.Run(id+"/"+last.command, func(t *testing.T) {
+				simulateMoves(t, 0, func(w *world) {
+					w.run(step{command: "deploy", app: app{id: "b0"}})
+					w.run(step{command: "deploy", app: app{id: "c0", brokenID: "a0"}, noRollback: true})
+					sent := w.run(step{command: "deploy", app: changed, fault: fault{killAfter, "Delete" + id, 0}}).faultedCall
+					w.sleep(time.Hour)
+					start := len(w.trace)
+					outcome := w.run(last).result.Outcome
+					if trace := strings.Join(w.trace[start:], "\n"); outcome.ExitCode() != 0 || strings.Contains(trace, sent.String()) {
+						t.Errorf("want success without %s, got:\n%s", sent, trace)
+					}
+					if w.bucket.hasReplacedResource(id) {
+						t.Error("the deleted resource is still tracked")
+					}
+				})
+			})
+		}
 	}
 }

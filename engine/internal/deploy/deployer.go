@@ -131,6 +131,9 @@ func (d *deployer) prepare(ctx context.Context) (_ *stagedParameters, err error)
 	if err = d.checkPlan(ctx); d.parent == nil {
 		err = d.job.gate.admit(ctx, d, err)
 	}
+	if !errors.Is(err, run.ErrDeferred) {
+		err = cmp.Or(err, d.plan.FailIfRefused())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -251,7 +254,7 @@ func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 	return cmp.Or(registryErr, cloudFormationErr, exportErr)
 }
 
-// checkPlan reports the plan and returns the reason not to apply it, if any.
+// checkPlan reports the plan, marks its refused changes, and returns any other reason not to apply it.
 func (d *deployer) checkPlan(ctx context.Context) error {
 	s, p := d.stack, d.plan.Plan
 	s.report.Edit(func(res *result.Stack) { res.Plan = p })
@@ -275,7 +278,7 @@ func (d *deployer) checkPlan(ctx context.Context) error {
 	}
 	s.report.Observe(planned)
 	s.estimate(d.goal, p)
-	return cmp.Or(err, s.settler.RefuseUnresolved(), d.plan.FailIfRefused())
+	return cmp.Or(err, s.settler.RefuseUnresolved())
 }
 
 func (d *deployer) exports() exportGuard { return exportGuard{d.plan, d.job.session.selected} }

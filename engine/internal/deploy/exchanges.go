@@ -128,19 +128,19 @@ func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run
 }
 
 // checkData runs the cross-stack data-loss checks on p, the plan of a stack that this run has
-// locked. It compares p with the latest plans of the other stacks.
+// locked. It compares p with the latest plans of the other stacks, and marks refusals in p's plan.
 func (g *gate) checkData(ctx context.Context, p *proposal) error {
 	g.planningLock <- struct{}{}
 	defer func() { <-g.planningLock }()
 	g.mu.Lock()
 	proposals := maps.Clone(g.proposals)
 	g.mu.Unlock()
-	if checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p }) == nil {
-		g.warnOfOutsideStores(ctx, p)
-		// checkData also returns nil if it was cancelled, which must not count as a pass.
-		return ctx.Err()
+	if checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p }); p.refused() {
+		return nil
 	}
-	return p.planned.FailIfRefused()
+	g.warnOfOutsideStores(ctx, p)
+	// A cancelled check refuses nothing, which must not count as a pass.
+	return ctx.Err()
 }
 
 // warnOfOutsideStores warns before p is applied if it stops using a data store outside the assembly,

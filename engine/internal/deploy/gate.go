@@ -94,24 +94,27 @@ func (g *gate) result(t *app.Target) *result.Stack {
 
 // admit decides whether a locked top-level stack may apply its plan. err is the result of the
 // stack's own checks, and is returned if it is not nil. admit returns errStopped if another stack's
-// refused plan stops this stack.
+// refused plan stops this stack. The stack's own refused changes are only marked in its plan.
 func (g *gate) admit(ctx context.Context, d *deployer, err error) error {
 	t := d.stack.target
-	p := &proposal{plan: d.plan.Plan, planned: d.plan, stack: d.stack, err: err, checked: err == nil}
+	p := &proposal{plan: d.plan.Plan, planned: d.plan, stack: d.stack, err: err}
+	p.checked = err == nil && !p.refused()
 	g.mu.Lock()
 	g.proposals[t.Key()] = p
 	g.mu.Unlock()
 	hasWork := p.plan.Changed() || d.initial() || d.resumes()
 	if g.opt.StopAllOnRefusal && len(g.stacks.Targets()) > 1 && (err == nil && hasWork || p.refused()) {
 		g.previewOnce(ctx)
-		if err = cmp.Or(err, ctx.Err()); err == nil && g.result(t) != nil {
+		if err = cmp.Or(err, ctx.Err()); err == nil && p.checked && g.result(t) != nil {
 			err = errStopped
 		}
 	}
+	// Also check a plan that is already refused: following that refusal's advice, such as an import,
+	// could hide the switch to another data store.
 	if err == nil && hasWork {
 		err = g.checkData(ctx, p)
 	}
-	p.started = err == nil
+	p.started = err == nil && !p.refused()
 	return err
 }
 

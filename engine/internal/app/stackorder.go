@@ -15,7 +15,7 @@ import (
 // OrderAsDeployed orders the stacks by the references in their state as well as those in the
 // assembly, because the app may have changed since the stacks were deployed. If the references form
 // a cycle, imports in state take precedence, then output reads in state, then the assembly, and
-// then reads by name.
+// then reads by name and references that a move has split.
 func (s *Stacks) OrderAsDeployed(ctx context.Context) error {
 	if len(s.targets) < 2 {
 		return nil
@@ -49,7 +49,7 @@ func (s *Stacks) recordedReferences(ctx context.Context) (recorded refgraph.Grap
 			return nil, fmt.Errorf("read the references between the stacks: %w", err)
 		}
 	}
-	return append(recorded, refgraph.NameReads(records)...), nil
+	return slices.Concat(recorded, refgraph.NameReads(records), splitByMoves(records)), nil
 }
 
 // order returns the order that the references give. In a cycle, earlier references win.

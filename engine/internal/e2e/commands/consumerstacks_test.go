@@ -139,6 +139,29 @@ func TestDestroyOrdersStacksByReferencesRecordedInState(t *testing.T) {
 	wantRun(t, sweep(), result.Success)
 }
 
+func TestDestroyOrdersStacksByReferencesThatAMoveSplit(t *testing.T) {
+	t.Parallel()
+	for stack, entry := range map[string]string{"Web": `"Web.Q": "Data.Q"`, "Data": `"Data.User": "Web.User"`} {
+		t.Run("moved from "+stack, func(t *testing.T) {
+			t.Parallel()
+			v := enginetest.NewMultiStack(t)
+			wantRun(t, v.Deploy(enginetest.Stacks{stack: enginetest.UserOf(`{"Ref": "Q"}`) + "," + sharedQueue("Q", "jobs")}), result.Success)
+			v.Write(appSharingQueue("jobs"))
+			opt := engine.RefactorOptions{Moves: enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {` + entry + `}}]}`)))}
+			opt.Assembly, opt.All = v.Dir, true
+			wantRun(t, enginetest.Must(v.Engine().Refactor(t.Context(), opt)), result.Success)
+			destroy := func() *result.Run {
+				return enginetest.Must(v.Engine().StateDestroy(t.Context(), engine.RecordSelection{All: true}, destroyOptions(v.Dir, "*")))
+			}
+			v.AWS.AddFault(sandbox.Fault{Action: "DeleteParameter", Code: "ValidationException", Count: 1})
+			destroy()
+			wantQueues(t, v.AWS, "jobs")
+			wantRun(t, destroy(), result.Success)
+			wantQueues(t, v.AWS, "")
+		})
+	}
+}
+
 func TestDeployWarnsIfAStackOutsideTheAppReadsAChangedOutput(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)

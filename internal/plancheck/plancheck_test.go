@@ -134,6 +134,19 @@ func TestDeployMayChangeOnlyWhatItsPlanLists(t *testing.T) {
 	})
 }
 
+func TestRequestMayNameAMovedResourceButNotRenameIt(t *testing.T) {
+	for name, allowed := range map[string]bool{"id": true, "other": false} {
+		put := call("R", "PutRolePolicy", `"PolicyName": "`+name+`"`)
+		d := story{typ: "AWS::IAM::Policy", before: `"PolicyName": "id"`, changes: updates("PolicyDocument"), calls: []*Call{put}}.deploy()
+		read, written := d.Calls[1], d.Calls[len(d.Calls)-1]
+		read.Body = strings.Replace(read.Body, `"R":`, `"Old":`, 1)
+		written.Body = strings.Replace(written.Body, `"R": {`, `"R": {"metadata": {"cdkd-action:movedFrom": "Shop.Old"}, `, 1)
+		if err := d.Check(); allowed && err != nil || !allowed && !strings.Contains(fmt.Sprint(err), "changes PolicyName") {
+			t.Errorf("PolicyName %s: got %v", name, err)
+		}
+	}
+}
+
 func TestDependentsAndAttachmentsMayFollowTheResourceThatTheyReferTo(t *testing.T) {
 	follows := func(action plan.Action, operation, after, want string) story {
 		return story{

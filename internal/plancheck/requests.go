@@ -91,7 +91,7 @@ func (e *evidence) propertiesSent(id, typ string, c *Call) (names []string) {
 	if !known {
 		return nil
 	}
-	identifiers := strings.Split(e.before.Object(id).String("physicalId"), "|")
+	identifiers := strings.Split(e.physicalIDBefore(id), "|")
 	for _, name := range declared.Keys() {
 		identifies := t.Replaces(name) != schema.InPlace || c.Input.Has(name) && slices.Contains(identifiers, c.Input.String(name))
 		if !identifies && hasMember(c.Input, name) {
@@ -99,6 +99,17 @@ func (e *evidence) propertiesSent(id, typ string, c *Call) (names []string) {
 		}
 	}
 	return names
+}
+
+// physicalIDBefore returns a resource's physical ID from before the deploy, even if the deploy moved it
+// from another location.
+func (e *evidence) physicalIDBefore(id string) string {
+	row := e.after.Object(id)
+	moved := !e.before.Has(id) && row.Object("metadata").Has("cdkd-action:movedFrom") && e.stored[row.String("physicalId")] != nil
+	if !moved {
+		row = e.before.Object(id)
+	}
+	return row.String("physicalId")
 }
 
 // hasMember reports whether a request has a member, either directly or in a map such as Attributes.

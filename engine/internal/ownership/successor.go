@@ -121,16 +121,16 @@ func (p *Prover) BeginDeposedDelete(ctx context.Context, in inventory.Instance) 
 	case sameness == authorship.Another:
 		p.Stack.Report.Warn("%s (%s): instance %s from an earlier run: %s; the new resource was left unchanged",
 			logicalID, row.ResourceType, row.PhysicalID, RecreatedElsewhere)
-	case held != nil || !p.deleteFreedName(ctx, in):
+	case held != nil || !p.alreadyDeleted(ctx, in):
 		return false, p.Stack.Pending.MarkDeleting(ctx, row)
 	}
 	p.Stack.Inventory.Apply(inventory.Disposed{LogicalID: logicalID, Row: row})
 	return true, nil
 }
 
-// deleteFreedName reports whether an earlier run's delete of a named resource took effect. Repeating
+// alreadyDeleted reports whether an earlier run's delete of a named resource took effect. Repeating
 // it could only reach a resource that someone else has just created under that name.
-func (p *Prover) deleteFreedName(ctx context.Context, in inventory.Instance) bool {
+func (p *Prover) alreadyDeleted(ctx context.Context, in inventory.Instance) bool {
 	driver := p.Cloud.Router().Driver(in.Row.ResourceType)
 	named := driver != nil && (driver.Resource().Lookup != nil || driver.Resource().Holder != nil)
 	return named && in.Status == inventory.DeleteUnknown &&

@@ -17,15 +17,16 @@ var record = flag.String("record", "", "write testdata/`COMMIT`; for record.sh o
 type release string
 
 const (
-	firstRelease  release = "c9346ab"
-	secondRelease release = "8793a6f"
-	thirdRelease  release = "f6be3eb7"
-	fourthRelease release = "6740fd92"
-	fifthRelease  release = "3eaba9bd"
-	sixthRelease  release = "491a4102"
+	firstRelease   release = "c9346ab"
+	secondRelease  release = "8793a6f"
+	thirdRelease   release = "f6be3eb7"
+	fourthRelease  release = "6740fd92"
+	fifthRelease   release = "3eaba9bd"
+	sixthRelease   release = "491a4102"
+	seventhRelease release = "11dd8904"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease}
 
 // A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
@@ -38,7 +39,7 @@ func (r release) behaviors() []behavior {
 		return []behavior{"", "2"}
 	case fourthRelease:
 		return []behavior{"3"}
-	case fifthRelease, sixthRelease:
+	case fifthRelease, sixthRelease, seventhRelease:
 		return []behavior{"4"}
 	}
 	return []behavior{""}

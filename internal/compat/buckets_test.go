@@ -29,6 +29,9 @@ var deployed = map[string][]string{
 
 	"shared --all --parameters Name=old": {"Web-Pointer=old", "old"},
 	"shared --all --parameters Name=new": {"Web-Pointer=new", "new"},
+
+	"by-name --all": {"copy=old", "source=old"},
+	"by-name --all --parameters Base:Value=new": {"copy=new", "source=new"},
 }
 
 // A continuation is a command that the current program runs on an earlier release's state bucket. A
@@ -144,7 +147,18 @@ var scenarios = []scenario{
 		{"deploy --app topic --parameters DisplayName=Pager", "topic --parameters DisplayName=Pager"},
 		destroy,
 	}},
+
+	{"read-by-name", seventhRelease, func(a *account) {
+		a.wantExit(0, "deploy --all --app by-name")
+	}, `"physicalId": "copy"`, []continuation{
+		{"deploy --all --app by-name", "by-name --all"},
+		{"deploy --all --app by-name --parameters Base:Value=new", "by-name --all --parameters Base:Value=new"},
+		{"destroy --all --app by-name --yes", ""},
+	}},
 }
+
+// singleRelease lists the scenarios whose stored form only their first release wrote.
+var singleRelease = []string{"masked-output", "retained-properties"}
 
 func scenarioNamed(name string) scenario {
 	return scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })]
@@ -163,6 +177,9 @@ type releasedBucket struct {
 // that upgrade.
 func (s scenario) buckets(t *testing.T) (all []releasedBucket) {
 	for _, r := range releasesSince(s.since) {
+		if r != s.since && slices.Contains(singleRelease, s.name) {
+			continue
+		}
 		for _, b := range r.behaviors() {
 			archive := r.baseline(t, b.qualify(s.name)+".txtar", func() []byte {
 				a := newAccount(t, b)

@@ -16,6 +16,7 @@ cp -R "$here" "$work/internal/compat"
 cd "$work"
 rm internal/compat/main_test.go
 [[ $release != c9346ab ]] || rm internal/compat/policy_test.go # its sandbox cannot identify requests
+export CGO_ENABLED=0 GOFLAGS=$("$here/../../.ci/go" env GOFLAGS) # reuses the compiled AWS SDK
 go build -o bin/cdkd-action ./cmd/action
 PATH=$work/bin:$PATH go test ./internal/compat "${@:2}" -record "$release"
 cp -R "internal/compat/testdata/$release" "$here/testdata"

@@ -79,3 +79,18 @@ func TestRetainedListWithPropertiesStillAllowsATakeBack(t *testing.T) {
 		}
 	})
 }
+
+func TestExactRetainedEntryKeepsAValueThatWasSetByHand(t *testing.T) {
+	scenario{name: "retained-exact", since: seventhRelease, marker: `"exact": true`, write: func(a *account) {
+		a.wantExit(0, "deploy --app placeholder")
+		a.wantExit(0, "destroy --app placeholder --yes")
+	}}.forEachBucket(t, func(a *account) {
+		a.consent = false
+		_, err := ssm.NewFromConfig(a.Config()).PutParameter(a.t.Context(), &ssm.PutParameterInput{
+			Name: new("token"), Type: "String", Value: new("real"), Description: new("Set by hand"), Overwrite: new(true),
+		})
+		check(a.t, err)
+		a.wantExit(0, "deploy --app placeholder")
+		a.wantResources("token=real")
+	})
+}

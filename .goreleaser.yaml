@@ -12,7 +12,10 @@ builds:
     goarch: [amd64, arm64]
     tags: [release, timetzdata]
     flags: [-trimpath, -buildvcs=false]
-    gcflags: [all=-dwarf=false, github.com/aws/aws-sdk-go-v2/service/...=-l -dwarf=false]
+    gcflags:
+      - all=-dwarf=false
+      - github.com/aws/aws-sdk-go-v2/service/...=-l -dwarf=false
+      - github.com/aws/aws-sdk-go-v2/service/.../schemas=-dwarf=false
     ldflags: ["-s -w -buildid= -X main.version={{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
   # Without the release tag, the binary has the emulator and the commands demo and smoke-test.

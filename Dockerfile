@@ -19,10 +19,12 @@ ARG VERSION=dev TARGETOS TARGETARCH
 # The same source gives the same bytes: no paths, no build ids, no VCS stamp, no
 # time of building. `release` leaves the sandbox out; `timetzdata` puts the time
 # zones in. Nothing is inlined in the AWS services' packages, which mostly wait for
-# the network: that makes them an eighth smaller. DWARF is not generated, because -w drops it.
+# the network: that makes them an eighth smaller. Their schemas are the exception, because
+# inlining turns them from startup code into static data. DWARF is not generated, because -w drops it.
 RUN CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH go build \
 	-trimpath -buildvcs=false -tags release,timetzdata \
 	-gcflags=all=-dwarf=false '-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l -dwarf=false' \
+	-gcflags=github.com/aws/aws-sdk-go-v2/service/.../schemas=-dwarf=false \
 	-ldflags "-s -w -buildid= -X main.version=$VERSION" \
 	-o /image/cdkd-action ./cmd/action
 RUN mkdir -p /image/etc/ssl/certs && \

@@ -33,6 +33,7 @@ func contextWithBinary(t *testing.T) string {
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", `
 		go build -trimpath -buildvcs=false -tags release,timetzdata \
 			-gcflags=all=-dwarf=false '-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l -dwarf=false' \
+			-gcflags=github.com/aws/aws-sdk-go-v2/service/.../schemas=-dwarf=false \
 			-ldflags '-s -w -buildid=' -o "$0/cdkd-action" ./cmd/action
 		mkdir -m 1777 "$0/tmp"
 		ln -s cdkd-action "$0/cdkd-action-post"`, filepath.Join(dir, "image"))

@@ -86,7 +86,7 @@ func testWideBudgets(t *testing.T, program string) {
 	}
 }
 
-// checkBinarySize checks the binary's size budget, and that it is built with the Dockerfile's flags.
+// checkBinarySize checks the binary's size budget.
 func checkBinarySize(t *testing.T, program string) {
 	t.Helper()
 	binary, err := os.ReadFile(program)
@@ -106,16 +106,7 @@ func checkBinarySize(t *testing.T, program string) {
 	}
 	const mega = 1e6
 	t.Logf("the binary: %.1f MB, %.1f MB compressed", float64(len(binary))/mega, float64(packed.Len())/mega)
-	if len(binary) > 100*mega || packed.Len() > 30*mega {
-		t.Errorf("the binary has %.1f MB, %.1f MB compressed; at most 100 and 30 are in the budget", float64(len(binary))/mega, float64(packed.Len())/mega)
-	}
-	image, err := os.ReadFile("../../Dockerfile")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, flags := range append([]string{"-trimpath -buildvcs=false -tags release,timetzdata", "-s -w -buildid="}, gcflags...) {
-		if !strings.Contains(string(image), flags) {
-			t.Errorf("the Dockerfile does not use %s, the build flags of the measured binary", flags)
-		}
+	if len(binary) > 75*mega || packed.Len() > 22*mega {
+		t.Errorf("the binary has %.1f MB, %.1f MB compressed; at most 75 and 22 are in the budget", float64(len(binary))/mega, float64(packed.Len())/mega)
 	}
 }

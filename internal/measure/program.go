@@ -46,6 +46,7 @@ func build(ctx context.Context, dir string) (program string, err error) {
 var gcflags = []string{
 	"-gcflags=all=-dwarf=false",
 	"-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l -dwarf=false",
+	"-gcflags=github.com/aws/aws-sdk-go-v2/service/.../schemas=-dwarf=false",
 }
 
 // testbed is the benchmark environment: a sandbox and a working directory.

@@ -28,12 +28,12 @@ jobs:
       - name: Install the emulator and the AWS command line
         run: pip install --disable-pip-version-check 'moto[server]==5.2.1' awscli
       - name: Select the latest CDK
-        working-directory: internal/acceptance/app
+        working-directory: internal/e2e/acceptance/app
         run: npm install --package-lock-only --save-exact aws-cdk@latest aws-cdk-lib@latest constructs@latest
-      - run: go test -tags full -timeout 0 ./internal/acceptance
+      - run: go test -tags full -timeout 0 ./internal/e2e/acceptance
       - name: Synthesize the two-stack app again
         run: |
-          npm ci --prefix internal/acceptance/app
-          NODE_PATH="$PWD/internal/acceptance/app/node_modules" node internal/measure/apps/current.js worker
-      - run: go test -tags full -timeout 0 ./internal/measure ./internal/corpus -run 'WithinBudget/^worker|^TestExampleApps/^worker'
+          npm ci --prefix internal/e2e/acceptance/app
+          NODE_PATH="$PWD/internal/e2e/acceptance/app/node_modules" node internal/tools/measure/apps/current.js worker
+      - run: go test -tags full -timeout 0 ./internal/tools/measure ./internal/e2e/corpus -run 'WithinBudget/^worker|^TestExampleApps/^worker'
       - run: go test -tags full -timeout 0 ./internal/cli -run '^TestSweepRemovesPreviewAfterKilledFirstDeploy$'

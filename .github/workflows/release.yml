@@ -3,7 +3,7 @@ name: Release
 # The tag is made here, not pushed by hand: it points to a commit whose
 # action.yml names the image by digest, and that is only known once the image
 # has been built. main keeps `image: Dockerfile`. .ci/release builds and verifies the
-# artifacts, and internal/release tags them. A run that failed can be run again.
+# artifacts, and internal/tools/release tags them. A run that failed can be run again.
 on:
   workflow_dispatch:
     inputs:
@@ -59,7 +59,7 @@ jobs:
         run: bash .ci/schemas check
       - name: Check the version and the changelog
         id: version
-        run: go run ./internal/release check "$VERSION" "$GITHUB_REPOSITORY" >>"$GITHUB_OUTPUT"
+        run: go run ./internal/tools/release check "$VERSION" "$GITHUB_REPOSITORY" >>"$GITHUB_OUTPUT"
 
   # Builds, signs and attests one of the two images. It may write packages, and
   # nothing in the repository. Tags that move are set when both are there.
@@ -210,16 +210,16 @@ jobs:
           pattern: release-*
           merge-multiple: true
       - name: Tag the commit that pins the images and binaries
-        run: go run ./internal/release tag "$VERSION" "$IMAGE" "$RUNNER_TEMP/artifacts"
+        run: go run ./internal/tools/release tag "$VERSION" "$IMAGE" "$RUNNER_TEMP/artifacts"
       - name: Release
         run: |
           if ! gh release view "v$VERSION" >/dev/null 2>&1; then
-            go run ./internal/release notes "$VERSION" >"$RUNNER_TEMP/notes.md"
+            go run ./internal/tools/release notes "$VERSION" >"$RUNNER_TEMP/notes.md"
             gh release create "v$VERSION" --verify-tag --title "v$VERSION" --notes-file "$RUNNER_TEMP/notes.md" \
               "$RUNNER_TEMP"/artifacts/{sbom-*.spdx.json,*.tar.gz,checksums.txt}
           fi
       - id: newest
-        run: go run ./internal/release newest "$VERSION" >>"$GITHUB_OUTPUT"
+        run: go run ./internal/tools/release newest "$VERSION" >>"$GITHUB_OUTPUT"
       - uses: docker/setup-buildx-action@e468171a9de216ec08956ac3ada2f0791b6bd435 # v3.11.1
       - uses: docker/login-action@5e57cd118135c172c3672efd75eb46360885c0ef # v3.6.0
         with:
@@ -232,4 +232,4 @@ jobs:
         run: |
           docker buildx imagetools create --tag "$IMAGE:$MAJOR" "$IMAGE@$(<"$RUNNER_TEMP/artifacts/digest-full")"
           docker buildx imagetools create --tag "$IMAGE:$MAJOR-slim" "$IMAGE@$(<"$RUNNER_TEMP/artifacts/digest-slim")"
-          go run ./internal/release move "$VERSION"
+          go run ./internal/tools/release move "$VERSION"

@@ -8,13 +8,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // examples are GitHub's payloads by event, from @octokit/webhooks-examples.
 func examples(t *testing.T, host string) map[string][]json.RawMessage {
 	t.Helper()
-	f, err := os.Open(filepath.Join(outside.Octokit(t), "webhooks-examples", host, "index.json"))
+	f, err := os.Open(filepath.Join(externaldata.Octokit(t), "webhooks-examples", host, "index.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 func section(leg, text string) report.Section {
@@ -175,7 +175,7 @@ func TestCommentsWorkOnEnterpriseServer(t *testing.T) {
 
 // The fake server detects requests and responses that violate GitHub's API.
 func TestFakeGitHubDetectsOpenAPIViolations(t *testing.T) {
-	outside.Octokit(t)
+	externaldata.Octokit(t)
 	for what, do := range map[string]func(s *githubtest.Server) *http.Request{
 		"no such operation": func(s *githubtest.Server) *http.Request {
 			r, _ := http.NewRequest(http.MethodGet, s.URL+"/repos/a/b/commentz", nil)

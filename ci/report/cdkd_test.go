@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // The plan agrees with the cdkd CLI's diff for state files that the CLI wrote.
@@ -19,7 +19,7 @@ func TestPlanMatchesCdkdCLIDiff(t *testing.T) {
 		{"nochange", "messaging/bucket/cdkd/Messaging", "messaging/assembly/Messaging", "messaging/05-diff-nochange"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			read := func(file string) []byte { return outside.ReadInterop(t, file) }
+			read := func(file string) []byte { return externaldata.ReadInterop(t, file) }
 			current, err := state.ParseRecord("state.json", read(tt.state+"/us-east-1/state.json"))
 			if err != nil {
 				t.Fatal(err)

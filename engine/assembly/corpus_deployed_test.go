@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // deployedWorld is a fake template.World in which every resource and secret exists. Its values
@@ -53,7 +53,7 @@ var mismatch = map[string]string{
 
 func TestCorpusTemplatesEvaluateOnceResourcesExist(t *testing.T) {
 	secrets := 0
-	for _, a := range outside.Corpus(t) {
+	for _, a := range externaldata.Corpus(t) {
 		if a.Kind == "fixture" || macros[a.Name] != "" {
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // emptyWorld is a fake template.World in which no resource exists yet.
@@ -51,7 +51,7 @@ var macros = map[string]string{
 func TestCorpusTemplatesEvaluateBeforeResourcesExist(t *testing.T) {
 	const maxMissing = 11
 	missing := 0
-	for _, a := range outside.Corpus(t) {
+	for _, a := range externaldata.Corpus(t) {
 		if a.Kind == "fixture" {
 			continue
 		}
@@ -227,7 +227,7 @@ func TestValidFixturesAreReadAndInvalidOnesRejected(t *testing.T) {
 		"fixture-empty":               nil,
 		"fixture-explicit-stack-name": {"TheStackName"},
 	}
-	for _, a := range outside.Corpus(t) {
+	for _, a := range externaldata.Corpus(t) {
 		if a.Kind != "fixture" {
 			continue
 		}

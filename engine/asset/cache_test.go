@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/engine/asset"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 func TestAppCacheSettingsOverrideTheAutomaticLayerCache(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/lookup"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // must fails the test if a setup call fails.

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // This test classifies error responses that were recorded from real AWS. Nearly all were caused by
 // an invalid request, so an error may be retried only if its message can also report a temporary
 // condition.
 func TestRecordedAWSErrorsAreRetriedOnlyIfTemporary(t *testing.T) {
-	file, err := os.Open(filepath.Join(outside.Recordings(t), "errors.jsonl"))
+	file, err := os.Open(filepath.Join(externaldata.Recordings(t), "errors.jsonl"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox/s3"
-	"github.com/org/cdkd-action/internal/stateshape"
+	"github.com/org/cdkd-action/internal/testutil/stateshape"
 )
 
 // Whatever an object in the state bucket contains, reading it gives a result or a typed error that

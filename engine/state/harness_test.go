@@ -22,9 +22,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/org/cdkd-action/internal/outside"
 	"github.com/org/cdkd-action/internal/sandbox/s3"
-	"github.com/org/cdkd-action/internal/stateshape"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
+	"github.com/org/cdkd-action/internal/testutil/stateshape"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -327,7 +327,7 @@ func fixtures(t testing.TB, name string) []byte { return testdata(t, "cdkd/"+pat
 // recorded returns a source that reads from dir in a captured copy of a bucket that the cdkd CLI
 // wrote.
 func recorded(dir string) source {
-	return func(t testing.TB, name string) []byte { return outside.ReadInterop(t, path.Join(dir, name)) }
+	return func(t testing.TB, name string) []byte { return externaldata.ReadInterop(t, path.Join(dir, name)) }
 }
 
 // failedDeploy reads the objects that the cdkd CLI left after a deploy that failed without a

@@ -69,7 +69,7 @@ func TestStateFileFieldsAreParsed(t *testing.T) {
 }
 
 // A state file in the cdkd CLI's layout is written again byte for byte, except for the
-// version. internal/interop checks the same for the CLI's own files.
+// version. internal/e2e/interop checks the same for the CLI's own files.
 func TestCdkdStateFileRoundTrips(t *testing.T) {
 	in := fixtures(t, "state.json")
 	r, err := ParseRecord("k", in)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/engine/synth"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 func TestBindMountBundlingIsRejectedWhenMountsAreUnavailable(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // TestContextAndStackSelectionMatchCDKCLI runs the real cdk CLI, without credentials, and checks

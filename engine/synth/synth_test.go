@@ -26,7 +26,7 @@ import (
 	"github.com/org/cdkd-action/engine/lookup"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // Kumo, an AWS emulator that the sandbox uses, starts a goroutine that cannot be stopped.

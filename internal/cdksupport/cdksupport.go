@@ -1,7 +1,7 @@
 // Package cdksupport classifies every command, flag, setting and manifest field
 // of the CDK, so that none is dropped silently.
 //
-// A test in internal/acceptance reads the installed CDK and fails on a name that
+// A test in internal/e2e/acceptance reads the installed CDK and fails on a name that
 // the table lacks.
 package cdksupport
 

@@ -27,8 +27,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
-	"github.com/org/cdkd-action/internal/awsconfig"
-	"github.com/org/cdkd-action/internal/stall"
+	"github.com/org/cdkd-action/internal/cli/awsconfig"
+	"github.com/org/cdkd-action/internal/cli/stall"
 )
 
 // newEngine builds an engine from the inputs. It sends no requests.

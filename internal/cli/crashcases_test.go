@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/org/cdkd-action/internal/cli/stall"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/stall"
 )
 
 // A disturbance is a fault injected into one request of a run.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // A crashAWS is a sandbox backed by the moto emulator, with snapshots for quickly restoring the

@@ -17,7 +17,7 @@ import (
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // TestSweepRemovesPreviewAfterKilledFirstDeploy kills the first deploy of an app from the current
@@ -42,7 +42,7 @@ func sweepAfterEachKill(t *testing.T, name string, points func([]sandbox.Request
 	hub.Token("ghs_token", githubtest.User{Login: "github-actions[bot]"}, true)
 	hub.Pull(repository, 1, "closed")
 
-	app, err := filepath.Abs("../measure/apps/cdk.out/" + name)
+	app, err := filepath.Abs("../tools/measure/apps/cdk.out/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}

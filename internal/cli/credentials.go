@@ -20,7 +20,7 @@ import (
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/internal/awsconfig"
+	"github.com/org/cdkd-action/internal/cli/awsconfig"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"golang.org/x/net/http/httpproxy"
 
-	"github.com/org/cdkd-action/internal/stall"
+	"github.com/org/cdkd-action/internal/cli/stall"
 )
 
 // httpClient returns the HTTP client for all AWS requests.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // TestSIGINTReleasesLocksAndRerunSucceeds sends SIGINT during a request. The run must exit within a
@@ -160,7 +160,7 @@ func (w *crashWorld) signalAt(cmd *exec.Cmd, n int, ended <-chan error) bool {
 	}
 	select {
 	case <-ended:
-	// This timeout is generous. Tests in internal/measure check the runner's real time limit, in
+	// This timeout is generous. Tests in internal/tools/measure check the runner's real time limit, in
 	// virtual time.
 	case <-time.After(time.Minute):
 		w.t.Error("the process did not exit")

@@ -24,10 +24,10 @@ import (
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/ci/report"
-	"github.com/org/cdkd-action/internal/runner"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/sandbox/s3"
-	"github.com/org/cdkd-action/internal/stateshape"
+	"github.com/org/cdkd-action/internal/testutil/actionrunner"
+	"github.com/org/cdkd-action/internal/testutil/stateshape"
 )
 
 // planted holds the test's secrets, keyed by where each is placed. They contain characters that
@@ -298,7 +298,7 @@ func (w *leakWorld) run(program string, meanwhile func(*os.Process), env []strin
 		h := w.people
 		switch f {
 		case "state":
-			w.kept = maps.Collect(runner.Entries(string(text)))
+			w.kept = maps.Collect(actionrunner.Entries(string(text)))
 			h = w.machines
 		case "output":
 			h = w.machines

@@ -18,7 +18,7 @@ import (
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
-	_ "github.com/org/cdkd-action/internal/ballast"
+	_ "github.com/org/cdkd-action/internal/cli/ballast"
 	"github.com/org/cdkd-action/signals"
 	"github.com/org/cdkd-action/signals/early"
 )

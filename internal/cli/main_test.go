@@ -9,8 +9,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/stateshape"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/stateshape"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 	"github.com/org/cdkd-action/signals/early"
 )
 

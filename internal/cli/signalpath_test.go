@@ -15,8 +15,8 @@ import (
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/examples"
-	"github.com/org/cdkd-action/internal/runner"
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/testutil/actionrunner"
 	"github.com/org/cdkd-action/signals"
 )
 
@@ -96,7 +96,7 @@ func (p *signalled) wantOutcome(want string) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	if got := maps.Collect(runner.Entries(string(text)))["outcome"]; got != want {
+	if got := maps.Collect(actionrunner.Entries(string(text)))["outcome"]; got != want {
 		p.t.Errorf("outcome %q, want %q:\n%s", got, want, p.out.String())
 	}
 }
@@ -221,7 +221,7 @@ func TestCancelDoesNotWaitForGitHub(t *testing.T) {
 		post := exec.CommandContext(t.Context(), p.cmd.Path)
 		post.Args = []string{postName, "action"}
 		post.Dir, post.Env = p.dir, p.cmd.Env
-		for name, value := range runner.Entries(string(state)) {
+		for name, value := range actionrunner.Entries(string(state)) {
 			post.Env = append(post.Env, "STATE_"+name+"="+value)
 		}
 		log, err := post.CombinedOutput()

@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // state resources and state show print the same JSON as the cdkd CLI.
@@ -34,7 +34,7 @@ func TestStateJSONMatchesCdkdCLI(t *testing.T) {
 			{"logicalId": "Topic", "resourceType": "AWS::SNS::Topic", "physicalId": "t", "dependencies": [], "attributes": {"TopicName": "t"}}]`))
 	})
 	t.Run("recorded", func(t *testing.T) {
-		read := func(name string) []byte { return outside.ReadInterop(t, "messaging/"+name) }
+		read := func(name string) []byte { return externaldata.ReadInterop(t, "messaging/"+name) }
 		wantForms(t, read("bucket/cdkd/Messaging/us-east-1/state.json"), read("11-state-show-json.out"), read("13-state-resources-json.out"))
 	})
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/stateshape"
+	"github.com/org/cdkd-action/internal/testutil/stateshape"
 )
 
 // A use is where an example workflow uses the Action.

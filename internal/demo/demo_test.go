@@ -8,7 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/internal/cli"
 	"github.com/org/cdkd-action/internal/demo"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // The test binary stands in for cdkd-action.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 const lockWithESBuild = `{"lockfileVersion": 3, "packages": {"": {}, "node_modules/esbuild": {}}}`

@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 func TestManualWorkflowAcceptsOnlyAssembliesOfTrustedRuns(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/oidctest"
+	"github.com/org/cdkd-action/internal/testutil/oidctest"
 )
 
 func initPipeline(t *testing.T, opt Options) string {

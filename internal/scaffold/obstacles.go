@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/org/cdkd-action/internal/copies"
+	"github.com/org/cdkd-action/internal/scaffold/copies"
 )
 
 // fix returns the heading of a kind of obstacle, with its remedy.

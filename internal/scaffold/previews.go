@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/partition"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/copies"
+	"github.com/org/cdkd-action/internal/scaffold/copies"
 )
 
 // previewSynth holds the cdk synth arguments for a pull request's preview Stage. Without the

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/org/cdkd-action/internal/oidctest"
+	"github.com/org/cdkd-action/internal/testutil/oidctest"
 )
 
 var update = flag.Bool("update", false, "rewrite the example workflow")

@@ -46,7 +46,7 @@ func BenchmarkPush(b *testing.B) {
 func newCDKProject(b *testing.B, app, packages string) *runner {
 	dir := filepath.Join(b.TempDir(), "app")
 	check(b, os.Mkdir(dir, 0o755))
-	cli := regexp.MustCompile(`"aws-cdk": "(.*)"`).FindStringSubmatch(readText(b, "../acceptance/app/package.json"))[1]
+	cli := regexp.MustCompile(`"aws-cdk": "(.*)"`).FindStringSubmatch(readText(b, "../e2e/acceptance/app/package.json"))[1]
 	b.Setenv("CDK_DISABLE_CLI_TELEMETRY", "true")
 	b.Setenv("CDK_DISABLE_VERSION_CHECK", "true")
 	run(b, dir, "npx", "--yes", "aws-cdk@"+cli, "init", "app", "--language", "typescript", "--generate-only", "--no-notices")

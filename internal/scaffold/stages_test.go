@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/org/cdkd-action/internal/oidctest"
+	"github.com/org/cdkd-action/internal/testutil/oidctest"
 )
 
 const devAccount, prodAccount = "111111111111", "222222222222"

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/org/cdkd-action/internal/measure/apps"
+	"github.com/org/cdkd-action/internal/tools/measure/apps"
 )
 
 //go:embed migration stacks

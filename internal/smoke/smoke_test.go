@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/cli"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/smoke"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 	"github.com/org/cdkd-action/internal/timescale"
 )
 

@@ -32,7 +32,7 @@ func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 }
 
 // wantPendingSavedBeforeUnlock fails the test unless the cancelled run saved its pending operations
-// before it released the lock. How long that takes is tested in internal/measure.
+// before it released the lock. How long that takes is tested in internal/tools/measure.
 func (s *Stack) wantPendingSavedBeforeUnlock() {
 	s.T.Helper()
 	var savedAt, unlockedAt time.Time

@@ -9,9 +9,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/org/cdkd-action/internal/plancheck"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/testhook"
+	"github.com/org/cdkd-action/internal/testutil/plancheck"
 )
 
 // reporters maps a sandbox's URL to the function that fails its test.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // ReusedNames holds test cases in which someone else reuses the name of a stack's resource. Each

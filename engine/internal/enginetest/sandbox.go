@@ -13,8 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/stateshape"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/stateshape"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 	"github.com/org/cdkd-action/signals"
 )
 

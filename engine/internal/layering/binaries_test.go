@@ -17,8 +17,8 @@ var largeBinaries = slices.Concat(
 	// These run the providers, the engine or the CLI.
 	strings.Fields(`engine engine/provider/awssdk engine/provider/cfnstack engine/internal/sim engine/internal/transfer
 		engine/internal/unit engine/internal/e2e/commands engine/internal/e2e/lifecycle engine/internal/e2e/living
-		engine/internal/e2e/recovery internal/acceptance internal/cli internal/cli/scripts internal/compat
-		internal/corpus internal/demo internal/interop internal/measure internal/recordings internal/smoke`),
+		engine/internal/e2e/recovery internal/e2e/acceptance internal/cli internal/cli/scripts internal/e2e/compat
+		internal/e2e/corpus internal/demo internal/e2e/interop internal/tools/measure internal/e2e/recordings internal/smoke`),
 	// These test unexported code in the layers that call providers.
 	strings.Fields(`engine/internal/ownership engine/internal/step engine/internal/drifts
 		engine/internal/converge engine/internal/deploy engine/internal/records`),

@@ -10,13 +10,13 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/byname"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/byname"
 	"github.com/org/cdkd-action/internal/dynamicref"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/internal/byname"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/internal/byname"
 )
 
 // A Stack identifies a top-level or nested stack.

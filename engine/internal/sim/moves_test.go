@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // A layout maps resources from [logicalIDs] to the Stack.LogicalID at which the app declares them.

@@ -17,7 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/internal/sandbox"
 	stacks "github.com/org/cdkd-action/internal/sandbox/cloudformation"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // exportedStack returns a stack that was exported to CloudFormation.

@@ -17,8 +17,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/outside"
 	stacks "github.com/org/cdkd-action/internal/sandbox/cloudformation"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // idForms lists the SDK provider types whose ID differs between CloudFormation and state. Its
@@ -156,7 +156,7 @@ func TestExportToCloudFormationIdentifiesCertificateByItsARN(t *testing.T) {
 // exported by its import identifier. The test also checks that the emulator produces the same
 // physical IDs as AWS.
 func TestResourcesRecordedFromAWSCanBeImportedAndExported(t *testing.T) {
-	body, err := os.ReadFile(filepath.Join(outside.Recordings(t), "resources.jsonl"))
+	body, err := os.ReadFile(filepath.Join(externaldata.Recordings(t), "resources.jsonl"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/permission"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // component is the tag that holds a resource's logical ID.

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/outside"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // Checks every resource in the sample CDK apps whose type has an SDK provider, even if no emulator
@@ -23,7 +23,7 @@ import (
 // multi-Region global table, it must handle all of the resource's properties, every value must
 // convert to an SDK input, and the create request must have all required fields.
 func TestSampleAppResourcesProduceValidSDKRequests(t *testing.T) {
-	corpus := outside.Corpus(t)
+	corpus := externaldata.Corpus(t)
 	rec := startRecorder(t)
 	session := rec.session()
 	described := map[string]provider.Resource{}

@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 func sampleRequest(r provider.Resource, properties *value.Object) *provider.Request {

@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
-	"github.com/org/cdkd-action/internal/oidctest"
+	"github.com/org/cdkd-action/internal/testutil/oidctest"
 )
 
 // TestGeneratedWorkflowsPlanAndDeployASeriesOfPullRequests runs the scripts that span several

@@ -20,10 +20,10 @@ import (
 
 	"github.com/org/cdkd-action/examples"
 	"github.com/org/cdkd-action/internal/cli"
-	"github.com/org/cdkd-action/internal/runner"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/stateshape"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/actionrunner"
+	"github.com/org/cdkd-action/internal/testutil/stateshape"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 	"github.com/org/cdkd-action/signals/early"
 )
 
@@ -355,12 +355,12 @@ func recallState(ts *testscript.TestScript, _ bool, _ []string) {
 
 // entries parses a runner file such as GITHUB_OUTPUT. If a name occurs more than once, its last
 // value is used.
-func entries(text string) map[string]string { return maps.Collect(runner.Entries(text)) }
+func entries(text string) map[string]string { return maps.Collect(actionrunner.Entries(text)) }
 
 // lacksFailureReason reports whether the outputs show a failure without a failure-reason.
 func lacksFailureReason(text string) bool {
 	failed := false
-	for name, value := range runner.Entries(text) {
+	for name, value := range actionrunner.Entries(text) {
 		switch {
 		case name == "outcome" && failed:
 			return true

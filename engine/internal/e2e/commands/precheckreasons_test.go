@@ -22,7 +22,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // A failureReason is a test case for one kind of failure that a plan predicts. The template in app

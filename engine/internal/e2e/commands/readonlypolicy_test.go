@@ -19,9 +19,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/internal/outside"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/sandbox/authorize"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // wantOnlyReads fails the test if the allowed actions include a write, reading a secret's value, or
@@ -42,7 +42,7 @@ func wantOnlyReads(t *testing.T, reference *authorize.Reference, allowed map[str
 
 func TestPlanAndDriftPoliciesAreReadOnlyForEveryType(t *testing.T) {
 	t.Parallel()
-	reference := enginetest.Must(authorize.ReadReference(outside.Recordings(t)))
+	reference := enginetest.Must(authorize.ReadReference(externaldata.Recordings(t)))
 	s := enginetest.StartStackOn(t, sandbox.Options{IAM: reference,
 		Types: func(name string) (*schema.Type, bool) { return &schema.Type{Name: name, Provisionable: true}, true }}, "{}")
 	all := slices.Collect(maps.Keys(reference.Handlers))

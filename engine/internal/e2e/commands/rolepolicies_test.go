@@ -17,9 +17,9 @@ import (
 	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/outside"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/sandbox/authorize"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
@@ -97,7 +97,7 @@ func TestDocumentedPoliciesAllowEveryCommandOfGeneratedWorkflows(t *testing.T) {
 
 func TestGeneratedDeployPolicyAllowsTaggingForTypesTaggedOnCreate(t *testing.T) {
 	t.Parallel()
-	reference := enginetest.Must(authorize.ReadReference(outside.Recordings(t)))
+	reference := enginetest.Must(authorize.ReadReference(externaldata.Recordings(t)))
 	s := enginetest.StartStackOn(t, sandbox.Options{IAM: reference}, "{}")
 	for _, r := range awssdk.Resources() {
 		// API Gateway authorizes by HTTP method, and CodeBuild has no tagging action.

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // The deploy saves no drift baseline here, so the security group is compared with its declared

@@ -17,7 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
 	emulated "github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 func TestDestroyWaitsForCloudControlCreateOfKilledRun(t *testing.T) {

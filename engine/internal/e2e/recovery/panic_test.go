@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
 // A faultyTransport fails its nth request.

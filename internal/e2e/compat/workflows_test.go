@@ -1,0 +1,95 @@
+package compat
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+	"golang.org/x/tools/txtar"
+
+	"github.com/org/cdkd-action/ci"
+)
+
+// generatedWorkflows runs init in a new repository with an npm app, and returns its workflows as a
+// txtar archive.
+func generatedWorkflows(t *testing.T, flags string) []byte {
+	a := newAccount(t, "")
+	a.dir = t.TempDir()
+	setup := exec.CommandContext(t.Context(), "sh", "-ec", `
+		git init --quiet
+		git remote add origin https://github.com/acme/shop.git
+		echo '{"app": "node app.js"}' >cdk.json
+		echo '{}' | tee package.json >package-lock.json`)
+	setup.Dir = a.dir
+	check(t, setup.Run())
+	a.env = append(a.env, "PATH="+os.Getenv("PATH"))
+	a.wantExit(0, "init --default-branch main --region "+region+" --account 123456789012 "+flags)
+
+	files, err := filepath.Glob(filepath.Join(a.dir, ".github/workflows/*"))
+	check(t, err)
+	var archive txtar.Archive
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		check(t, err)
+		archive.Files = append(archive.Files, txtar.File{Name: filepath.Base(file), Data: data})
+	}
+	return txtar.Format(&archive)
+}
+
+type workflowStep struct {
+	ID, Uses string
+	With     map[string]string
+}
+
+var ownAction = regexp.MustCompile(`^org/cdkd-action(.*)@`)
+
+func TestWorkflowsFromAnEarlierInitUseValidInputsAndOutputs(t *testing.T) {
+	forReleases(t, seventhRelease, func(t *testing.T, r release) {
+		for name, flags := range map[string]string{"workflows.txtar": "", "workflows-previews.txtar": "--previews"} {
+			archive := r.baseline(t, name, func() []byte { return generatedWorkflows(t, flags) })
+			checked := 0
+			for _, file := range txtar.Parse(archive).Files {
+				var workflow struct {
+					Jobs map[string]struct{ Steps []workflowStep }
+				}
+				check(t, yaml.Unmarshal(file.Data, &workflow))
+				for _, job := range workflow.Jobs {
+					for _, step := range job.Steps {
+						if m := ownAction.FindStringSubmatch(step.Uses); m != nil {
+							step.checkAgainst(t, readAction(t, "../../.."+m[1]+"/action.yml"), file)
+							checked++
+						}
+					}
+				}
+			}
+			if checked == 0 {
+				t.Errorf("%s does not use the Action", name)
+			}
+		}
+	})
+}
+
+func (s workflowStep) checkAgainst(t *testing.T, action actionFile, workflow txtar.File) {
+	for name := range s.With {
+		if _, ok := action.Inputs[name]; !ok {
+			t.Errorf("%s: %s has no input %s", workflow.Name, s.Uses, name)
+		}
+	}
+	for _, in := range ci.Table() {
+		value, given := s.With[in.Name]
+		literal := given && !strings.Contains(value, "${{")
+		if literal && len(in.Allowed) > 0 && !slices.Contains(in.Allowed, value) {
+			t.Errorf("%s: input %s does not accept %q", workflow.Name, in.Name, value)
+		}
+	}
+	for _, m := range regexp.MustCompile(`steps\.`+s.ID+`\.outputs\.([\w-]+)`).FindAllSubmatch(workflow.Data, -1) {
+		if _, ok := action.Outputs[string(m[1])]; !ok {
+			t.Errorf("%s: %s has no output %s", workflow.Name, s.Uses, m[1])
+		}
+	}
+}

@@ -1,0 +1,16 @@
+// Command measure benchmarks the requests, round trips, time and memory of deploys.
+//
+// It uses several typical apps and a stack of 48 independent resources. It runs the release binary
+// as a workflow step against the sandbox. Every request from the start of the process counts, and
+// each has simulated network latency. Inputs have the defaults of the newest behavior version unless
+// a row says otherwise. With CDKD_PRODUCTION, it also measures previews of three production stacks.
+//
+//	go run ./internal/tools/measure            the first table of docs/performance.md
+//	go run ./internal/tools/measure -update    and writes it there
+//	go run ./internal/tools/measure -requests  with a timeline of requests
+//	go run ./internal/tools/measure -calls     the requests of each command
+//	go run ./internal/tools/measure -run ecs   only the rows that match, and those of the same scenario
+//
+// Request and round-trip counts do not depend on timing, so an ordinary test enforces their
+// budgets.
+package main

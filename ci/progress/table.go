@@ -3,9 +3,10 @@ package progress
 import (
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
+
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Key identifies a resource or, without a logical ID, a stack.
@@ -105,7 +106,7 @@ func (t *Table) Stop() {
 func (t *Table) Close(stack Key) {
 	t.change(func() {
 		in := func(k Key) bool {
-			return k.stack() == stack || k.Region == stack.Region && strings.HasPrefix(k.Stack, stack.Stack+"~")
+			return k.stack() == stack || k.Region == stack.Region && stackname.Below(k.Stack, stack.Stack)
 		}
 		maps.DeleteFunc(t.waiting, func(k Key, _ bool) bool { return in(k) })
 		t.rows = slices.DeleteFunc(t.rows, func(r *row) bool { return in(r.key) })

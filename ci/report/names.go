@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A scope names the resources of one stack or nested stack by their construct paths.
@@ -87,7 +88,7 @@ func (in *scope) child(id string) (*scope, string) {
 	if i < 0 {
 		return in, id
 	}
-	stack := in.plan.Stack + "~" + strings.ReplaceAll(id[:i], "/", "~")
+	stack := stackname.FromSlash(in.plan.Stack + "/" + id[:i])
 	if nested := in.other(stack, in.plan.Region); nested != nil {
 		return nested, id[i+1:]
 	}

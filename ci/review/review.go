@@ -21,6 +21,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Plan summarizes a stack's plan as it was shown for review.
@@ -88,7 +89,7 @@ func rows(p *plan.Plan, prefix string) []Row {
 		out = append(out, r)
 	}
 	for _, child := range p.Children {
-		_, name, _ := strings.Cut(child.Stack, "~")
+		name := stackname.Relative(child.Stack, stackname.Top(child.Stack))
 		out = append(out, rows(child, prefix+cmp.Or(name, child.Stack)+"/")...)
 	}
 	return out

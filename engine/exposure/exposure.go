@@ -15,6 +15,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Kind distinguishes permissions from network rules.
@@ -178,7 +179,7 @@ func dependentRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 	}
 	for _, child := range p.Children {
 		for _, output := range child.Outputs {
-			changes(strings.TrimPrefix(child.Stack, p.Stack+"~"), "Outputs."+output.Name)
+			changes(stackname.Relative(child.Stack, p.Stack), "Outputs."+output.Name)
 		}
 	}
 	for _, r := range rules(c, written) {

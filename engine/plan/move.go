@@ -1,6 +1,6 @@
 package plan
 
-import "strings"
+import "github.com/org/cdkd-action/internal/stackname"
 
 // A Location is a resource's place in state. A nested stack is named Parent~LogicalID.
 type Location struct{ Stack, LogicalID string }
@@ -10,7 +10,7 @@ func (l Location) String() string { return l.Stack + "." + l.LogicalID }
 
 // TopStack returns the name of the top-level stack.
 func (l Location) TopStack() string {
-	top, _, _ := strings.Cut(l.Stack, "~")
+	top := stackname.Top(l.Stack)
 	return top
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An Outcome describes how a run or one of its stacks ended. The GitHub Action reports the same
@@ -263,8 +264,8 @@ type Unaddressed struct {
 // PathIn returns the logical ID relative to stack: Nested/Resource for a resource in a nested
 // stack.
 func (u Unaddressed) PathIn(stack string) string {
-	if below, nested := strings.CutPrefix(u.Stack, stack+"~"); nested {
-		return strings.ReplaceAll(below, "~", "/") + "/" + u.LogicalID
+	if stackname.Below(u.Stack, stack) {
+		return stackname.ToSlash(stackname.Relative(u.Stack, stack)) + "/" + u.LogicalID
 	}
 	return u.LogicalID
 }

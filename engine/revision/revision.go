@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Compare returns the plan from base to head, and notes on the differences that a plan cannot
@@ -39,7 +40,7 @@ func Compare(stack, region string, base, head *assembly.Nested) (*plan.Plan, []s
 		if nested == nil {
 			continue
 		}
-		child, more, err := Compare(stack+"~"+r.LogicalID, region, base.Nested[r.LogicalID], nested)
+		child, more, err := Compare(stackname.Child(stack, r.LogicalID), region, base.Nested[r.LogicalID], nested)
 		if err != nil {
 			return nil, nil, err
 		}

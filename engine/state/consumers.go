@@ -3,7 +3,8 @@ package state
 import (
 	"context"
 	"fmt"
-	"strings"
+
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Consumer is a stack that imports another stack's exports, which prevents their removal.
@@ -21,7 +22,7 @@ func (s *Store) Consumers(ctx context.Context, stack, region string) ([]Consumer
 // ConsumersOfAll is like Consumers for a stack and its nested stacks. Imports among them are
 // ignored.
 func (s *Store) ConsumersOfAll(ctx context.Context, stack, region string) ([]Consumer, error) {
-	return s.consumers(ctx, stack, region, func(name string) bool { return name == stack || strings.HasPrefix(name, stack+"~") })
+	return s.consumers(ctx, stack, region, func(name string) bool { return stackname.Within(name, stack) })
 }
 
 func (s *Store) consumers(ctx context.Context, stack, region string, of func(name string) bool) ([]Consumer, error) {

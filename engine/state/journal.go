@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const journalVersion = 1
@@ -171,7 +171,7 @@ func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	if j == nil {
 		return nil, err
 	}
-	top, _, _ := strings.Cut(k.Name, "~")
+	top := stackname.Top(k.Name)
 	runs, err := k.store.Stack(top, k.Region).RunIndex(ctx)
 	if is[*AccessError](err) || err == nil && runs.index == nil {
 		// Return the whole journal, because only the stack's index of past runs could show that a

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A nested stack that deployed successfully keeps its changes in its rollback journal until the
@@ -61,7 +62,7 @@ func (g *Segment) Restore(r *Record) {
 func (k *Stack) NestedJournals(ctx context.Context) ([]string, error) {
 	var names []string
 	root, suffix := k.prefix+"/", "/"+k.Region+"/"+journalName
-	err := k.store.list(ctx, root+k.Name+"~", "", func(key string) bool {
+	err := k.store.list(ctx, root+stackname.ChildPrefix(k.Name), "", func(key string) bool {
 		if name, ok := strings.CutSuffix(strings.TrimPrefix(key, root), suffix); ok && !strings.Contains(name, "/") {
 			names = append(names, name)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A MissingError reports that a deployed stack has no state file, and that nothing shows
@@ -151,7 +152,7 @@ func (s *Store) Stateless(ctx context.Context, wholeBucket bool) ([]*Stack, erro
 		case has(f, recordName):
 			record, _, _ := stack(f).Read(ctx) // other checks report unreadable state
 			for _, id := range record.LogicalIDs() {
-				if child := (folder{f.prefix, f.stack + "~" + id, f.region}); record.Row(id).ResourceType == "AWS::CloudFormation::Stack" && !has(child, recordName) {
+				if child := (folder{f.prefix, stackname.Child(f.stack, id), f.region}); record.Row(id).ResourceType == "AWS::CloudFormation::Stack" && !has(child, recordName) {
 					found[i] = append(found[i], stack(child))
 				}
 			}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const (
@@ -224,7 +225,7 @@ func (k *Stack) OpenBelow(ctx context.Context) (names []string, err error) {
 // UnfinishedBelow returns the same nested stacks as [Stack.OpenBelow], and also those whose
 // create-token ledger has entries. Those entries may be the only sign of a killed run's creates.
 func (k *Stack) UnfinishedBelow(ctx context.Context) (open, unconfirmed []string, err error) {
-	err = k.store.listObjects(ctx, k.prefix+"/"+k.Name+"~", "", func(key string, size int64, _ ETag) bool {
+	err = k.store.listObjects(ctx, k.prefix+"/"+stackname.ChildPrefix(k.Name), "", func(key string, size int64, _ ETag) bool {
 		switch name, object, _ := strings.Cut(strings.TrimPrefix(key, k.prefix+"/"), "/"+k.Region+"/"); {
 		case object == pendingName, object == lockName: // a killed run leaves its lock
 			open = append(open, name)

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // LockedBelow returns the names of a stack's nested stacks that have a lock in the region, in key
 // order.
 func (s *Store) LockedBelow(ctx context.Context, stack, region string) (names []string, err error) {
-	err = s.list(ctx, s.prefix+"/"+stack+"~", "", func(key string) bool {
+	err = s.list(ctx, s.prefix+"/"+stackname.ChildPrefix(stack), "", func(key string) bool {
 		if name, ok := strings.CutSuffix(strings.TrimPrefix(key, s.prefix+"/"), "/"+region+"/"+lockName); ok {
 			names = append(names, name)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // registryFolder holds the stack registry: one object for each stack, which names the state prefix
@@ -107,7 +108,7 @@ func (g *Registry) wrapCheckError(err error) error {
 // under this prefix. If another run writes the registry entry at the same time, decide checks once
 // more.
 func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
-	if strings.Contains(g.stack.Name, "~") {
+	if stackname.Nested(g.stack.Name) {
 		return nil
 	}
 	if isNew && write {
@@ -232,7 +233,7 @@ func (g *Registry) refusal(prefix, key string, working bool) error {
 // deleting the state, with the lock still held. An error need not fail the run, because the next
 // run takes over an entry whose prefix no longer has the stack.
 func (g *Registry) Release(ctx context.Context) error {
-	if strings.Contains(g.stack.Name, "~") {
+	if stackname.Nested(g.stack.Name) {
 		return nil
 	}
 	if err := g.release(ctx); err != nil {

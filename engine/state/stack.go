@@ -10,6 +10,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Stack gives access to the S3 objects, such as the state file and the lock, of one stack in one
@@ -30,7 +31,7 @@ func (s *Store) Stack(name, region string) *Stack {
 
 // root returns the top-level stack that contains k.
 func (k *Stack) root() *Stack {
-	top, _, _ := strings.Cut(k.Name, "~")
+	top := stackname.Top(k.Name)
 	return &Stack{store: k.store, prefix: k.prefix, Name: top, Region: k.Region}
 }
 

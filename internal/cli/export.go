@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func (s *step) export(ctx context.Context) error {
@@ -105,7 +106,7 @@ func writeExported(b *strings.Builder, x *engine.Exported, below string, planned
 		b.WriteString("\n")
 	}
 	for _, n := range x.Nested {
-		writeExported(b, n, n.Stack[strings.LastIndex(n.Stack, "~")+1:]+"/", planned)
+		writeExported(b, n, stackname.LogicalID(n.Stack)+"/", planned)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // findResources lists the resources of several stacks, or those with the given identifiers.
@@ -28,7 +29,7 @@ func (s *step) findResources(ctx context.Context) error {
 	var text strings.Builder
 	table, list, app := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0), []any{}, s.lastSynthesized()
 	for _, stack := range stacks {
-		top, _, _ := strings.Cut(stack.Stack, "~")
+		top := stackname.Top(stack.Stack)
 		selected := s.in.Stacks == nil || slices.Contains(s.in.Stacks, top) || slices.Contains(s.in.Stacks, stack.Stack)
 		if !selected || s.in.StackRegion != "" && !strings.EqualFold(s.in.StackRegion, stack.Region) {
 			continue
@@ -90,7 +91,7 @@ func (s *step) lastSynthesized() []*assembly.Stack {
 // constructPath looks up a resource's construct path in the app, because state does not store it.
 // It returns "" if the app lacks the resource.
 func (s *step) constructPath(app []*assembly.Stack, ref state.Ref, logicalID string) string {
-	names := strings.Split(ref.Stack, "~")
+	names := stackname.Split(ref.Stack)
 	i := slices.IndexFunc(app, func(a *assembly.Stack) bool { return s.deployedAs(a, s.engine.KnownAccount(), names[0], ref.Region) })
 	if i < 0 {
 		return ""

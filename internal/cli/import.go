@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func (s *step) importStack(ctx context.Context) error {
@@ -232,7 +233,7 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, planned
 		fmt.Fprintf(b, "  %s%s: %s from state and left in AWS\n", report.Line(below), report.Line(id), dropped)
 	}
 	for _, n := range i.Nested {
-		writeImported(b, n, n.Stack[strings.LastIndex(n.Stack, "~")+1:]+"/", planned)
+		writeImported(b, n, stackname.LogicalID(n.Stack)+"/", planned)
 	}
 }
 

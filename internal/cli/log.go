@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/awserror"
 	"github.com/org/cdkd-action/internal/requestlog"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // newLog returns the human-readable logger.
@@ -195,7 +196,7 @@ func (s *step) logIsPrivate() bool {
 func (s *step) stackQualifier(ev engine.Event) string {
 	where := ev.Account
 	if ev.Region != "" {
-		top, _, _ := strings.Cut(ev.Stack, "~")
+		top := stackname.Top(ev.Stack)
 		if first, _ := s.firstRegion.LoadOrStore(ev.Account+"/"+top, ev.Region); first != ev.Region {
 			where = strings.TrimSpace(where + " " + ev.Region)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // resolveAllowedStacks finds the stacks that allowed-stacks selects in the app.
@@ -46,7 +47,7 @@ func (s *step) allowedPrefix() string {
 }
 
 func (s *step) checkAllowed(status engine.StackStatus) error {
-	top, _, _ := strings.Cut(status.Stack, "~")
+	top := stackname.Top(status.Stack)
 	if s.in.AllowedStacks == nil || slices.ContainsFunc(s.allowed, func(a *assembly.Stack) bool { return s.deployedAs(a, status.Account, top, status.Region) }) {
 		return nil
 	}

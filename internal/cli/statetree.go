@@ -6,6 +6,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A stackNode is a stack and its nested stacks.
@@ -34,11 +35,11 @@ func forest(refs []state.Ref) (roots []*stackNode) {
 
 // nestedIn returns a nested stack's parent and its logical ID there.
 func nestedIn(r state.Ref) (parent state.Ref, logicalID string) {
-	i := strings.LastIndex(r.Stack, "~")
-	if i < 0 {
+	name, logicalID, nested := stackname.Parent(r.Stack)
+	if !nested {
 		return state.Ref{}, ""
 	}
-	return state.Ref{Stack: r.Stack[:i], Region: r.Region}, r.Stack[i+1:]
+	return state.Ref{Stack: name, Region: r.Region}, logicalID
 }
 
 func refText(r state.Ref) string {

@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A RecordSelection selects stacks from the state bucket, for commands without an app.
@@ -34,7 +34,7 @@ func FindRecorded(ctx context.Context, env *run.Env, store *state.Store, stacks 
 func FindDestroyable(ctx context.Context, env *run.Env, store *state.Store, stacks RecordSelection) ([]state.Ref, error) {
 	refs, err := findRecorded(ctx, env, store, stacks, true)
 	return slices.DeleteFunc(slices.Clone(refs), func(r state.Ref) bool {
-		return slices.ContainsFunc(refs, func(o state.Ref) bool { return o.Region == r.Region && strings.HasPrefix(r.Stack, o.Stack+"~") })
+		return slices.ContainsFunc(refs, func(o state.Ref) bool { return o.Region == r.Region && stackname.Below(r.Stack, o.Stack) })
 	}), err
 }
 

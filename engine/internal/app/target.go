@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Target is a top-level or nested stack that a command works on.
@@ -69,7 +70,7 @@ func NewTarget(s *assembly.Stack, defaultRegion string, parameters map[string]st
 func (t *Target) Child(logicalID string, n *assembly.Nested, parameters map[string]string, hidden []string) *Target {
 	n = cmp.Or(n, &assembly.Nested{})
 	return &Target{
-		Name: t.Name + "~" + logicalID, Region: t.Region, DisplayName: t.DisplayName + "~" + logicalID,
+		Name: stackname.Child(t.Name, logicalID), Region: t.Region, DisplayName: stackname.Child(t.DisplayName, logicalID),
 		Template: n.Template, Nested: n.Nested, Features: t.Features, Replacements: t.Replacements,
 		Parameters: parameters, Hidden: hidden, Parent: t, ParentLogicalID: logicalID,
 		AppStacks: t.AppStacks, redirection: t.redirection, storage: t.storage,

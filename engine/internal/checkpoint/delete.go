@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Delete deletes the state file of an empty stack and removes the stack from the stack registry.
@@ -36,7 +37,7 @@ func (s *Stack) Delete(ctx context.Context, remains *state.Remains, deleted func
 		deleted()
 	}
 	s.site.warnIf(s.Objects.RetainLast(ctx, s.Inventory.Retained()))
-	if !strings.Contains(s.Target.Name, "~") { // only top-level stacks are registered
+	if !stackname.Nested(s.Target.Name) { // only top-level stacks are registered
 		s.site.warnIf(s.Registry.marker.Release(ctx))
 	}
 	return nil

@@ -2,10 +2,10 @@ package checkpoint
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // StartHistory starts recording the run's events. It does nothing for a nested stack, whose events
@@ -76,6 +76,5 @@ func (s *Stack) LogCommand(logicalIDs ...string) {
 
 // ResourcePath names a resource within its top-level stack: ID, or Nested/ID.
 func ResourcePath(stack, logicalID string) string {
-	_, path, _ := strings.Cut(stack+"~"+logicalID, "~")
-	return strings.ReplaceAll(path, "~", "/")
+	return stackname.Path(stackname.Child(stack, logicalID))
 }

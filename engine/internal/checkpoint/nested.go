@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // AwaitParentRow waits until the parent's saved state lists this nested stack. If the run is
@@ -126,7 +127,7 @@ func Contents(ctx context.Context, store *state.Store, name, region string) (ret
 		case row.ResourceType != restype.NestedStack:
 			rows = true
 		default:
-			childRetains, childRows, err := Contents(ctx, store, name+"~"+id, region)
+			childRetains, childRows, err := Contents(ctx, store, stackname.Child(name, id), region)
 			if err != nil {
 				return false, false, err
 			}

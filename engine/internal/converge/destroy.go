@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Destroy removes every resource of the stack, and then its state file if nothing remains. deleted,
@@ -47,7 +48,7 @@ func (l *Loop) destroyOrphanedStacks(ctx context.Context) error {
 		if o.State.ResourceType != restype.NestedStack {
 			continue
 		}
-		_, hasRows, err := checkpoint.Contents(ctx, l.stack.Run.Store, l.stack.Target.Name+"~"+o.LogicalID, l.stack.Target.Region)
+		_, hasRows, err := checkpoint.Contents(ctx, l.stack.Run.Store, stackname.Child(l.stack.Target.Name, o.LogicalID), l.stack.Target.Region)
 		// If the nested stack's state still manages resources, the rollback retained the whole
 		// nested stack, so keep its state file.
 		if err == nil && !hasRows {

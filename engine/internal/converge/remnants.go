@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Remnants deletes the resources that failed creates left behind. They are listed only in the
@@ -243,7 +243,7 @@ func (r *Remnants) HandlerRemedy(logicalID string) string {
 		// The failed deploy is also in the top-level stack's journal, so the suggested command must
 		// name the top-level stack.
 		name = r.stack.Top().Target.Name
-		logicalID = strings.ReplaceAll(strings.TrimPrefix(target.Name+"~", name+"~"), "~", "/") + logicalID
+		logicalID = stackname.ToSlash(stackname.Relative(stackname.Child(target.Name, logicalID), name))
 	}
 	return fmt.Sprintf("fix its handler, which will be invoked again; or clean up manually and discard the failed operation: `%s`",
 		advice.Command("rollback", name, "--stack-region", target.Region, "--drop-failed", logicalID))

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An ApprovalError reports that a deploy requires approval. Nothing was changed.
@@ -184,7 +185,7 @@ func unapprovedRisks(now, approved *plan.Plan) (all []string) {
 	}
 	for _, child := range now.Children {
 		was := &plan.Plan{}
-		if row := approved.Change(strings.TrimPrefix(child.Stack, now.Stack+"~")); row != nil && row.Untold {
+		if row := approved.Change(stackname.Relative(child.Stack, now.Stack)); row != nil && row.Untold {
 			continue
 		} else if i := slices.IndexFunc(approved.Children, func(p *plan.Plan) bool { return p.Stack == child.Stack }); i >= 0 {
 			was = approved.Children[i]

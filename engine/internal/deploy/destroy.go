@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // DestroyOptions configure Destroy.
@@ -72,7 +73,7 @@ func (e *InUseError) Remedy() string { return "destroy those stacks first, or in
 func Destroy(ctx context.Context, env *run.Env, opt DestroyOptions) (*result.Run, error) {
 	return execute(ctx, env, "destroy", opt.DryRun, func(ctx context.Context, res *result.Run) error {
 		for _, name := range opt.Patterns {
-			if root, _, nested := strings.Cut(name, "~"); nested {
+			if root := stackname.Top(name); root != name {
 				res.Add(refuseNested(env, name, root))
 				return nil
 			}

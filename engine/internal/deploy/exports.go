@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An ExportInUseError reports that a deploy would remove or change imported exports.
@@ -303,7 +304,7 @@ func (g exportGuard) importer(c state.Consumer) (_ *app.Target, dependent bool) 
 
 // enclosing returns the top-level stack among targets that is or contains c, or nil.
 func enclosing(targets []*app.Target, c state.Consumer) *app.Target {
-	name, _, _ := strings.Cut(c.Stack, "~")
+	name := stackname.Top(c.Stack)
 	for _, t := range targets {
 		if t.Name == name && t.Region == c.Region {
 			return t
@@ -326,7 +327,7 @@ func (g exportGuard) dropsImportFirst(c state.Consumer) bool {
 		return false
 	}
 	declared := t.InApp()
-	for _, id := range strings.Split(c.Stack, "~")[1:] {
+	for _, id := range stackname.Split(c.Stack)[1:] {
 		if declared = declared.Nested[id]; declared == nil {
 			return true // the run deletes the nested stack
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // nestedProvider manages the stacks nested in parent. Each has its own state, lock and
@@ -131,7 +132,7 @@ func (s *stack) closeNestedJournals(ctx context.Context, logicalIDs []string) {
 	if len(logicalIDs) == 0 {
 		return
 	}
-	prefix := s.target.Name + "~"
+	prefix := stackname.ChildPrefix(s.target.Name)
 	names, err := s.checkpoint.Objects.NestedJournals(ctx)
 	// Without permission to list the journals, try each known nested stack.
 	if run.Is[*state.AccessError](err) {

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An outsideStack is a stack that has resources in state but is not in the cloud assembly. It may
@@ -184,7 +185,7 @@ func resourcesBehind(records move.Records, values []string) map[plan.Location]*s
 			if at, row := (plan.Location{Stack: stack, LogicalID: id}), records[stack].Row(id); row != nil && found[at] == nil {
 				found[at] = row
 				visit(stack, row.Dependencies...)
-				visit(stack+"~"+id, records[stack+"~"+id].LogicalIDs()...)
+				visit(stackname.Child(stack, id), records[stackname.Child(stack, id)].LogicalIDs()...)
 			}
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // RollbackOptions configure Rollback.
@@ -93,7 +94,7 @@ func rollbackTarget(ctx context.Context, store *state.Store, opt RollbackOptions
 		// are rolled back together.
 		all := slices.Clone(refs)
 		refs = slices.DeleteFunc(refs, func(r state.Ref) bool {
-			root, _, nested := strings.Cut(r.Stack, "~")
+			root, nested := stackname.Top(r.Stack), stackname.Nested(r.Stack)
 			return nested && slices.Contains(all, state.Ref{Stack: root, Region: r.Region})
 		})
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/awserror"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A comparison detects the drift of one stack.
@@ -104,7 +105,7 @@ func (c *comparison) detect(ctx context.Context) error {
 	// nested stack whose state file is missing would otherwise go unnoticed.
 	for _, id := range record.LogicalIDs() {
 		if record.Row(id).ResourceType == restype.NestedStack {
-			if err := c.env.CheckStack(ctx, c.recorded.Stack.Run.Store.Stack(objects.Name+"~"+id, objects.Region)); err != nil {
+			if err := c.env.CheckStack(ctx, c.recorded.Stack.Run.Store.Stack(stackname.Child(objects.Name, id), objects.Region)); err != nil {
 				return err
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // remedies returns the commands that resolve the drift that the stack still has. Each changes only
@@ -70,7 +71,7 @@ func (c *comparison) remedies() (all []result.DriftRemedy) {
 	add("Revert "+strings.Join(protections, ", ")+" too, which can lose data or a protection", protective, append([]string{"--revert"}, protective...)...)
 	add("Keep the changes, and then update the app to match", changed, limited(changed, "--accept")...)
 	if deleted != nil {
-		top, _, _ := strings.Cut(s.Name, "~")
+		top := stackname.Top(s.Name)
 		orphan := advice.Command("state orphan", slices.Concat([]string{s.Name, "--stack-region", s.Region}, deleted, []string{"--yes"})...)
 		all = append(all, result.DriftRemedy{Purpose: "Recreate the deleted resources, without their data", Command: orphan + " && " + advice.Command("deploy", top, "--exclusively")})
 	}

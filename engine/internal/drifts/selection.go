@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // accountStacks are the stacks to compare in one account.
@@ -144,7 +145,7 @@ func withNested(ctx context.Context, store *state.Store, refs []state.Ref) ([]st
 	for _, ref := range refs {
 		out = run.AppendUnique(out, ref)
 		for _, r := range all {
-			if r.Region == ref.Region && strings.HasPrefix(r.Stack, ref.Stack+"~") {
+			if r.Region == ref.Region && stackname.Below(r.Stack, ref.Stack) {
 				out = run.AppendUnique(out, r)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A MultiStack is an app whose resources move between stacks.
@@ -80,7 +81,7 @@ func (v *MultiStack) Write(app Stacks) {
 		resources := app[key]
 		key, after, _ := strings.Cut(key, "<")
 		write(key+".json", `{"Resources": {`+resources+`}}`)
-		if strings.Contains(key, "~") {
+		if stackname.Nested(key) {
 			continue
 		}
 		depends, _ := json.Marshal(strings.Fields(after))

@@ -7,9 +7,9 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Deletions are the entries of a mapping file's "delete" list: the resources whose data
@@ -47,7 +47,7 @@ func (f File) Deletions(account, region string) (all Deletions) {
 func (d Deletions) Contains(l plan.Location) bool {
 	// A nested stack is named Parent~Child. Turn ~ into a path separator, so that a wildcard does
 	// not match nested stacks.
-	asPath := func(l plan.Location) string { return strings.ReplaceAll(l.String(), "~", "/") }
+	asPath := func(l plan.Location) string { return stackname.ToSlash(l.String()) }
 	return slices.ContainsFunc(d, func(entry plan.Location) bool {
 		matched, _ := path.Match(asPath(entry), asPath(l)) // parse has validated the pattern
 		return matched

@@ -6,6 +6,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Reader returns the state of a stack in one account and region, or nil.
@@ -49,7 +50,7 @@ func (r Records) linked() (names []string) {
 		}
 		for id, row := range record.Resources {
 			if row.ResourceType == nestedStackType {
-				names = append(names, stack+"~"+id)
+				names = append(names, stackname.Child(stack, id))
 			}
 		}
 		for _, id := range record.MovedTo.Keys() {

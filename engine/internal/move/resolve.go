@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const nestedStackType = "AWS::CloudFormation::Stack"
@@ -82,8 +82,8 @@ func (r Records) locations() (all []plan.Location) {
 
 // parent returns the location of the resource that represents a nested stack in its parent.
 func parent(stack string) (_ plan.Location, nested bool) {
-	i := strings.LastIndex(stack, "~")
-	return plan.Location{Stack: stack[:max(i, 0)], LogicalID: stack[i+1:]}, i >= 0
+	name, id, nested := stackname.Parent(stack)
+	return plan.Location{Stack: name, LogicalID: id}, nested
 }
 
 // Resolve computes the edit that recovers from interrupted moves and applies the mapping.

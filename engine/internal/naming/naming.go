@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Suffix is eight hexadecimal digits, or empty.
@@ -69,7 +70,7 @@ func (r Resource) StackPattern() string {
 	if name := r.Name(""); !name.Generated {
 		return name.Value
 	}
-	r.Stack, _, _ = strings.Cut(r.Stack, "~")
+	r.Stack = stackname.Top(r.Stack)
 	r.LogicalID = "0"
 	pattern := r.Pattern()
 	if stack, ok := strings.CutSuffix(pattern, "-0*"); ok {

@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Relative is one of the stacks in the tree formed by a top-level stack and its nested stacks.
@@ -52,7 +53,7 @@ func (p *Prover) Family(ctx context.Context) ([]Relative, error) {
 			}
 			all = append(all, r)
 			for _, id := range staterow.NestedIDs(r.Record) {
-				next = append(next, Relative{Name: r.Name + "~" + id, Path: append(slices.Clone(r.Path), id), removed: r.Removes(id)})
+				next = append(next, Relative{Name: stackname.Child(r.Name, id), Path: append(slices.Clone(r.Path), id), removed: r.Removes(id)})
 			}
 		}
 		level = next

@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A NameTakenError reports that a resource was not created because another stack keeps
@@ -180,7 +181,7 @@ func (c *Claims) isOtherStackInScope(other state.Ref, typ string) bool {
 // generateSameNames reports whether two stacks generate the same resource names, as the stack A-B
 // and the nested stack A~B do.
 func generateSameNames(a, b string) bool {
-	return strings.EqualFold(strings.ReplaceAll(a, "~", "-"), strings.ReplaceAll(b, "~", "-"))
+	return strings.EqualFold(stackname.Hyphenated(a), stackname.Hyphenated(b))
 }
 
 // checkStoredNames checks for a name conflict in the stored state of the stacks that this run has
@@ -223,7 +224,7 @@ func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live m
 // run deploys the other stack too. Otherwise the template that drops the resource may never be
 // deployed, for example if it exists only on a pull request's branch.
 func (c *Claims) mayHandOver(stack state.Ref) bool {
-	top, _, _ := strings.Cut(stack.Stack, "~")
+	top := stackname.Top(stack.Stack)
 	return !c.stack.Top().Target.Features.RejectAdoption ||
 		slices.ContainsFunc(c.peers.selected, func(t *app.Target) bool { return t.Name == top && t.Region == stack.Region })
 }
@@ -262,7 +263,7 @@ func (c *Claims) readAppStacks(ctx context.Context, targets []*app.Target, typ s
 				if s.record.Row(id).ResourceType != restype.NestedStack {
 					continue
 				}
-				child := appStack{ref: state.Ref{Stack: s.ref.Stack + "~" + id, Region: s.ref.Region}}
+				child := appStack{ref: state.Ref{Stack: stackname.Child(s.ref.Stack, id), Region: s.ref.Region}}
 				if n := s.nested[id]; n != nil {
 					child.template, child.nested = n.Template, n.Nested
 				}

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Peers holds the data that the stacks of one run in one account share. It lets them see each
@@ -98,7 +99,7 @@ func (p *Peers) members() []member {
 func (p *Prover) RowsWithin(logicalID string) (rows []*state.Resource) {
 	own := p.Stack.Ref()
 	for _, m := range p.peers.members() {
-		if ref := m.ref(); ref.Region == own.Region && strings.HasPrefix(ref.Stack+"~", own.Stack+"~"+logicalID+"~") {
+		if ref := m.ref(); ref.Region == own.Region && stackname.Within(ref.Stack, stackname.Child(own.Stack, logicalID)) {
 			rows = slices.AppendSeq(rows, maps.Values(m.inventory().Rows()))
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
@@ -22,6 +21,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A plan includes a preliminary plan (a [preview]) of each nested stack, computed against that
@@ -110,7 +110,7 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 		// If a nested stack has creates whose result was never saved, deploy it even though it is
 		// unchanged, to look for those resources. A stack with secret parameters waits for its next
 		// change instead, because state masks their values, which therefore cannot be passed again.
-		inside := func(stack string) bool { return isWithin(stack, p.target.Name+"~"+c.LogicalID) }
+		inside := func(stack string) bool { return stackname.Within(stack, stackname.Child(p.target.Name, c.LogicalID)) }
 		if c.Action == plan.NoChange && deployed(c) && slices.ContainsFunc(unfinished.unconfirmed, inside) && !staterow.HasMasks(record.Row(c.LogicalID)) {
 			p.Revisit = append(p.Revisit, c.LogicalID)
 		}
@@ -168,9 +168,6 @@ func replacesNested(c *plan.Change) bool {
 	return c.Retyped == restype.NestedStack && !plan.Keeps(c.UpdateReplacePolicy)
 }
 
-// isWithin reports whether stack is ancestor or is nested in it.
-func isWithin(stack, ancestor string) bool { return strings.HasPrefix(stack+"~", ancestor+"~") }
-
 // applyPreviews copies two facts from the nested stacks' plans into p.input: which stacks have work
 // to do, and which of their outputs stay the same. It reports whether p.input changed. unsettled
 // names the nested stacks, at any depth, that have pending operations.
@@ -181,7 +178,7 @@ func (p *Plan) applyPreviews(previews map[string]*preview, unsettled []string) (
 			continue
 		}
 		child, row := previews[r.LogicalID].plan, p.compared.Row(r.LogicalID)
-		pending := slices.ContainsFunc(unsettled, func(stack string) bool { return isWithin(stack, p.target.Name+"~"+r.LogicalID) })
+		pending := slices.ContainsFunc(unsettled, func(stack string) bool { return stackname.Within(stack, stackname.Child(p.target.Name, r.LogicalID)) })
 		if p.Plan.Change(r.LogicalID).Action == plan.NoChange && (pending || child != nil && child.hasWork()) {
 			r.ChildChanged, changed = true, true
 		}
@@ -215,7 +212,7 @@ func (pl *Planner) readNested(ctx context.Context, p *Plan, logicalID string, ro
 	if row == nil && !retained {
 		return nil, nil
 	}
-	ref := state.Ref{Stack: p.target.Name + "~" + logicalID, Region: p.target.Region}
+	ref := state.Ref{Stack: stackname.Child(p.target.Name, logicalID), Region: p.target.Region}
 	objects := pl.stack.Run.Store.Stack(ref.Stack, ref.Region)
 	record, _, err := pl.readState(ctx, objects)
 	if err == nil && record == nil && row != nil {
@@ -244,7 +241,7 @@ func (pl *Planner) previewRemoval(ctx context.Context, p *Plan, logicalID string
 	// The parent lists the nested stack, but it has no state. Its first deploy may have been
 	// killed, and may still have created resources.
 	if record == nil {
-		record = state.NewRecord(p.target.Name+"~"+logicalID, p.target.Region)
+		record = state.NewRecord(stackname.Child(p.target.Name, logicalID), p.target.Region)
 	}
 	child := pl.child(p, pl.stack.Run, p.target.Child(logicalID, nil, nil, nil))
 	return child.withUnfinished(ctx, func() (*Plan, error) { return child.planRemoval(ctx, record) })

@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // describeDeferred adds a partial plan for a nested stack that cannot be planned yet, because its
@@ -31,7 +32,7 @@ func (pl *Planner) describeDeferred(ctx context.Context, p *Plan, c *plan.Change
 	c.AtStake = slices.DeleteFunc(dataStores(dropped, ""), func(store *plan.Change) bool { return !declared(store.LogicalID) })
 	dropped.Changes = slices.DeleteFunc(dropped.Changes, func(c *plan.Change) bool { return declared(c.LogicalID) })
 	dropped.Children = slices.DeleteFunc(dropped.Children, func(child *plan.Plan) bool {
-		return declared(strings.TrimPrefix(child.Stack, dropped.Stack+"~"))
+		return declared(stackname.Relative(child.Stack, dropped.Stack))
 	})
 	for _, cleanup := range dropped.Cleanup {
 		// The template still declares the resource, so the delete may not happen. Do not reject it
@@ -63,7 +64,7 @@ func dataStores(removal *plan.Plan, path string) (stores []*plan.Change) {
 		stores = append(stores, &plan.Change{LogicalID: path + l.Change.LogicalID, Type: l.Change.Type})
 	}
 	for _, child := range removal.Children {
-		stores = append(stores, dataStores(child, path+strings.TrimPrefix(child.Stack, removal.Stack+"~")+"/")...)
+		stores = append(stores, dataStores(child, path+stackname.Relative(child.Stack, removal.Stack)+"/")...)
 	}
 	return stores
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // recreations returns, by logical ID, the resources that the user asked to recreate. Its error
@@ -71,7 +72,7 @@ func (pl *Planner) recreationProblem(r *template.Resource, row *state.Resource) 
 	toCloudControl := layer == state.ByCloudControl
 	switch {
 	case r.Type == restype.NestedStack:
-		return "is a nested stack: specify its resources as " + t.Name + "~" + r.LogicalID + ":LogicalID"
+		return "is a nested stack: specify its resources as " + stackname.Child(t.Name, r.LogicalID) + ":LogicalID"
 	case restype.HasReplicas(r.Type):
 		return "has replicas in other regions and cannot be recreated"
 	case step.Decide(pl.stack, inventory.Depose(r.LogicalID, row, r.UpdateReplacePolicy), inventory.OnRecreate).Action() == inventory.Refuse:

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A secret attribute, such as an IAM secret access key, is not stored, so a property that uses one
@@ -23,7 +24,7 @@ import (
 // Origin implements template.OriginWorld. It returns non-secret values that change whenever the
 // given secret attribute does.
 func (ev *Evaluator) Origin(ctx context.Context, logicalID, attribute string) (any, error) {
-	return ev.origin(ctx, ev.target.Name+"~"+logicalID, ev.target.Nested[logicalID], ev.stack.Inventory.Row(logicalID), attribute)
+	return ev.origin(ctx, stackname.Child(ev.target.Name, logicalID), ev.target.Nested[logicalID], ev.stack.Inventory.Row(logicalID), attribute)
 }
 
 // origin returns non-secret values that change whenever a secret attribute of row's resource does
@@ -52,7 +53,7 @@ func (ev *Evaluator) origin(ctx context.Context, stack string, nested *assembly.
 	for _, id := range slices.Sorted(slices.Values(graph.Mentioned(expression))) {
 		switch source, parameter := record.Row(id), body.Object("Parameters").Object(id); {
 		case source != nil:
-			values, err := ev.mentionedValues(ctx, stack+"~"+id, nested.Nested[id], source, text)
+			values, err := ev.mentionedValues(ctx, stackname.Child(stack, id), nested.Nested[id], source, text)
 			if err != nil {
 				return nil, err
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // sources caches what one evaluation of a top-level stack and its nested stacks reads from other
@@ -54,7 +55,7 @@ func cloudFormationSource(r *reference.Resolver, err error) (source, error) {
 // reused only for planning, because the source may exist by the time that its value is applied.
 func (ev *Evaluator) readOnce(ctx context.Context, key sourceKey, read func() (source, error)) (source, error) {
 	top := ev.top()
-	if isWithin(key.stack, top.target.Name) && key.region == top.target.Region && key.roleARN == "" {
+	if stackname.Within(key.stack, top.target.Name) && key.region == top.target.Region && key.roleARN == "" {
 		return read() // this deploy may still change the outputs of its own nested stacks
 	}
 	r := top.sources.entry(key)

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An unmappedMove is the error for removing a data store while a new resource has the same physical
@@ -80,7 +81,7 @@ func (p *Plan) findCreateWithSameName(row *state.Resource, earlier []plan.Locati
 			continue
 		}
 		for path, r := range t.Declared() {
-			l := plan.Location{Stack: strings.ReplaceAll(strings.TrimSuffix(t.Name+"/"+path, "/"), "/", "~"), LogicalID: r.LogicalID}
+			l := plan.Location{Stack: stackname.FromSlash(strings.TrimSuffix(t.Name+"/"+path, "/")), LogicalID: r.LogicalID}
 			if r.Type == typ && r.Condition == "" && collides(l, r.Properties) {
 				return l, true
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/dynamicref"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // upstream holds, in a dry run, the plans of the stacks that would be deployed before this one.
@@ -161,7 +162,7 @@ func (p *Plan) ExternalValues() map[string]any {
 		}
 	}
 	for _, i := range p.evaluator.Imports() {
-		if !p.evaluator.inRun(func(t *app.Target) bool { return isWithin(i.SourceStack, t.Name) }) {
+		if !p.evaluator.inRun(func(t *app.Target) bool { return stackname.Within(i.SourceStack, t.Name) }) {
 			all["export "+i.ExportName] = p.evaluator.ImportedValue(i)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A History lists the runs of a stack, newest first.
@@ -116,7 +117,7 @@ func historyOf(ctx context.Context, store *state.Store, stack, region string) (s
 	ids, there := found[region]
 	if !there {
 		missing := &run.InputError{What: fmt.Sprintf("stack %s has no history in state bucket %s", stack, store.Bucket()), Page: guide.UnknownStack}
-		if root, _, nested := strings.Cut(stack, "~"); nested {
+		if root := stackname.Top(stack); root != stack {
 			missing.Next = "events of a nested stack are stored with its top-level stack, " + root
 		}
 		return region, nil, missing

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // OrphanOptions select the stacks, resources or pending operations to remove from state.
@@ -225,11 +226,11 @@ func warnOfNested(env *run.Env, refs []state.Ref, targets []Orphaned) {
 		return slices.ContainsFunc(targets, func(t Orphaned) bool { return t.Ref == r })
 	}
 	for _, r := range refs {
-		i := strings.LastIndex(r.Stack, "~")
-		if i < 0 {
+		name, _, nested := stackname.Parent(r.Stack)
+		if !nested {
 			continue
 		}
-		parent := state.Ref{Stack: r.Stack[:i], Region: r.Region}
+		parent := state.Ref{Stack: name, Region: r.Region}
 		switch {
 		case going(parent) && !going(r):
 			env.Observe(run.Event{Kind: run.Warning, Stack: r.Stack, Region: r.Region, Text: fmt.Sprintf("remains in state although its parent %s is removed; specify it too to remove it", parent.Stack)})

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // OrphanPathOptions select the constructs to remove from state.
@@ -175,7 +176,7 @@ func constructs(targets []*app.Target, paths []string) (*app.Target, []string, e
 				}
 			}
 			if n := t.Nested[r.LogicalID]; n != nil {
-				look(&app.Target{Name: t.Name + "~" + r.LogicalID, Region: t.Region, Account: t.Account, Template: n.Template, Nested: n.Nested})
+				look(&app.Target{Name: stackname.Child(t.Name, r.LogicalID), Region: t.Region, Account: t.Account, Template: n.Template, Nested: n.Nested})
 			}
 		}
 		if f.ids != nil {

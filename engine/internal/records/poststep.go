@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An Aftermath is the condition in which a finished run left a stack.
@@ -36,7 +36,7 @@ func CleanUpAfter(ctx context.Context, env *run.Env, owner string, ended time.Ti
 	if len(storeErrs) == 1 && len(stacks) > 0 && storeErrs[stacks[0].Account] != nil {
 		return nil, storeErrs[stacks[0].Account]
 	}
-	depth := func(s run.Locked) int { return strings.Count(s.Stack, "~") }
+	depth := func(s run.Locked) int { return len(stackname.Split(s.Stack)) }
 	stacks = slices.Clone(stacks)
 	slices.SortStableFunc(stacks, func(a, b run.Locked) int { return depth(b) - depth(a) })
 	found := make([]Aftermath, len(stacks))

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Shown is the state and lock of a stack.
@@ -90,7 +91,7 @@ func showNested(ctx context.Context, store *state.Store, stack, region string, i
 		if in.Record.Row(id).ResourceType != restype.NestedStack {
 			continue
 		}
-		name := stack + "~" + id
+		name := stackname.Child(stack, id)
 		child, err := show(ctx, store.Stack(name, region))
 		if err != nil {
 			return err

@@ -7,12 +7,12 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/byname"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A Stack identifies a top-level or nested stack.
@@ -20,12 +20,12 @@ type Stack struct{ Account, Region, Name string }
 
 // Contains reports whether other is s or is nested in it.
 func (s Stack) Contains(other Stack) bool {
-	return s.Account == other.Account && s.Region == other.Region && strings.HasPrefix(other.Name+"~", s.Name+"~")
+	return s.Account == other.Account && s.Region == other.Region && stackname.Within(other.Name, s.Name)
 }
 
 // Top returns the top-level stack that is or contains s.
 func (s Stack) Top() Stack {
-	s.Name, _, _ = strings.Cut(s.Name, "~")
+	s.Name = stackname.Top(s.Name)
 	return s
 }
 

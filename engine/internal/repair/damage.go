@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A delete that does not finish can leave its resource damaged: it may already have removed a
@@ -71,7 +72,7 @@ func (r *Repairer) Repair(ctx context.Context, logicalIDs []string, onFailure On
 func (r *Repairer) ReportUnrepaired(path string, row *state.Resource, err error) {
 	selector := path
 	if i := strings.LastIndex(path, "/"); i >= 0 || r.stack.Parent != nil {
-		selector = strings.ReplaceAll(strings.TrimSuffix(r.stack.Target.Name+"/"+path[:i+1], "/"), "/", "~") + ":" + path[i+1:]
+		selector = stackname.FromSlash(strings.TrimSuffix(r.stack.Target.Name+"/"+path[:i+1], "/")) + ":" + path[i+1:]
 	}
 	remedy := cmp.Or(run.Remedy(err), "the next deploy retries the repair; or deploy with recreate: "+selector)
 	r.report.Unaddressed(path, row.ResourceType, row.PhysicalID, err.Error(), remedy)

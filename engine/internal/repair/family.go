@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A family is a top-level stack and its nested stacks. One stack may attach a resource, such as a
@@ -36,7 +37,7 @@ func markedHost(mark string) *state.Resource {
 }
 
 func inFamily(stack *checkpoint.Stack, name string) bool {
-	return strings.HasPrefix(name+"~", stack.Top().Target.Name+"~")
+	return stackname.Within(name, stack.Top().Target.Name)
 }
 
 func familyMarks(p *ownership.Prover) (marks []string) {
@@ -91,7 +92,7 @@ func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done f
 		if relative.Path == nil {
 			nested = own
 		}
-		carrier, _, _ := strings.Cut(strings.TrimPrefix(nested, top.Target.Name+"~"), "~")
+		carrier := stackname.Top(stackname.Relative(nested, top.Target.Name))
 		if relative.Name == own || rows[carrier] == nil {
 			continue
 		}

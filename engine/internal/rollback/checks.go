@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // UnfinishedRunError returns the error for a stack that has no rollback journal, although a lock or
@@ -73,17 +74,17 @@ func checkOrphans(journal *state.Journal, ids []string) error {
 // checkIndependent returns an error if the user tries to roll back a nested stack on its own while
 // its parent's journal lists the same deploy. Rolling back the parent undoes both.
 func (s *Stack) checkIndependent(ctx context.Context, journal *state.Journal) error {
-	i := strings.LastIndex(s.stack.Target.Name, "~")
-	if i < 0 {
+	parentName, _, nested := stackname.Parent(s.stack.Target.Name)
+	if !nested {
 		return nil
 	}
-	parent, err := s.stack.Run.Store.Stack(s.stack.Target.Name[:i], s.stack.Target.Region).ReadJournal(ctx)
+	parent, err := s.stack.Run.Store.Stack(parentName, s.stack.Target.Region).ReadJournal(ctx)
 	if err != nil || parent == nil {
 		return err
 	}
 	for _, segment := range parent.Segments {
 		if segment.RunID != "" && slices.ContainsFunc(journal.Segments, func(o *state.Segment) bool { return o.RunID == segment.RunID }) {
-			root, _, _ := strings.Cut(s.stack.Target.Name, "~")
+			root := stackname.Top(s.stack.Target.Name)
 			return &run.InputError{
 				What: fmt.Sprintf("nested stack %s was deployed in run %s of stack %s and must be rolled back with it", s.stack.Target.Name, segment.RunID, root),
 				Next: fmt.Sprintf("roll back %s", root),

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // dropFailed removes failed operations from the journals of a stack and its nested stacks,
@@ -32,7 +33,7 @@ func (s *Stack) dropFailed(ctx context.Context, journal *state.Journal, paths []
 	for _, path := range run.SortedKeys(ids) {
 		e := edit{s, journal, ids[path]}
 		if path != "" {
-			e.owner = s.nested(strings.ReplaceAll(path, "/", "~"))
+			e.owner = s.nested(stackname.FromSlash(path))
 			defer e.owner.stack.Release()
 			_, err := e.owner.lockNested(ctx)
 			if err != nil {

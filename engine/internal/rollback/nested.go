@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // revertNested undoes the run's operations in a nested stack and restores its entry in the parent's
@@ -92,7 +93,7 @@ func (g *goal) usedBy(child *Stack, dependencies, previous []string) (used []str
 // keeps its state file, so that a later deploy can adopt them again.
 func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bool, error) {
 	id, store, region := op.LogicalID, g.stack.Run.Store, g.stack.Target.Region
-	name := g.stack.Target.Name + "~" + id
+	name := stackname.Child(g.stack.Target.Name, id)
 	journal, err := store.Stack(name, region).ReadJournal(ctx)
 	if err != nil {
 		return false, err

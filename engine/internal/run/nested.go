@@ -5,6 +5,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Merge moves a nested stack's result into r and gives the child an empty one.
@@ -66,7 +67,7 @@ func (r *Reporter) Retract(child *Reporter, gone bool) {
 	r.Edit(func(s *result.Stack) {
 		before := len(s.Unaddressed)
 		s.Unaddressed = slices.DeleteFunc(s.Unaddressed, func(u result.Unaddressed) bool {
-			return isWithin(u.Stack, child.stack.Name) && (repeated[ref(u)] || r.tally.deletedByRollback.Has(ref(u)))
+			return stackname.Within(u.Stack, child.stack.Name) && (repeated[ref(u)] || r.tally.deletedByRollback.Has(ref(u)))
 		})
 		s.Counts.Skipped -= before - len(s.Unaddressed)
 		if gone && before > 0 && len(s.Unaddressed) == 0 {

@@ -1,11 +1,11 @@
 package run
 
 import (
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A tally tracks which resources a run has counted as changed and which ones a rollback has
@@ -40,12 +40,9 @@ func (r *Reporter) Counted(logicalID string) bool {
 // whole is set and the resource is a nested stack, the resources inside it are forgotten too. It
 // returns how many were forgotten, which the caller must subtract from the result's counts.
 func (r *Reporter) Discount(logicalID string, whole bool) int {
-	own, nested := logicalRef{r.stack.Name, logicalID}, r.stack.Name+"~"+logicalID
-	return r.tally.counted.DeleteFunc(func(ref logicalRef) bool { return ref == own || whole && isWithin(ref.stack, nested) })
+	own, nested := logicalRef{r.stack.Name, logicalID}, stackname.Child(r.stack.Name, logicalID)
+	return r.tally.counted.DeleteFunc(func(ref logicalRef) bool { return ref == own || whole && stackname.Within(ref.stack, nested) })
 }
-
-// isWithin reports whether stack is ancestor or is nested in it.
-func isWithin(stack, ancestor string) bool { return strings.HasPrefix(stack+"~", ancestor+"~") }
 
 // DeletedByRollback records that a rollback deleted the resource.
 func (r *Reporter) DeletedByRollback(logicalID, physicalID string) {

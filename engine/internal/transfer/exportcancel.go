@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // undoCommand returns the command that cancels the exports that have started, or "".
@@ -44,7 +45,7 @@ func (m *migration) reinstate(ctx context.Context, stack string) error {
 		return err
 	}
 	for _, id := range staterow.NestedIDs(record) {
-		if err := m.reinstate(ctx, stack+"~"+id); err != nil {
+		if err := m.reinstate(ctx, stackname.Child(stack, id)); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // importIdentifier returns the ResourceIdentifier with which CloudFormation can import a resource.
@@ -63,7 +64,7 @@ func primaryIdentifier(req *provider.Request, driver *provider.Driver) map[strin
 	// physical ID in every stack. Two stacks cannot import the same identifier, so make up a unique
 	// one.
 	if catalog.Of(req.Type).SharedID {
-		id = strings.ReplaceAll(req.Stack.Name, "~", "-") + "-" + req.LogicalID
+		id = stackname.Hyphenated(req.Stack.Name) + "-" + req.LogicalID
 	}
 	parts := strings.SplitN(id, "|", len(typ.PrimaryIdentifier))
 	if len(parts) != len(typ.PrimaryIdentifier) || driver != nil && len(parts) == 1 && id == req.PhysicalID && strings.Contains(id, "|") && !typ.Settable(typ.PrimaryIdentifier[0]) {

@@ -22,12 +22,12 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // path returns a nested stack's path from the top-level stack, whose path is "".
 func (x *exporter) path() string {
-	_, path, _ := strings.Cut(x.stack.Target.Name, "~")
-	return strings.ReplaceAll(path, "~", "/")
+	return stackname.Path(x.stack.Target.Name)
 }
 
 // childName returns a nested stack's name in CloudFormation.

@@ -22,6 +22,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // ImportOptions select the existing resources to add to state.
@@ -131,10 +132,10 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 // nestedPath changes a selection such as Parent~A~B to Parent, and returns the logical IDs of the
 // nested stacks, A and B.
 func nestedPath(s *app.Selection) []string {
-	if len(s.Patterns) != 1 || !strings.Contains(s.Patterns[0], "~") {
+	if len(s.Patterns) != 1 || !stackname.Nested(s.Patterns[0]) {
 		return nil
 	}
-	names := strings.Split(s.Patterns[0], "~")
+	names := stackname.Split(s.Patterns[0])
 	s.Patterns = names[:1]
 	return names[1:]
 }
@@ -167,7 +168,7 @@ func (i *importer) descend(ctx context.Context, logicalID string) (*importer, er
 
 func nestedNames(t *app.Target) (names []string) {
 	for _, id := range run.SortedKeys(t.Nested) {
-		names = append(names, t.Name+"~"+id)
+		names = append(names, stackname.Child(t.Name, id))
 	}
 	return names
 }

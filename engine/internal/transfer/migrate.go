@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A RetireError reports that a stack was imported but still exists in CloudFormation.
@@ -91,7 +92,7 @@ func ImportStacks(ctx context.Context, env *run.Env, opt ImportOptions, consent 
 func selectMigrations(ctx context.Context, env *run.Env, opt ImportOptions) (all []*migration, _ error) {
 	if path := nestedPath(&opt.Selection); path != nil {
 		top := opt.Patterns[0]
-		return nil, &run.InputError{What: fmt.Sprintf("nested stack %s~%s cannot be migrated separately", top, strings.Join(path, "~")), Next: "import its top-level stack, " + top, Page: guide.StackSelection}
+		return nil, &run.InputError{What: fmt.Sprintf("nested stack %s cannot be migrated separately", stackname.FromSlash(top+"/"+strings.Join(path, "/"))), Next: "import its top-level stack, " + top, Page: guide.StackSelection}
 	}
 	opt.One = opt.One || opt.StackName != ""
 	stacks, err := selectStacks(ctx, env, opt.Selection, opt.Parameters, opt.NoMacros)

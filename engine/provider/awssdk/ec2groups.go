@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 var groupGone = []string{"InvalidGroup.NotFound", "InvalidGroupId.NotFound"}
@@ -30,7 +30,7 @@ var createSecurityGroupInput = bindTagged[ec2.CreateSecurityGroupInput](types.Re
 // uniqueName generates a name for a resource that is identified by ID. The name ends with part of
 // the client token, so that a replacement does not collide with the old resource.
 func uniqueName(r *provider.Request, maxLength int) string {
-	name := strings.ReplaceAll(r.Stack.Name, "~", "-") + "-" + r.LogicalID
+	name := stackname.Hyphenated(r.Stack.Name) + "-" + r.LogicalID
 	suffix := ""
 	if r.Token != "" {
 		suffix = "-" + r.Token[:min(12, len(r.Token))]

@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // wrongOutputs applies the rule that each output is the resolved value, or is withheld with a warning.
 func (e *evidence) wrongOutputs() (violations []string) {
 	// Only a top-level stack delivers outputs, and not if the run ended after planning it.
-	if strings.Contains(e.Name, "~") || e.versionsOf("lock.json") == nil {
+	if stackname.Nested(e.Name) || e.versionsOf("lock.json") == nil {
 		return nil
 	}
 	declared := e.Template.Object("Outputs")

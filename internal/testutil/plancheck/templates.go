@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // readTemplates returns the templates of an assembly by display name, such as Stage/Stack or
@@ -19,7 +20,7 @@ func readTemplates(dir string) map[string]*value.Object {
 		resources := templates[name].Object("Resources")
 		for _, id := range resources.Keys() {
 			if r := resources.Object(id); r.String("Type") == nestedStack && depth < maxNesting {
-				add(name+"~"+id, r.Object("Metadata").String("aws:asset:path"), depth+1)
+				add(stackname.Child(name, id), r.Object("Metadata").String("aws:asset:path"), depth+1)
 			}
 		}
 	}

@@ -54,10 +54,6 @@ func Creation(resources []Resource, declared bool) (waits, recorded Edges, err e
 	return waits, recorded, nil
 }
 
-func (r Resource) custom() bool {
-	return strings.HasPrefix(r.Type, "Custom::") || r.Type == "AWS::CloudFormation::CustomResource"
-}
-
 // addHandlerRoutes makes a custom resource wait for the network routes that its Lambda function
 // depends on. The function itself does not wait: it can be created without the routes, but cannot
 // run without them. A nested stack waits too, because it may contain the custom resource.
@@ -67,7 +63,7 @@ func addHandlerRoutes(resources []Resource, waits, recorded Edges) {
 			continue
 		}
 		for _, r := range resources {
-			mayInvoke := r.custom() || r.Type == "AWS::CloudFormation::Stack"
+			mayInvoke := catalog.IsCustom(r.Type) || r.Type == "AWS::CloudFormation::Stack"
 			if mayInvoke && recorded.Reaches(r.LogicalID, route.LogicalID) {
 				waits.Add(r.LogicalID, route.LogicalID)
 			}
@@ -98,7 +94,7 @@ func addHandlerPolicies(resources []Resource, waits Edges) {
 		return
 	}
 	for _, r := range resources {
-		if !r.custom() {
+		if !catalog.IsCustom(r.Type) {
 			continue
 		}
 		seen := map[string]bool{r.LogicalID: true}

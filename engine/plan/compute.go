@@ -182,7 +182,7 @@ func (r *row) difference(name string) (PropertyChange, bool) {
 		Secret:     slices.Contains(r.want.Secret, name),
 	}
 	old, new = member(r.oldForm, name), member(r.newForm, name)
-	if custom(r.Type) {
+	if catalog.IsCustom(r.Type) {
 		old.v, new.v = value.Stringify(old.v), value.Stringify(new.v)
 	}
 	equal := old.has == new.has && Equal(r.propertyShape(name), old.v, new.v)

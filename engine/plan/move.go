@@ -10,8 +10,7 @@ func (l Location) String() string { return l.Stack + "." + l.LogicalID }
 
 // TopStack returns the name of the top-level stack.
 func (l Location) TopStack() string {
-	top := stackname.Top(l.Stack)
-	return top
+	return stackname.Top(l.Stack)
 }
 
 // A Move gives an existing resource another location in the same account and region.

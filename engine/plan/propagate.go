@@ -154,7 +154,7 @@ func (c *Change) Moves(attribute string) bool {
 		return true
 	case c.Action != Update || len(c.Properties) == 0 && !c.ChildChanged:
 		return false
-	case custom(c.Type):
+	case catalog.IsCustom(c.Type):
 		return true
 	case c.Type == "AWS::CloudFormation::Stack", remote.Is(c.Type):
 		return strings.HasPrefix(attribute, "Outputs.") && !slices.Contains(c.Steady, attribute)

@@ -28,7 +28,7 @@ type side struct {
 // entry takes precedence, because those rules are more accurate than the CloudFormation schemas.
 // Without a rule, the schema's create-only properties decide.
 func judge(typ string, shape *schema.Type, property string, old, new side) verdict {
-	if custom(typ) {
+	if catalog.IsCustom(typ) {
 		// A custom resource's handler decides during the update, and signals a replacement by
 		// returning a new physical ID.
 		return inPlace
@@ -120,7 +120,7 @@ func member(o *value.Object, name string) side {
 // the type's [catalog] entry says that the property always replaces. A create-only property in the
 // schema gives mayReplace, because its value may stay the same.
 func judgeDependent(typ string, shape *schema.Type, property string, written any, producer *Change) verdict {
-	if custom(typ) {
+	if catalog.IsCustom(typ) {
 		return inPlace
 	}
 	r := catalog.Of(typ).Replacement
@@ -158,9 +158,4 @@ func valueAt(v any, path []string) any {
 		v = o.Value(name)
 	}
 	return v
-}
-
-// custom reports whether a type is a custom resource.
-func custom(typ string) bool {
-	return strings.HasPrefix(typ, "Custom::") || typ == "AWS::CloudFormation::CustomResource"
 }

@@ -266,7 +266,7 @@ func (r *Router) engineOwn(typeName string) (Decision, bool) {
 	d := Decision{Direct: true, Route: plan.Route{ProvisionedBy: state.BySDK}}
 	switch {
 	case typeName == "AWS::CDK::Metadata":
-	case strings.HasPrefix(typeName, "Custom::"), typeName == "AWS::CloudFormation::CustomResource":
+	case catalog.IsCustom(typeName):
 		d.Provider = r.custom
 	case typeName == "AWS::CloudFormation::WaitConditionHandle":
 		d.Provider = waitHandle{}

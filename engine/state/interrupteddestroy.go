@@ -5,8 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
 )
 
 // Destroying is the Operation in the lock of a destroy.
@@ -56,7 +57,7 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, lockETag
 	var deletes []OpenOperation
 	for _, id := range record.LogicalIDs() {
 		row := record.Row(id)
-		custom := strings.HasPrefix(row.ResourceType, "Custom::") || row.ResourceType == "AWS::CloudFormation::CustomResource"
+		custom := catalog.IsCustom(row.ResourceType)
 		if row.DeletionPolicy == "Retain" || custom || open.hasDelete(id) {
 			continue
 		}

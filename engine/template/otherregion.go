@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/dynamicref"
 )
@@ -25,8 +26,7 @@ func (e *evaluation) receive(v any, region string, at *place) error {
 	section, rest, _ := strings.Cut(at.String(), ".")
 	id, _, _ := strings.Cut(rest, ".")
 	r := e.s.resources[id]
-	resolvedAgain := section == "Outputs" || r != nil && (r.Type == "AWS::CloudFormation::Stack" ||
-		r.Type == "AWS::CloudFormation::CustomResource" || strings.HasPrefix(r.Type, "Custom::"))
+	resolvedAgain := section == "Outputs" || r != nil && (r.Type == "AWS::CloudFormation::Stack" || catalog.IsCustom(r.Type))
 	for _, reference := range dynamicref.Find(value.JSON(v)) {
 		if reference.ByARN() {
 			continue

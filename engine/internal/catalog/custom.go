@@ -1,5 +1,12 @@
 package catalog
 
+import "strings"
+
+// IsCustom reports whether typ is a custom resource type.
+func IsCustom(typ string) bool {
+	return strings.HasPrefix(typ, "Custom::") || typ == "AWS::CloudFormation::CustomResource"
+}
+
 func init() {
 	register(entries{
 		"Custom::AWSCDK-EKS-Cluster": {

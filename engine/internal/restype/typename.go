@@ -1,10 +1,14 @@
 package restype
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+)
 
 // IsCustom reports whether typ is a custom resource type.
 func IsCustom(typ string) bool {
-	return strings.HasPrefix(typ, "Custom::") || typ == "AWS::CloudFormation::CustomResource"
+	return catalog.IsCustom(typ)
 }
 
 // Service returns the service prefix of a type, such as AWS::SQS or Custom. It returns "" for a

@@ -94,6 +94,9 @@ inputs:
     description: 'Revert only declared values and restorable settings, such as inbound rules.'
     required: false
     default: 'false'
+  drift-checks:
+    description: 'Additional drift checks to run. One or more of: policies, code.'
+    required: false
   drift-ignore:
     description: 'Properties not to report, revert or accept, as `Type:Path`.'
     required: false

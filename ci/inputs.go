@@ -173,6 +173,7 @@ type Inputs struct {
 	Accept           bool
 	Revert           bool
 	DeclaredOnly     bool
+	DriftChecks      []string
 	DriftIgnore      []string
 	Yes              bool
 	RemoveProtection bool

@@ -254,6 +254,11 @@ func (i Input) fill(in *Inputs, entries []string) *Fault {
 		if i.Restricts && len(*field) == 0 {
 			return &Fault{Input: i.Name, Want: emptyValue}
 		}
+		for n, item := range *field {
+			if i.set(reflect.ValueOf(&(*field)[n]).Elem(), item) != nil {
+				return refuse(item)
+			}
+		}
 		return nil
 	case *map[string]string:
 		values, files, err := parsePairs(entries)
@@ -343,7 +348,8 @@ func (i Input) set(field reflect.Value, entry string) error {
 // Choice returns the phrase that introduces the input's allowed values: "one of" or "one or more
 // of".
 func (i Input) Choice() string {
-	if _, several := i.Field(&Inputs{}).(*FailCondition); several {
+	switch i.Field(&Inputs{}).(type) {
+	case *FailCondition, *[]string:
 		return "one or more of"
 	}
 	return "one of"

@@ -87,16 +87,24 @@ func recommendedFlags(t testing.TB) []byte {
 	return flags
 }
 
-// cached returns the cache directory for a key, and fills it if it is missing.
-func cached(t testing.TB, key []byte, fill func(dir string)) string {
+// cacheEntry returns the cache directory for a key, and whether it is filled.
+func cacheEntry(t testing.TB, key []byte) (dir string, filled bool) {
 	t.Helper()
 	root, err := os.UserCacheDir()
 	check(t, err)
-	root = filepath.Join(root, "cdkd-action-acceptance")
-	dir := filepath.Join(root, fmt.Sprintf("%.8x", sha256.Sum256(key)))
-	if _, err := os.Stat(dir); err == nil {
+	dir = filepath.Join(root, "cdkd-action-acceptance", fmt.Sprintf("%.8x", sha256.Sum256(key)))
+	_, err = os.Stat(dir)
+	return dir, err == nil
+}
+
+// cached returns the cache directory for a key, and fills it if it is missing.
+func cached(t testing.TB, key []byte, fill func(dir string)) string {
+	t.Helper()
+	dir, filled := cacheEntry(t, key)
+	if filled {
 		return dir
 	}
+	root := filepath.Dir(dir)
 	check(t, os.MkdirAll(root, 0o755))
 	partial, err := os.MkdirTemp(root, "partial-")
 	check(t, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 // synth synthesizes and validates the app. Like cdk synth, it prints the template if there is only
@@ -27,11 +28,11 @@ func (s *step) synth(ctx context.Context) error {
 	s.done(false)
 	s.set("assembly", s.forLaterSteps(workspacePrefix, sel.Assembly))
 	s.setStacks(list)
-	form := value.NewObject("assembly", sel.Assembly, "stacks", listJSON(list))
+	form := value.NewObject("assembly", sel.Assembly, "stacks", format.ListJSON(list))
 	if len(list) == 1 && !s.in.JSON && !s.in.Quiet {
 		return s.printJSON(list[0].Template.Body)
 	}
-	return s.show(form, fmt.Sprintf("%s in %s\n%s", amount.Of(len(list), "stack"), report.Line(sel.Assembly), listText(list, s.in.Long, s.in.ShowDependencies)))
+	return s.show(form, fmt.Sprintf("%s in %s\n%s", amount.Of(len(list), "stack"), report.Line(sel.Assembly), format.ListText(list, s.in.Long, s.in.ShowDependencies)))
 }
 
 func (s *step) list(ctx context.Context) error {
@@ -57,7 +58,7 @@ func (s *step) list(ctx context.Context) error {
 	}
 	s.done(false)
 	s.setStacks(list)
-	return s.show(listJSON(list), listText(list, s.in.Long, s.in.ShowDependencies))
+	return s.show(format.ListJSON(list), format.ListText(list, s.in.Long, s.in.ShowDependencies))
 }
 
 func (s *step) publish(ctx context.Context) error {
@@ -95,40 +96,3 @@ func (s *step) setStacks(list []engine.Listed) {
 	s.set("waves", value.JSON(waves))
 	s.set("matrix", value.JSON(value.NewObject("include", legs)))
 }
-
-func listText(list []engine.Listed, long, dependencies bool) string {
-	var b strings.Builder
-	for _, l := range list {
-		b.WriteString(report.Line(l.DisplayName))
-		if l.Name != l.DisplayName {
-			fmt.Fprintf(&b, " (%s)", report.Line(l.Name))
-		}
-		b.WriteByte('\n')
-		if long {
-			fmt.Fprintf(&b, "  account %s, region %s\n", report.Line(account(l)), report.Line(region(l)))
-		}
-		if dependencies && len(l.After) > 0 {
-			fmt.Fprintf(&b, "  after %s\n", report.Line(strings.Join(l.After, ", ")))
-		}
-	}
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-func listJSON(list []engine.Listed) []any {
-	all := []any{}
-	for _, l := range list {
-		after := []any{}
-		for _, name := range l.After {
-			after = append(after, name)
-		}
-		all = append(all, value.NewObject("id", l.DisplayName, "name", l.Name,
-			"environment", value.NewObject("account", account(l), "region", region(l)),
-			"dependencies", after, "wave", value.Int(l.Wave)))
-	}
-	return all
-}
-
-// account and region return a stack's environment. For an environment-agnostic stack, they return
-// the placeholders that cloud assemblies use.
-func account(l engine.Listed) string { return cmp.Or(l.AccountID, "unknown-account") }
-func region(l engine.Listed) string  { return cmp.Or(l.Region, "unknown-region") }

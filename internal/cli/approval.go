@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 // scope identifies the run's pull request, or returns "" if there is none.
@@ -174,9 +175,6 @@ func (s *step) confirmChanges(ctx context.Context, run *result.Run) error {
 	}
 }
 
-// maxApprovalReasons limits the number of approval reasons listed per category.
-const maxApprovalReasons = 20
-
 // broadening lists the changes that broaden IAM or network access, or may delete data.
 func broadening(run *result.Run) []string {
 	var lost, more []string
@@ -209,7 +207,7 @@ func broadening(run *result.Run) []string {
 	for _, s := range run.Stacks {
 		look(s.Plan)
 	}
-	return slices.Concat(truncateLines(lost), truncateLines(more))
+	return slices.Concat(format.TruncateLines(lost), format.TruncateLines(more))
 }
 
 // destructive names the resources that may be replaced, deleted or orphaned.
@@ -233,14 +231,7 @@ func destructive(run *result.Run) []string {
 	for _, s := range run.Stacks {
 		look(s.Plan)
 	}
-	return truncateLines(lines)
-}
-
-func truncateLines(lines []string) []string {
-	if len(lines) <= maxApprovalReasons {
-		return lines
-	}
-	return append(slices.Clone(lines[:maxApprovalReasons]), fmt.Sprintf("and %d more", len(lines)-maxApprovalReasons))
+	return format.TruncateLines(lines)
 }
 
 // checkReviewed compares the current plan with the reviewed one, without deploying.

@@ -3,14 +3,12 @@ package cli
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/org/cdkd-action/ci"
-	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 func (s *step) bootstrap(ctx context.Context) error {
@@ -43,10 +41,10 @@ func (s *step) bootstrap(ctx context.Context) error {
 	}
 	text := fmt.Sprintf("state bucket %s in %s %s", made.Bucket, made.Region, done)
 	if b.Assets != nil {
-		text += "\n" + storageText(*b.Assets)
+		text += "\n" + format.StorageText(*b.Assets)
 	}
 	return s.show(value.NewObject("bucket", made.Bucket, "region", made.Region, "created", made.Created, "configured", made.Configured,
-		"assetStorage", storageJSON(b.Assets)), text)
+		"assetStorage", format.StorageJSON(b.Assets)), text)
 }
 
 // checkBootstrapAccount compares the credentials with the argument aws://ACCOUNT/REGION.
@@ -66,7 +64,7 @@ func (s *step) dismantle(ctx context.Context) error {
 	opt := engine.DismantleOptions{Force: s.in.Force, StateBucket: s.in.IncludeStateBucket, SharedByNone: s.in.NoOtherStateBucket}
 	if !s.in.Yes {
 		opt.Consent = func(d engine.Dismantled) bool {
-			s.surface.Print(dismantledText(d, "to delete"))
+			s.surface.Print(format.DismantledText(d, "to delete"))
 			return s.confirm(ctx, "Delete these resources and all their contents?", false)
 		}
 	}
@@ -84,33 +82,5 @@ func (s *step) dismantle(ctx context.Context) error {
 	if d.StateBucket != "" {
 		bucket = d.StateBucket
 	}
-	return s.show(value.NewObject("assetStorage", storageJSON(d.Assets), "sharedBy", texts(d.SharedBy), "stateBucket", bucket), dismantledText(d, "deleted"))
-}
-
-func dismantledText(d engine.Dismantled, done string) string {
-	text := ""
-	switch {
-	case d.SharedBy != nil:
-		text += storageText(*d.Assets) + ": kept for state bucket " + report.Line(strings.Join(d.SharedBy, ", ")) + "; its marker in this bucket: " + done + "\n"
-	case d.Assets != nil:
-		text += storageText(*d.Assets) + ": " + done + "\n"
-	}
-	if d.StateBucket != "" {
-		text += "state bucket " + report.Line(d.StateBucket) + ": " + done + "\n"
-	}
-	if text == "" {
-		return "the region has no cdkd asset storage"
-	}
-	return text
-}
-
-func storageText(a state.AssetStorage) string {
-	return fmt.Sprintf("assets in %s: bucket %s, repository %s", report.Line(a.Region), report.Line(a.AssetBucket), report.Line(a.ContainerRepo))
-}
-
-func storageJSON(a *state.AssetStorage) any {
-	if a == nil {
-		return nil
-	}
-	return value.NewObject("region", a.Region, "assetBucket", a.AssetBucket, "containerRepo", a.ContainerRepo)
+	return s.show(value.NewObject("assetStorage", format.StorageJSON(d.Assets), "sharedBy", format.Texts(d.SharedBy), "stateBucket", bucket), format.DismantledText(d, "deleted"))
 }

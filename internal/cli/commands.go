@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 // selection returns the assembly and the stacks that the inputs select.
@@ -286,11 +287,11 @@ func (s *step) stateShow(ctx context.Context) error {
 	if shown == nil || shown.Record == nil {
 		return s.refuse(err)
 	}
-	form, formErr := shownJSON(shown, s.in.ShowNested)
+	form, formErr := format.ShownJSON(shown, s.in.ShowNested)
 	if formErr != nil {
 		return s.refuse(formErr)
 	}
-	if end := s.show(form, shownText(shown, time.Now())); end != nil || err == nil {
+	if end := s.show(form, format.ShownText(shown, time.Now())); end != nil || err == nil {
 		return end
 	}
 	return s.endIncomplete(err)
@@ -321,13 +322,13 @@ func (s *step) forceUnlock(ctx context.Context) error {
 	for _, u := range done {
 		if u.Err != nil {
 			failed = true
-			s.surface.Error(s.annotation("Stack "+unlockSubject(u), u.Err))
+			s.surface.Error(s.annotation("Stack "+format.UnlockSubject(u), u.Err))
 		}
 		removed = removed || u.There && u.Err == nil
 	}
 	if err != nil {
 		if !s.in.JSON {
-			s.surface.Print(unlockedText(done, time.Now()))
+			s.surface.Print(format.UnlockedText(done, time.Now()))
 		}
 		return s.refuse(err)
 	}
@@ -335,5 +336,5 @@ func (s *step) forceUnlock(ctx context.Context) error {
 	if failed {
 		s.set("outcome", string(result.Partial))
 	}
-	return s.show(unlockedJSON(done, time.Now()), unlockedText(done, time.Now()))
+	return s.show(format.UnlockedJSON(done, time.Now()), format.UnlockedText(done, time.Now()))
 }

@@ -10,17 +10,15 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/org/cdkd-action/ci/github"
-	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/child"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/synth"
-	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 // doctor checks the prerequisites of a deploy and prints one line for each. It does not run the
@@ -38,7 +36,7 @@ func (s *step) doctor(ctx context.Context) error {
 	for i, f := range found {
 		found[i].Text, found[i].Remedy = s.secrets.Mask(f.Text), s.secrets.Mask(f.Remedy)
 	}
-	if err := s.show(findingsJSON(found), findingsText(found)); err != nil {
+	if err := s.show(format.FindingsJSON(found), format.FindingsText(found)); err != nil {
 		return err
 	}
 	failed, reason := 0, result.Reason("")
@@ -127,30 +125,4 @@ func (s *step) examineToken(ctx context.Context) result.Finding {
 		f.Verdict, f.Text = result.OK, "can read comments on "+pr.String()+"; writing requires pull-requests: write, which was not checked"
 	}
 	return f
-}
-
-func findingsText(found []result.Finding) string {
-	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, f := range found {
-		text := report.Line(f.Text)
-		if f.Remedy != "" {
-			text += ": " + report.Line(f.Remedy)
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\n", f.Verdict, report.Line(f.Subject), text)
-	}
-	w.Flush() // cannot fail on a strings.Builder
-	return b.String()
-}
-
-func findingsJSON(found []result.Finding) []any {
-	list := []any{}
-	for _, f := range found {
-		o := value.NewObject("subject", f.Subject, "verdict", string(f.Verdict), "text", report.Clean(f.Text))
-		if f.Remedy != "" {
-			o.Set("remedy", report.Clean(f.Remedy))
-		}
-		list = append(list, o)
-	}
-	return list
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -37,14 +38,14 @@ func (s *step) findResources(ctx context.Context) error {
 		if stack.Err != nil {
 			s.surface.Warning(ci.Annotation{Title: "State", Message: stack.Err.Error()})
 		}
-		for _, id := range sortedIDs(stack.Record) {
+		for _, id := range format.SortedIDs(stack.Record) {
 			row := stack.Record.Row(id)
 			if s.in.Resources != nil && !slices.ContainsFunc(s.in.Resources, func(given string) bool { return identifies(given, row) }) {
 				continue
 			}
 			path := s.constructPath(app, stack.Ref, id)
-			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", refText(stack.Ref), report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID), report.Line(path))
-			list = append(list, value.NewObject("stackName", stack.Stack, "region", regionJSON(stack.Ref), "logicalId", id,
+			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", format.RefText(stack.Ref), report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID), report.Line(path))
+			list = append(list, value.NewObject("stackName", stack.Stack, "region", format.RegionJSON(stack.Ref), "logicalId", id,
 				"resourceType", row.ResourceType, "physicalId", row.PhysicalID, "constructPath", path))
 		}
 	}

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/awserror"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 func (s *step) events(ctx context.Context) error {
@@ -27,7 +26,7 @@ func (s *step) events(ctx context.Context) error {
 		if err != nil {
 			return s.refuse(err)
 		}
-		return s.show(value.NewObject("stackName", h.Stack, "region", h.Region, "runId", h.RunID, "events", events), eventsText(h.Events))
+		return s.show(value.NewObject("stackName", h.Stack, "region", h.Region, "runId", h.RunID, "events", events), format.EventsText(h.Events))
 	}
 	h, err := s.engine.Events(ctx, stack, region)
 	if err != nil {
@@ -38,7 +37,7 @@ func (s *step) events(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	form := value.NewObject("stackName", h.Stack, "region", h.Region, "runs", runs)
-	if err := setDeployments(form, h.Deployments); err != nil {
+	if err := format.SetDeployments(form, h.Deployments); err != nil {
 		return s.refuse(err)
 	}
 	changes, err := value.From(append([]state.LoggedCommand{}, h.Changes...))
@@ -46,82 +45,7 @@ func (s *step) events(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	form.Set("changes", changes)
-	return s.show(form, historyText(h))
-}
-
-// setDeployments adds a stack's deployment history to a JSON object. It omits the secret ReviewKey.
-func setDeployments(form *value.Object, d state.Deployments) error {
-	if len(d.Entries) == 0 {
-		return nil
-	}
-	entries, err := value.From(d.Entries)
-	form.Set("deployments", entries)
-	return err
-}
-
-// historyText formats a stack's history: a line for each command, followed by its caller and
-// resources.
-func historyText(h *engine.History) string {
-	details := map[string]string{} // by run ID
-	for _, r := range h.Runs {
-		took := ""
-		from, err := time.Parse(time.RFC3339, r.StartedAt)
-		to, err2 := time.Parse(time.RFC3339, r.FinishedAt)
-		if err == nil && err2 == nil {
-			took = to.Sub(from).Round(time.Second).String()
-		}
-		details[r.RunID] = fmt.Sprintf("  %-9s  %s  %s  %s", report.Line(r.Result), took, amount.Of(r.Events, "event"), report.Line(r.Engine))
-	}
-	for _, d := range h.Deployments.Entries {
-		if d.Commit != "" {
-			details[d.RunID] += "  " + report.OriginText(d.Origin)
-		}
-	}
-	var b strings.Builder
-	for _, c := range h.Changes {
-		fmt.Fprintf(&b, "%s  %s%s\n", report.Line(c.RunID), report.Line(c.Command), details[c.RunID])
-		if c.Caller != "" {
-			fmt.Fprintf(&b, "  by %s\n", report.Line(c.Caller))
-		}
-		if c.Resources != nil {
-			fmt.Fprintf(&b, "  resources: %s\n", report.Line(strings.Join(truncateLines(c.Resources), ", ")))
-		}
-	}
-	return b.String()
-}
-
-func eventsText(events []state.Event) string {
-	var b strings.Builder
-	for _, e := range events {
-		words := []string{e.Timestamp, e.EventType}
-		if e.Command != "" {
-			words = append(words, e.Command+" of "+e.StackName+" in "+e.Region+" by "+e.EngineVersion)
-		}
-		if e.Operation != "" {
-			words = append(words, e.Operation)
-		}
-		if e.LogicalID != "" {
-			words = append(words, e.StackName+"/"+e.LogicalID, "("+e.ResourceType+")", e.PhysicalID)
-		}
-		if e.Result != "" {
-			words = append(words, e.Result)
-		}
-		if c := e.Counts; c != nil {
-			words = append(words, fmt.Sprintf("%d created, %d updated, %d deleted, %d failed, %d skipped", c.Created, c.Updated, c.Deleted, c.Failed, c.Skipped))
-		}
-		if e.DurationMS != nil {
-			words = append(words, "in "+round(time.Duration(*e.DurationMS)*time.Millisecond).String())
-		}
-		line := strings.Join(words, " ")
-		if e.Reason != "" {
-			line += ": " + e.Reason
-		}
-		if f := e.Error; f != nil {
-			line += ": " + f.Message
-		}
-		b.WriteString(report.Line(awserror.Shorten(line)) + "\n")
-	}
-	return b.String()
+	return s.show(form, format.HistoryText(h))
 }
 
 func (s *step) pruneEvents(ctx context.Context) error {

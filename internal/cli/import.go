@@ -14,10 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/guide"
-	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/stackname"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 func (s *step) importStack(ctx context.Context) error {
@@ -44,7 +43,7 @@ func (s *step) importStack(ctx context.Context) error {
 	}
 	if !s.in.Yes {
 		opt.Consent = func(i *engine.Imported) bool {
-			s.surface.Print(importedText(i, true))
+			s.surface.Print(format.ImportedText(i, true))
 			return s.confirm(ctx, "Import these resources?", false)
 		}
 	}
@@ -52,9 +51,9 @@ func (s *step) importStack(ctx context.Context) error {
 	if err != nil && (i == nil || !i.Saved) {
 		return s.refuse(err)
 	}
-	text := importedText(i, s.in.DryRun)
+	text := format.ImportedText(i, s.in.DryRun)
 	s.check(s.surface.SetSummary(report.Block(text)))
-	shown := s.show(importedJSON(i), text)
+	shown := s.show(format.ImportedJSON(i), text)
 	switch {
 	case err != nil:
 		return s.refuseAfterOutput(err)
@@ -63,7 +62,7 @@ func (s *step) importStack(ctx context.Context) error {
 	}
 	s.done(i.Saved)
 	if failed := i.Count(engine.ImportFailed); failed > 0 {
-		s.surface.Warning(ci.Annotation{Title: "Stack " + refText(i.Ref), Message: fmt.Sprintf("%s could not be imported; see the log for details", amount.Of(failed, "resource")), Page: guide.ImportRefused.URL(version)})
+		s.surface.Warning(ci.Annotation{Title: "Stack " + format.RefText(i.Ref), Message: fmt.Sprintf("%s could not be imported; see the log for details", amount.Of(failed, "resource")), Page: guide.ImportRefused.URL(version)})
 		return cmp.Or(shown, s.partial(result.ReasonResource))
 	}
 	return shown
@@ -150,129 +149,4 @@ func (s *step) recordMapping(i *engine.Imported) error {
 		return &engine.InputError{What: fmt.Sprintf("record-resource-mapping: %v", err), Next: "specify a writable file"}
 	}
 	return nil
-}
-
-// importedText formats an import, one line per resource. If planned is true, the text says what
-// would be imported.
-func importedText(i *engine.Imported, planned bool) string {
-	switch {
-	case i.AlreadyThere:
-		return fmt.Sprintf("%s: nothing to import: the stack already has state, and CloudFormation stack %s no longer exists\n", refText(i.Ref), report.Line(i.CloudFormation))
-	case i.CancelsExport && i.Saved:
-		return fmt.Sprintf("%s: cancelled the export; the stack can be deployed again\n", refText(i.Ref))
-	case i.CancelsExport:
-		return fmt.Sprintf("%s: would cancel the export, deleting CloudFormation stack %s and retaining its resources\n", refText(i.Ref), report.Line(i.CloudFormation))
-	case i.Ending && i.Saved:
-		return fmt.Sprintf("%s: finished the earlier import; CloudFormation stack %s no longer exists\n", refText(i.Ref), report.Line(i.CloudFormation))
-	case i.Ending:
-		return fmt.Sprintf("%s: would finish the earlier import; CloudFormation stack %s no longer exists\n", refText(i.Ref), report.Line(i.CloudFormation))
-	}
-	var b strings.Builder
-	n := i.Count(engine.ImportDone)
-	done := "imported"
-	if planned || !i.Saved && n > 0 {
-		done = "would be imported"
-	}
-	fmt.Fprintf(&b, "%s: %d %s", refText(i.Ref), n, done)
-	for _, o := range []engine.ImportOutcome{engine.SkippedNotFound, engine.SkippedNoImpl, engine.ImportFailed} {
-		if n := i.Count(o); n > 0 {
-			fmt.Fprintf(&b, ", %d %s", n, o)
-		}
-	}
-	switch {
-	case i.Obstacles != nil:
-		fmt.Fprintf(&b, "; blocked by %s", amount.Of(len(i.Obstacles), "obstacle"))
-	case i.Retired:
-		fmt.Fprintf(&b, "; CloudFormation stack %s no longer exists", report.Line(i.CloudFormation))
-	case i.CloudFormation != "":
-		fmt.Fprintf(&b, "; CloudFormation stack %s will then be deleted, retaining its resources", report.Line(i.CloudFormation))
-	}
-	b.WriteString("\n")
-	writeImported(&b, i, "", planned || !i.Saved)
-	return b.String()
-}
-
-func writeImported(b *strings.Builder, i *engine.Imported, below string, planned bool) {
-	for _, r := range i.Resources {
-		if r.Outcome == engine.SkippedOutOfScope {
-			continue
-		}
-		outcome := string(r.Outcome)
-		if planned && r.Outcome == engine.ImportDone {
-			outcome = "would be " + outcome
-		}
-		fmt.Fprintf(b, "  %s%s (%s): %s", report.Line(below), report.Line(r.LogicalID), report.Line(r.Type), outcome)
-		if r.PhysicalID != "" {
-			fmt.Fprintf(b, " %s", report.Line(r.PhysicalID))
-		}
-		if r.Reason != "" {
-			fmt.Fprintf(b, ": %s", report.Line(r.Reason))
-		}
-		b.WriteString("\n")
-		if r.Differs != nil {
-			fmt.Fprintf(b, "    differs from the template: %s. Run drift to inspect, revert or accept the differences\n", report.Line(strings.Join(r.Differs, ", ")))
-			if plan.HoldsData(r.Type) {
-				b.WriteString("    drift --revert applies any declared TTL, retention period or expiration rule to the existing data\n")
-			}
-		}
-		if r.Immutable != nil {
-			fmt.Fprintf(b, "    can never be applied to this resource: %s. Declare the values that it has, and import it again with --force\n", report.Line(strings.Join(r.Immutable, ", ")))
-		}
-		if r.Undeclared != nil {
-			fmt.Fprintf(b, "    not declared, and still in effect: %s\n", report.Line(strings.Join(r.Undeclared, ", ")))
-		}
-		if r.Untold != nil {
-			fmt.Fprintf(b, "    declared, but not set in or not returned by AWS: %s\n", report.Line(strings.Join(r.Untold, ", ")))
-		}
-	}
-	dropped := "dropped"
-	if planned {
-		dropped = "would be dropped"
-	}
-	for _, id := range i.Dropped {
-		fmt.Fprintf(b, "  %s%s: %s from state and left in AWS\n", report.Line(below), report.Line(id), dropped)
-	}
-	for _, n := range i.Nested {
-		writeImported(b, n, stackname.LogicalID(n.Stack)+"/", planned)
-	}
-}
-
-func importedJSON(i *engine.Imported) *value.Object {
-	resources, nested, dropped := []any{}, []any{}, []any{}
-	for _, r := range i.Resources {
-		o := value.NewObject("logicalId", r.LogicalID, "resourceType", r.Type, "outcome", string(r.Outcome))
-		if r.PhysicalID != "" {
-			o.Set("physicalId", r.PhysicalID)
-		}
-		if r.Reason != "" {
-			o.Set("reason", r.Reason)
-		}
-		for _, name := range r.Differs {
-			o.Set("differs", append(o.List("differs"), name))
-		}
-		if r.Immutable != nil {
-			o.Set("immutable", texts(r.Immutable))
-		}
-		if r.Undeclared != nil {
-			o.Set("undeclared", texts(r.Undeclared))
-		}
-		for _, name := range r.Untold {
-			o.Set("untold", append(o.List("untold"), name))
-		}
-		resources = append(resources, o)
-	}
-	for _, n := range i.Nested {
-		nested = append(nested, importedJSON(n))
-	}
-	for _, id := range i.Dropped {
-		dropped = append(dropped, id)
-	}
-	o := value.NewObject("stackName", i.Stack, "region", regionJSON(i.Ref), "saved", i.Saved,
-		"resources", resources, "dropped", dropped, "nested", nested)
-	if i.CloudFormation != "" {
-		o.Set("cloudFormationStack", i.CloudFormation)
-		o.Set("retired", i.Retired)
-		o.Set("alreadyThere", i.AlreadyThere)
-	}
-	return o
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/awserror"
+	"github.com/org/cdkd-action/internal/cli/format"
 	"github.com/org/cdkd-action/internal/requestlog"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -60,7 +61,7 @@ func (s *step) observe(ev engine.Event) {
 	case engine.StackPlanned:
 		line = cmp.Or(ev.Text, report.Summary(ev.Plan))
 	case engine.StackFinished:
-		line = fmt.Sprintf("%s in %s", ev.Result.Outcome, round(ev.Elapsed))
+		line = fmt.Sprintf("%s in %s", ev.Result.Outcome, format.Round(ev.Elapsed))
 		if ev.Elapsed == 0 {
 			line = cmp.Or(ev.Result.Message, "not started")
 		}
@@ -83,7 +84,7 @@ func (s *step) observe(ev engine.Event) {
 			return
 		}
 		if line = ev.Text; line == "" {
-			line = fmt.Sprintf("%s in progress, %s elapsed", verb(ev), round(ev.Elapsed))
+			line = fmt.Sprintf("%s in progress, %s elapsed", verb(ev), format.Round(ev.Elapsed))
 		}
 	case engine.ResourceLog:
 		for text := range strings.SplitSeq(ev.Text, "\n") {
@@ -93,15 +94,15 @@ func (s *step) observe(ev engine.Event) {
 	case engine.ResourceAwaits, engine.ResourceOver:
 		return
 	case engine.ResourceSucceeded:
-		line = fmt.Sprintf("%s done in %s", verb(ev), round(ev.Elapsed))
+		line = fmt.Sprintf("%s done in %s", verb(ev), format.Round(ev.Elapsed))
 	case engine.ResourceFailed:
 		log = s.log.Error()
-		line = fmt.Sprintf("%s failed after %s: %s", verb(ev), round(ev.Elapsed), ev.Text)
+		line = fmt.Sprintf("%s failed after %s: %s", verb(ev), format.Round(ev.Elapsed), ev.Text)
 		if ev.Elapsed == 0 {
 			line = fmt.Sprintf("%s failed: %s", verb(ev), ev.Text)
 		}
 	case engine.ResourceLetGo:
-		line = fmt.Sprintf("%s left pending after %s because the run is stopping", verb(ev), round(ev.Elapsed))
+		line = fmt.Sprintf("%s left pending after %s because the run is stopping", verb(ev), format.Round(ev.Elapsed))
 		if s.in.Verbose {
 			line += ": " + ev.Text
 		}
@@ -219,13 +220,6 @@ func (s *step) outputs(ev engine.Event) {
 		}
 		s.check(s.surface.SetStack(ci.NewOutputNames(all), ev.Result))
 	}
-}
-
-func round(d time.Duration) time.Duration {
-	if d < time.Second {
-		return d.Round(time.Millisecond)
-	}
-	return d.Round(100 * time.Millisecond)
 }
 
 func verb(ev engine.Event) string {

@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 func (s *step) migrateStacks(ctx context.Context, opt engine.ImportOptions) error {
@@ -14,7 +15,7 @@ func (s *step) migrateStacks(ctx context.Context, opt engine.ImportOptions) erro
 	opt.PublicAttributes, opt.RequireCleanPlan = s.in.PublicAttributes, s.in.BehaviorVersion >= 2
 	describe := func(all []*engine.Imported) (r migrationReport) {
 		for _, i := range all {
-			r.add(importedText(i, !i.Saved), importedJSON(i), i.Rehearsal, i.Saved, i.Declined)
+			r.add(format.ImportedText(i, !i.Saved), format.ImportedJSON(i), i.Rehearsal, i.Saved, i.Declined)
 		}
 		return r
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/permission"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 // splitPolicies is the end of a shell command that writes policy-1.json and so on.
@@ -86,10 +87,10 @@ func permissionsJSON(p *engine.Permissions) *value.Object {
 	for _, d := range p.Documents {
 		documents = append(documents, d)
 	}
-	o := value.NewObject("policies", documents, "notes", texts(p.Notes), "unknown", texts(p.Unknown))
+	o := value.NewObject("policies", documents, "notes", format.Texts(p.Notes), "unknown", format.Texts(p.Unknown))
 	if p.Caller != "" {
 		o.Set("caller", p.Caller)
-		o.Set("missing", texts(p.Missing))
+		o.Set("missing", format.Texts(p.Missing))
 	}
 	return o
 }

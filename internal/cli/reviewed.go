@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/ci/review"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 // reviewedBeforeMerge returns an error unless every planned change appeared in the plan comment of
@@ -35,7 +36,7 @@ func (s *step) reviewedBeforeMerge(ctx context.Context, run *result.Run) (string
 		if err != nil {
 			return "", err
 		}
-		differences = append(differences, truncateLines(lines)...)
+		differences = append(differences, format.TruncateLines(lines)...)
 	}
 	slices.Sort(pulls)
 	slices.Sort(ignored)

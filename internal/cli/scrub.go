@@ -6,12 +6,10 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/ci"
-	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 func (s *step) scrub(ctx context.Context) error {
@@ -23,7 +21,7 @@ func (s *step) scrub(ctx context.Context) error {
 	if err != nil && len(all) == 0 {
 		return s.refuse(err)
 	}
-	shown := s.show(scrubbedJSON(all), scrubbedText(all, s.in.DryRun))
+	shown := s.show(format.ScrubbedJSON(all), format.ScrubbedText(all, s.in.DryRun))
 	if err != nil {
 		return s.refuseAfterOutput(err)
 	}
@@ -40,14 +38,14 @@ func (s *step) finishScrub(all []engine.Scrubbed) error {
 	found := false
 	for _, r := range all {
 		if r.Err != nil {
-			left = append(left, refText(r.Ref))
+			left = append(left, format.RefText(r.Ref))
 			if _, why := engine.Classify(r.Err); reason == "" {
 				reason = why
 			}
-			s.surface.Error(s.annotation("Stack "+refText(r.Ref), r.Err))
+			s.surface.Error(s.annotation("Stack "+format.RefText(r.Ref), r.Err))
 		}
 		if len(r.Keys) > 0 {
-			named = append(named, refText(r.Ref))
+			named = append(named, format.RefText(r.Ref))
 		}
 		found = found || !r.Clean()
 	}
@@ -78,58 +76,4 @@ func (s *step) failed(reason result.Reason, page guide.Page, message string) err
 	s.set("failure-reason", string(reason))
 	s.set("exit-code", fmt.Sprint(result.Failed.ExitCode()))
 	return ended(result.Failed.ExitCode())
-}
-
-func scrubbedText(all []engine.Scrubbed, dryRun bool) string {
-	var b strings.Builder
-	for _, s := range all {
-		fmt.Fprintf(&b, "%s: %s\n", refText(s.Ref), scrubbedSummary(s, dryRun))
-		for _, place := range s.Found {
-			fmt.Fprintf(&b, "  %s\n", report.Line(place))
-		}
-		for _, place := range s.Keys {
-			fmt.Fprintf(&b, "  name: %s\n", report.Line(place))
-		}
-	}
-	return b.String()
-}
-
-// scrubbedSummary summarizes one stack. It says "no secrets" only if state exists and was fully
-// scanned.
-func scrubbedSummary(s engine.Scrubbed, dryRun bool) string {
-	switch {
-	case !s.Recorded && s.Clean() && s.Err == nil:
-		return "no state found"
-	case s.Clean() && s.Err == nil:
-		return "no secrets"
-	case s.Clean():
-		return "not fully scanned; see the log for details"
-	}
-	done, gone := "replaced", ""
-	if dryRun {
-		done = "to replace"
-	} else if s.Err == nil && s.Versions > 0 {
-		gone = " removed"
-	}
-	return fmt.Sprintf("%d %s, %d in names, %s with secrets%s", len(s.Found), done, len(s.Keys), amount.Of(s.Versions, "earlier version"), gone)
-}
-
-func scrubbedJSON(all []engine.Scrubbed) []any {
-	texts := func(places []string) []any {
-		l := []any{}
-		for _, p := range places {
-			l = append(l, p)
-		}
-		return l
-	}
-	list := []any{}
-	for _, s := range all {
-		o := value.NewObject("stackName", s.Stack, "region", regionJSON(s.Ref),
-			"recorded", s.Recorded, "found", texts(s.Found), "names", texts(s.Keys), "earlierVersions", value.Int(s.Versions))
-		if s.Err != nil {
-			o.Set("failed", true) // the error is in the log
-		}
-		list = append(list, o)
-	}
-	return list
 }

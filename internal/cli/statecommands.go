@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 func (s *step) stateInfo(ctx context.Context) error {
@@ -23,7 +24,7 @@ func (s *step) stateInfo(ctx context.Context) error {
 	if err != nil {
 		return s.refuse(err)
 	}
-	return s.show(overviewJSON(o), overviewText(o))
+	return s.show(format.OverviewJSON(o), format.OverviewText(o))
 }
 
 func (s *step) stateList(ctx context.Context) error {
@@ -39,21 +40,20 @@ func (s *step) stateList(ctx context.Context) error {
 				s.surface.Warning(ci.Annotation{Title: "State", Message: f.Err.Error()})
 			}
 		}
-		return s.show(surveyJSON(all, time.Now()), surveyText(all, time.Now()))
+		return s.show(format.SurveyJSON(all, time.Now()), format.SurveyText(all, time.Now()))
 	}
 	refs, err := s.engine.StateList(ctx)
 	if err != nil {
 		return s.refuse(err)
 	}
 	if s.in.Tree {
-		roots := forest(refs)
-		return s.show(forestJSON(roots), forestText(roots))
+		return s.show(format.TreeJSON(refs), format.TreeText(refs))
 	}
 	var text strings.Builder
 	list := []any{}
 	for _, r := range refs {
-		text.WriteString(refText(r) + "\n")
-		list = append(list, value.NewObject("stackName", r.Stack, "region", regionJSON(r)))
+		text.WriteString(format.RefText(r) + "\n")
+		list = append(list, value.NewObject("stackName", r.Stack, "region", format.RegionJSON(r)))
 	}
 	return s.show(list, text.String())
 }
@@ -68,11 +68,11 @@ func (s *step) stateResources(ctx context.Context) error {
 	if r == nil {
 		return s.refuse(err)
 	}
-	text := rowsText(r)
+	text := format.RowsText(r)
 	if s.in.Long {
-		text = rowsLongText(r)
+		text = format.RowsLongText(r)
 	}
-	if shown := s.show(rowsJSON(r), text); shown != nil || err == nil {
+	if shown := s.show(format.RowsJSON(r), text); shown != nil || err == nil {
 		return shown
 	}
 	return s.endIncomplete(err)
@@ -84,19 +84,19 @@ func (s *step) stateOrphan(ctx context.Context) error {
 	}
 	if !s.in.Yes && !s.in.Force {
 		opt.Consent = func(targets []engine.Orphaned) bool {
-			s.surface.Print(orphansText(targets, "to remove from state"))
+			s.surface.Print(format.OrphansText(targets, "to remove from state"))
 			return s.confirm(ctx, "Remove from state and leave the resources in AWS?", false)
 		}
 	}
 	done, err := s.engine.StateOrphan(ctx, opt)
 	if err != nil {
 		if len(done) > 0 {
-			s.surface.Print(orphansText(done, "removed from state"))
+			s.surface.Print(format.OrphansText(done, "removed from state"))
 		}
 		return s.refuse(err)
 	}
 	s.done(len(done) > 0)
-	return s.show(orphansJSON(done), orphansText(done, "removed from state"))
+	return s.show(format.OrphansJSON(done), format.OrphansText(done, "removed from state"))
 }
 
 func (s *step) stateDestroy(ctx context.Context) error {
@@ -111,7 +111,7 @@ func (s *step) destroyFromState(ctx context.Context, stacks engine.RecordSelecti
 		opt.Consent, opt.StackConcurrency = nil, s.in.StackConcurrency
 		stacks.Agree = func(refs []state.Ref) bool {
 			for _, r := range refs {
-				s.surface.Print(refText(r))
+				s.surface.Print(format.RefText(r))
 			}
 			return s.confirm(ctx, fmt.Sprintf("Destroy %s?", amount.Form(len(refs), "this stack", fmt.Sprintf("these %d stacks", len(refs)))), false)
 		}
@@ -136,7 +136,7 @@ func (s *step) stateMigrate(ctx context.Context) error {
 		s.surface.Notice(ci.Annotation{Title: "State bucket", Message: m.Notice})
 	}
 	s.done(!opt.DryRun && (m.Copied > 0 || m.Created || m.Removed))
-	return s.show(migratedJSON(m, opt.DryRun), migratedText(m, opt.DryRun))
+	return s.show(format.MigratedJSON(m, opt.DryRun), format.MigratedText(m, opt.DryRun))
 }
 
 // done sets the outputs of a successful command.
@@ -157,15 +157,6 @@ func (s *step) show(form any, text string) error {
 	}
 	s.surface.Print(text)
 	return nil
-}
-
-// regionJSON returns a stack's region for JSON output, or nil if its state is in the older layout
-// that has no region.
-func regionJSON(r state.Ref) any {
-	if r.Region == "" {
-		return nil
-	}
-	return r.Region
 }
 
 // endIncomplete ends a command that could show only part of its result. Malformed state is a

@@ -13,10 +13,9 @@ import (
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 )
 
 // sweep destroys the stacks of closed pull requests. It keeps stacks whose pull request is unknown,
@@ -63,29 +62,9 @@ func (s *step) sweep(ctx context.Context) error {
 	}
 	if len(gone) == 0 || s.in.DryRun {
 		s.done(len(gone) > 0)
-		return s.show(sweptJSON(gone, numbers), sweptText(gone, numbers, s.in.DryRun))
+		return s.show(format.SweptJSON(gone, numbers), format.SweptText(gone, numbers, s.in.DryRun))
 	}
 	return s.destroyFromState(ctx, engine.RecordSelection{Refs: gone}, true)
-}
-
-func sweptJSON(gone []state.Ref, numbers map[state.Ref]int) []any {
-	all := []any{}
-	for _, r := range gone {
-		all = append(all, value.NewObject("stack", r.Stack, "region", r.Region, "pullRequest", value.Int(numbers[r])))
-	}
-	return all
-}
-
-func sweptText(gone []state.Ref, numbers map[state.Ref]int, dryRun bool) string {
-	if !dryRun {
-		return "Nothing to destroy: checked " + amount.Of(len(numbers), "stack") + " of pull requests"
-	}
-	var b strings.Builder
-	for _, r := range gone {
-		fmt.Fprintf(&b, "%s, of pull request %d\n", refText(r), numbers[r])
-	}
-	fmt.Fprintf(&b, "%d of %s of pull requests would be destroyed", len(gone), amount.Of(len(numbers), "stack"))
-	return b.String()
 }
 
 // pullNumberOf extracts the pull request number from a stack's name, using the last matching

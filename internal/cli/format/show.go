@@ -1,4 +1,4 @@
-package cli
+package format
 
 import (
 	"fmt"
@@ -12,9 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// shownJSON builds the output of state show --json. If nested is true, each stack has a possibly
+// ShownJSON builds the output of state show --json. If nested is true, each stack has a possibly
 // empty list of children.
-func shownJSON(shown *engine.Shown, nested bool) (*value.Object, error) {
+func ShownJSON(shown *engine.Shown, nested bool) (*value.Object, error) {
 	b, err := shown.Record.Marshal()
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func shownJSON(shown *engine.Shown, nested bool) (*value.Object, error) {
 	if h := shown.Handover; h != nil {
 		form.Set("handover", value.NewObject("direction", string(h.Direction), "step", string(h.Step), "cloudFormationStack", h.Handover.Stack, "since", value.Int(h.Since)))
 	}
-	if err := setDeployments(form, shown.Deployments); err != nil {
+	if err := SetDeployments(form, shown.Deployments); err != nil {
 		return nil, err
 	}
 	if !nested {
@@ -56,7 +56,7 @@ func shownJSON(shown *engine.Shown, nested bool) (*value.Object, error) {
 	}
 	children := []any{}
 	for _, n := range shown.Nested {
-		child, err := shownJSON(n, true)
+		child, err := ShownJSON(n, true)
 		if err != nil {
 			return nil, err
 		}
@@ -73,8 +73,8 @@ func milliseconds(t time.Time) any {
 	return value.Int(t.UnixMilli())
 }
 
-// shownText builds the text output of state show. Properties appear only in the JSON output.
-func shownText(shown *engine.Shown, now time.Time) string {
+// ShownText builds the text output of state show. Properties appear only in the JSON output.
+func ShownText(shown *engine.Shown, now time.Time) string {
 	var b strings.Builder
 	r := shown.Record
 	fmt.Fprintf(&b, "%s in %s, saved %s (version %d)\n", report.Line(r.StackName), report.Line(r.Region),
@@ -105,7 +105,7 @@ func shownText(shown *engine.Shown, now time.Time) string {
 		}
 	}
 	for _, n := range shown.Nested {
-		b.WriteString("\n" + shownText(n, now))
+		b.WriteString("\n" + ShownText(n, now))
 	}
 	return b.String()
 }
@@ -124,15 +124,4 @@ func pendingText(p *state.Pending, now time.Time) string {
 		fmt.Fprintf(&b, "  %s (%s) %s is to be deleted (%s)\n", report.Line(l.LogicalID), report.Line(l.ResourceType), report.Line(l.PhysicalID), report.Line(l.Reason))
 	}
 	return b.String()
-}
-
-// lockText says who holds a lock.
-func lockText(l *state.LockRecord, now time.Time) string {
-	switch {
-	case l == nil:
-		return "not locked"
-	case l.Expired(now):
-		return fmt.Sprintf("lock of %s (%s), expired", report.Line(l.Owner), report.Line(l.Operation))
-	}
-	return fmt.Sprintf("locked by %s (%s), until %s", report.Line(l.Owner), report.Line(l.Operation), l.Expires.UTC().Format(time.RFC3339))
 }

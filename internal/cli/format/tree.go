@@ -1,9 +1,8 @@
-package cli
+package format
 
 import (
 	"strings"
 
-	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
@@ -42,14 +41,8 @@ func nestedIn(r state.Ref) (parent state.Ref, logicalID string) {
 	return state.Ref{Stack: name, Region: r.Region}, logicalID
 }
 
-func refText(r state.Ref) string {
-	if r.Region == "" {
-		return report.Line(r.Stack)
-	}
-	return report.Line(r.Stack + " (" + r.Region + ")")
-}
-
-func forestText(roots []*stackNode) string {
+// TreeText draws stacks with their nested stacks below them.
+func TreeText(refs []state.Ref) string {
 	var b strings.Builder
 	var write func(nodes []*stackNode, indent string)
 	write = func(nodes []*stackNode, indent string) {
@@ -58,25 +51,28 @@ func forestText(roots []*stackNode) string {
 			if i == len(nodes)-1 {
 				branch, below = "└── ", "    "
 			}
-			b.WriteString(indent + branch + refText(n.Ref) + "\n")
+			b.WriteString(indent + branch + RefText(n.Ref) + "\n")
 			write(n.children, indent+below)
 		}
 	}
-	for _, n := range roots {
-		b.WriteString(refText(n.Ref) + "\n")
+	for _, n := range forest(refs) {
+		b.WriteString(RefText(n.Ref) + "\n")
 		write(n.children, "")
 	}
 	return b.String()
 }
 
+// TreeJSON is the JSON form of [TreeText].
+func TreeJSON(refs []state.Ref) []any { return forestJSON(forest(refs)) }
+
 func forestJSON(nodes []*stackNode) []any {
 	list := []any{}
 	for _, n := range nodes {
-		o := value.NewObject("stackName", n.Stack, "region", regionJSON(n.Ref), "parentStack", nil, "parentLogicalId", nil, "parentRegion", nil)
+		o := value.NewObject("stackName", n.Stack, "region", RegionJSON(n.Ref), "parentStack", nil, "parentLogicalId", nil, "parentRegion", nil)
 		if parent, id := nestedIn(n.Ref); id != "" {
 			o.Set("parentStack", parent.Stack)
 			o.Set("parentLogicalId", id)
-			o.Set("parentRegion", regionJSON(parent))
+			o.Set("parentRegion", RegionJSON(parent))
 		}
 		o.Set("children", forestJSON(n.children))
 		list = append(list, o)

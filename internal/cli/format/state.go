@@ -1,4 +1,4 @@
-package cli
+package format
 
 import (
 	"cmp"
@@ -27,7 +27,8 @@ var chosenBy = map[state.Source]string{
 	state.FromLegacyDefault: "the account's legacy default (move it with state migrate)",
 }
 
-func overviewText(o *engine.Overview) string {
+// OverviewText describes the state bucket.
+func OverviewText(o *engine.Overview) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	version := "unknown"
@@ -46,7 +47,8 @@ func overviewText(o *engine.Overview) string {
 	return b.String()
 }
 
-func overviewJSON(o *engine.Overview) *value.Object {
+// OverviewJSON is the JSON form of [OverviewText].
+func OverviewJSON(o *engine.Overview) *value.Object {
 	var region, version any = nil, "unknown"
 	how := "unknown"
 	if o.Region != "" {
@@ -63,10 +65,11 @@ func overviewJSON(o *engine.Overview) *value.Object {
 		"schemaVersion", version, "stackCount", value.Int(o.Stacks), "assetStorage", assets)
 }
 
-func surveyText(all []state.Surveyed, now time.Time) string {
+// SurveyText lists stacks with their sizes and locks.
+func SurveyText(all []state.Surveyed, now time.Time) string {
 	var b strings.Builder
 	for _, f := range all {
-		b.WriteString(refText(f.Ref) + "\n")
+		b.WriteString(RefText(f.Ref) + "\n")
 		if r := f.Record; r != nil {
 			fmt.Fprintf(&b, "  %s, saved %s\n", amount.Of(len(r.Resources), "resource"), time.UnixMilli(r.LastModified).UTC().Format(time.RFC3339))
 		} else {
@@ -77,7 +80,8 @@ func surveyText(all []state.Surveyed, now time.Time) string {
 	return b.String()
 }
 
-func surveyJSON(all []state.Surveyed, now time.Time) []any {
+// SurveyJSON is the JSON form of [SurveyText].
+func SurveyJSON(all []state.Surveyed, now time.Time) []any {
 	list := []any{}
 	for _, f := range all {
 		var count, saved any = value.Int(0), nil
@@ -85,17 +89,17 @@ func surveyJSON(all []state.Surveyed, now time.Time) []any {
 			count = value.Int(len(r.Resources))
 			saved = time.UnixMilli(r.LastModified).UTC().Format(isoTime)
 		}
-		list = append(list, value.NewObject("stackName", f.Stack, "region", regionJSON(f.Ref),
+		list = append(list, value.NewObject("stackName", f.Stack, "region", RegionJSON(f.Ref),
 			"resourceCount", count, "lastModified", saved, "locked", f.Lock != nil && !f.Lock.Expired(now)))
 	}
 	return list
 }
 
-// rowsText lists resources in three columns without a header, for scripts to parse.
-func rowsText(r *state.Record) string {
+// RowsText lists resources in three columns without a header, for scripts to parse.
+func RowsText(r *state.Record) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, id := range sortedIDs(r) {
+	for _, id := range SortedIDs(r) {
 		row := r.Row(id)
 		fmt.Fprintf(w, "%s\t%s\t%s\n", report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID))
 	}
@@ -103,9 +107,10 @@ func rowsText(r *state.Record) string {
 	return b.String()
 }
 
-func rowsLongText(r *state.Record) string {
+// RowsLongText lists resources with their dependencies and attributes.
+func RowsLongText(r *state.Record) string {
 	var b strings.Builder
-	for _, id := range sortedIDs(r) {
+	for _, id := range SortedIDs(r) {
 		row := r.Row(id)
 		fmt.Fprintf(&b, "%s (%s) %s\n", report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID))
 		if len(row.Dependencies) > 0 {
@@ -118,9 +123,10 @@ func rowsLongText(r *state.Record) string {
 	return b.String()
 }
 
-func rowsJSON(r *state.Record) []any {
+// RowsJSON is the JSON form of [RowsText].
+func RowsJSON(r *state.Record) []any {
 	list := []any{}
-	for _, id := range sortedIDs(r) {
+	for _, id := range SortedIDs(r) {
 		row := r.Row(id)
 		dependencies := []any{}
 		for _, d := range row.Dependencies {
@@ -136,98 +142,15 @@ func rowsJSON(r *state.Record) []any {
 	return list
 }
 
-func sortedIDs(r *state.Record) []string {
+// SortedIDs returns a stack's logical IDs in order.
+func SortedIDs(r *state.Record) []string {
 	ids := r.LogicalIDs()
 	slices.Sort(ids)
 	return ids
 }
 
-// orphansText lists the stacks and resources that were, or would be, removed from state.
-func orphansText(all []engine.Orphaned, done string) string {
-	var b strings.Builder
-	for _, o := range all {
-		switch n := len(o.Resources); {
-		case o.Recorded && n == 0 && len(o.Pending) > 0:
-			fmt.Fprintf(&b, "%s: pending operations %s\n", refText(o.Ref), done)
-		case !o.Recorded:
-			fmt.Fprintf(&b, "%s: no state file; remaining files %s\n", refText(o.Ref), done)
-		case o.Unread:
-			fmt.Fprintf(&b, "%s: %s; the state file was unreadable, and its resources are left in AWS\n", refText(o.Ref), done)
-		case n == 0:
-			fmt.Fprintf(&b, "%s: %s, with no resources\n", refText(o.Ref), done)
-		default:
-			fmt.Fprintf(&b, "%s: %s, and left in AWS: %s\n", refText(o.Ref), done, report.Line(strings.Join(o.Resources, ", ")))
-		}
-		for _, text := range o.Pending {
-			fmt.Fprintf(&b, "  open: %s\n", report.Line(text))
-		}
-	}
-	return b.String()
-}
-
-func orphansJSON(all []engine.Orphaned) []any {
-	list := []any{}
-	for _, o := range all {
-		form := value.NewObject("stackName", o.Stack, "region", regionJSON(o.Ref), "recorded", o.Recorded, "resources", texts(o.Resources))
-		if o.Pending != nil {
-			form.Set("pending", texts(o.Pending))
-		}
-		list = append(list, form)
-	}
-	return list
-}
-
-func texts(list []string) []any {
-	out := []any{}
-	for _, s := range list {
-		out = append(out, s)
-	}
-	return out
-}
-
-func unlockSubject(u engine.Unlocked) string {
-	return report.Line(u.Stack) + " in " + report.Line(u.Region)
-}
-
-func unlockedText(all []engine.Unlocked, now time.Time) string {
-	var b strings.Builder
-	for _, u := range all {
-		switch subject := unlockSubject(u); {
-		case u.Err != nil: // forceUnlock has already reported the error
-		case u.Unknown:
-			b.WriteString(subject + ": no lock or state found in this region; check the stack name, region, state bucket and prefix\n")
-		case !u.There:
-			b.WriteString(subject + ": no lock found\n")
-		case u.Holder == nil:
-			b.WriteString(subject + ": removed an invalid lock file\n")
-		default:
-			expired := "was still held"
-			if u.Holder.Expired(now) {
-				expired = "had expired"
-			}
-			fmt.Fprintf(&b, "%s: removed the lock of %s (%s), which %s\n", subject, report.Line(u.Holder.Owner), report.Line(u.Holder.Operation), expired)
-		}
-		if u.Open > 0 {
-			fmt.Fprintf(&b, "%s: %s from an earlier run %s pending; the next deploy reconciles %s\n",
-				unlockSubject(u), amount.Of(u.Open, "operation"), amount.Form(u.Open, "is", "are"), amount.Form(u.Open, "it", "them"))
-		}
-	}
-	return b.String()
-}
-
-func unlockedJSON(all []engine.Unlocked, now time.Time) []any {
-	list := []any{}
-	for _, u := range all {
-		var holder any
-		if h := u.Holder; h != nil {
-			holder = value.NewObject("owner", h.Owner, "operation", h.Operation, "expiresAt", milliseconds(h.Expires), "expired", h.Expired(now))
-		}
-		list = append(list, value.NewObject("stackName", u.Stack, "region", u.Region, "removed", u.There && u.Err == nil, "holder", holder, "open", value.Int(u.Open)))
-	}
-	return list
-}
-
-func migratedText(m state.Migrated, dry bool) string {
+// MigratedText summarizes the copying of a state bucket.
+func MigratedText(m state.Migrated, dry bool) string {
 	copied, made := "copied", "created"
 	if dry {
 		copied, made = "to copy", "to be created"
@@ -245,7 +168,8 @@ func migratedText(m state.Migrated, dry bool) string {
 	return text
 }
 
-func migratedJSON(m state.Migrated, dry bool) *value.Object {
+// MigratedJSON is the JSON form of [MigratedText].
+func MigratedJSON(m state.Migrated, dry bool) *value.Object {
 	return value.NewObject("from", m.From, "to", m.To, "dryRun", dry, "objects", value.Int(m.Objects), "copied", value.Int(m.Copied),
 		"superseded", value.Int(m.Superseded), "created", m.Created, "removed", m.Removed)
 }

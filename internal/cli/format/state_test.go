@@ -1,4 +1,4 @@
-package cli
+package format
 
 import (
 	"bytes"
@@ -45,12 +45,12 @@ func wantForms(t *testing.T, record, show, resources []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown, err := shownJSON(&engine.Shown{Record: r}, false)
+	shown, err := ShownJSON(&engine.Shown{Record: r}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	wantJSON(t, show, shown)
-	wantJSON(t, resources, rowsJSON(r))
+	wantJSON(t, resources, RowsJSON(r))
 }
 
 func wantJSON(t *testing.T, want []byte, got any) {
@@ -66,9 +66,9 @@ func wantJSON(t *testing.T, want []byte, got any) {
 
 func TestNestedStacksAreListedAsATree(t *testing.T) {
 	ref := func(name string) state.Ref { return state.Ref{Stack: name, Region: "eu-west-1"} }
-	roots := forest([]state.Ref{
+	refs := []state.Ref{
 		ref("A"), ref("A~B"), ref("A~B~C"), ref("A~D"), ref("Gone~E"), {Stack: "A~B", Region: "us-east-1"}, {Stack: "Old"},
-	})
+	}
 	want := `A (eu-west-1)
 ├── A~B (eu-west-1)
 │   └── A~B~C (eu-west-1)
@@ -77,10 +77,10 @@ Gone~E (eu-west-1)
 A~B (us-east-1)
 Old
 `
-	if diff := cmp.Diff(want, forestText(roots)); diff != "" {
+	if diff := cmp.Diff(want, TreeText(refs)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	got := forestJSON(roots[1:])
+	got := TreeJSON(refs)[1:]
 	wantFirst := `{"stackName":"Gone~E","region":"eu-west-1","parentStack":"Gone","parentLogicalId":"E","parentRegion":"eu-west-1","children":[]}`
 	if diff := cmp.Diff(wantFirst, value.JSON(got[0])); diff != "" {
 		t.Errorf("a stack whose parent is not recorded (-want +got):\n%s", diff)
@@ -108,7 +108,7 @@ func TestStateInfoJSONDescribesBucketAndMarksUnknownFields(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tt.want, value.JSON(overviewJSON(&tt.o))); diff != "" {
+			if diff := cmp.Diff(tt.want, value.JSON(OverviewJSON(&tt.o))); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
@@ -126,7 +126,7 @@ func TestLongStateListShowsResourceCountsAndLocks(t *testing.T) {
 	}
 	want := `[{"stackName":"A","region":"eu-west-1","resourceCount":1,"lastModified":"2026-04-29T10:23:45.000Z","locked":true},` +
 		`{"stackName":"B","region":"eu-west-1","resourceCount":0,"lastModified":null,"locked":false}]`
-	if diff := cmp.Diff(want, value.JSON(surveyJSON(all, now))); diff != "" {
+	if diff := cmp.Diff(want, value.JSON(SurveyJSON(all, now))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	wantText := `A (eu-west-1)
@@ -136,7 +136,7 @@ B (eu-west-1)
   the state file cannot be read
   lock of bob (deploy), expired
 `
-	if diff := cmp.Diff(wantText, surveyText(all, now)); diff != "" {
+	if diff := cmp.Diff(wantText, SurveyText(all, now)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

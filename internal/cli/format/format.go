@@ -1,0 +1,55 @@
+// Package format renders the results of the CLI's commands as text and JSON. Its functions take
+// values and return values. Plans, deploys and drift are rendered by ci/report.
+package format
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// RefText names a stack and its region.
+func RefText(r state.Ref) string {
+	if r.Region == "" {
+		return report.Line(r.Stack)
+	}
+	return report.Line(r.Stack + " (" + r.Region + ")")
+}
+
+// RegionJSON returns a stack's region for JSON output, or nil if its state is in the older layout
+// that has no region.
+func RegionJSON(r state.Ref) any {
+	if r.Region == "" {
+		return nil
+	}
+	return r.Region
+}
+
+// Texts converts strings to a JSON array.
+func Texts(list []string) []any {
+	out := []any{}
+	for _, s := range list {
+		out = append(out, s)
+	}
+	return out
+}
+
+// Round rounds a duration for display.
+func Round(d time.Duration) time.Duration {
+	if d < time.Second {
+		return d.Round(time.Millisecond)
+	}
+	return d.Round(100 * time.Millisecond)
+}
+
+// TruncateLines keeps the first lines of a long list, and counts the rest.
+func TruncateLines(lines []string) []string {
+	const limit = 20
+	if len(lines) <= limit {
+		return lines
+	}
+	return append(slices.Clone(lines[:limit]), fmt.Sprintf("and %d more", len(lines)-limit))
+}

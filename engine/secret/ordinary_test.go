@@ -66,3 +66,18 @@ func TestStoredTextNeverHasMaskInside(t *testing.T) {
 		}
 	}
 }
+
+func TestResourceNameIsNotMistakenForAKey(t *testing.T) {
+	const key, role = "aB3dE6gH9jK2mN5pQ8sT1vW4yZ7bC0eF3hI6kL9n", "arn:aws:iam::123456789012:role/Shop-"
+	for text, hides := range map[string]bool{
+		role + key: false,
+		"targetgroup/Shop-LbHttpsApiGroup1A2B3C4D/1a2b3c4d5e6f7a8b": false,
+		role + "Job," + key: true,
+		role + "Job:" + key: true,
+		role + "Job " + key: true,
+	} {
+		if got := secret.Discreet(text); (got != text) != hides {
+			t.Errorf("%s became %s", text, got)
+		}
+	}
+}

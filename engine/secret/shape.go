@@ -81,14 +81,20 @@ func Discreet(text string) string {
 	if len(text) < 40 {
 		return text
 	}
-	return secretKey.ReplaceAllStringFunc(text, func(s string) string {
-		m := secretKey.FindStringSubmatch(s)
-		if !isRandomKey(m[2]) {
-			return s
+	for _, at := range slices.Backward(secretKey.FindAllStringSubmatchIndex(text, -1)) {
+		start, end := at[4], at[5]
+		if isRandomKey(text[start:end]) && !openARN.MatchString(text[max(0, start-maxARNPrefix):start]) {
+			text = text[:start] + Hidden + text[end:]
 		}
-		return m[1] + Hidden + m[3]
-	})
+	}
+	return text
 }
+
+// openARN matches text that ends within the resource name of an ARN.
+var openARN = regexp.MustCompile(`\barn:[\w-]+:[\w-]+:[\w-]*:\d*:(?:[A-Za-z-]+:)?[\w/.-]*$`)
+
+// maxARNPrefix limits how far back the start of an ARN is searched for.
+const maxARNPrefix = 256
 
 // isRandomKey reports whether a 40-character string looks like a random key rather than a path, word,
 // hash or logical ID. In a random key, about two thirds of adjacent characters differ in class
@@ -130,8 +136,8 @@ func classChanges(s string) (n int) {
 // logicalID is the form that the CDK gives to logical IDs: words and a hash.
 var logicalID = regexp.MustCompile(`^[0-9A-Za-z]*[0-9A-F]{8}$`)
 
-// digest matches the hash of a commit or file.
-var digest = regexp.MustCompile(`^[0-9a-f]+$`)
+// digest matches the hash of a commit or file, and the full name of a load balancer or target group.
+var digest = regexp.MustCompile(`^[0-9a-f]+$|/[0-9a-f]{16}$`)
 
 func class(c byte) int {
 	switch {

@@ -32,6 +32,8 @@ type accessLine struct {
 	deny       bool
 	what       string
 	on         string
+	except     bool   // the line applies to all resources but those of on
+	outbound   bool   // on is the destination of traffic
 	insteadOf  string // the resources on which the principal had these actions before
 	policyOf   string // the resource that has the policy, unless on implies it
 	conditions string
@@ -39,35 +41,26 @@ type accessLine struct {
 	exactConditions string
 }
 
-// A weight orders access changes by how much attention they need.
-type weight int
-
-const (
-	gainsPublic weight = iota
-	gainsControl
-	gainsDeletes
-	gainsWrites
-	gainsReads
-	gainsSuccessor // a grant follows a resource that is renamed or replaced
-	gainsRoutine   // a service may assume a new role, or a function may write logs
-	keeps
-	loses
-)
-
 type accessProperty struct{ account, region, stack, logicalID, property string }
 
 // accessOf computes the access changes of an unredacted run.
 func accessOf(run *result.Run) access {
 	a := access{described: map[accessProperty]bool{}}
 	names := &accessNames{run: run}
-	var principals []string
-	lines := map[string][]accessLine{}
+	// A principal's routine lines form a group of their own, which can be folded.
+	type holder struct {
+		name    string
+		routine bool
+	}
+	var principals []holder
+	lines := map[holder][]accessLine{}
 	for _, s := range run.Stacks {
 		eachPlan(s.Plan, func(p *plan.Plan) {
 			for _, effects := range byChange(exposure.Effects(p)) {
 				a.describe(p, effects[0].Change)
-				for who, line := range names.in(p).lines(effects) {
-					if who += run.Apart(s); lines[who] == nil {
+				for name, line := range names.in(p).lines(effects) {
+					who := holder{name + run.Apart(s), line.weight == gainsRoutine}
+					if lines[who] == nil {
 						principals = append(principals, who)
 					}
 					lines[who] = append(lines[who], line)
@@ -80,9 +73,9 @@ func accessOf(run *result.Run) access {
 		own := mergeLines(lines[who])
 		key := fmt.Sprint(own)
 		if i, seen := position[key]; seen {
-			a.groups[i].principals = append(a.groups[i].principals, who)
+			a.groups[i].principals = append(a.groups[i].principals, who.name)
 		} else {
-			position[key], a.groups = len(a.groups), append(a.groups, accessGroup{[]string{who}, own})
+			position[key], a.groups = len(a.groups), append(a.groups, accessGroup{[]string{who.name}, own})
 		}
 	}
 	slices.SortStableFunc(a.groups, func(x, y accessGroup) int { return cmp.Compare(x.lines[0].weight, y.lines[0].weight) })
@@ -103,10 +96,10 @@ func (a access) explains(p *plan.Plan, c *plan.Change, property string) bool {
 	return a.described[accessProperty{p.Account, p.Region, p.Stack, c.LogicalID, property}]
 }
 
-// gainers returns the principals that gain more than routine access, most important first.
-func (a access) gainers() (principals []string) {
+// gainers returns the principals whose weightiest line is in a range, most important first.
+func (a access) gainers(from, to weight) (principals []string) {
 	for _, g := range a.groups {
-		if g.lines[0].weight < gainsSuccessor {
+		if w := g.lines[0].weight; from <= w && w <= to {
 			principals = append(principals, g.principals...)
 		}
 	}
@@ -131,6 +124,11 @@ const maxRepeatedActions = 2
 // lines yields the principal and the line for each effect of one change.
 func (n planNames) lines(effects []exposure.Effect) iter.Seq2[string, accessLine] {
 	return func(yield func(string, accessLine) bool) {
+		for i, e := range effects {
+			if e.Form == exposure.Outbound { // the sender gains access, not the destination
+				effects[i].Who, effects[i].On, effects[i].Target = cmp.Or(e.On, e.Target), e.Who, ""
+			}
+		}
 		effects, previous := pairSuccessors(effects)
 		for i, e := range effects {
 			line, shown := n.line(e)
@@ -145,30 +143,30 @@ func (n planNames) lines(effects []exposure.Effect) iter.Seq2[string, accessLine
 }
 
 // switched completes the line of a grant that was on other resources before.
-func (n planNames) switched(line accessLine, e exposure.Effect, before string) accessLine {
+func (n planNames) switched(line accessLine, e exposure.Effect, before exposure.Effect) accessLine {
 	switch line.insteadOf = n.list(before); {
 	case line.insteadOf != line.on:
-	case n.succeeded(before):
+	case n.succeeded(before.On):
 		line.on, line.insteadOf = "the new "+line.on, "the one it replaces"
 	default:
 		line.insteadOf = "the current one"
 	}
-	if line.weight == gainsPublic || !allUnknown(e.On) || !n.succeeded(before) {
+	if line.weight < gainsControl || !allUnknown(e.On) || !n.succeeded(before.On) {
 		return line
 	}
-	line.weight = gainsSuccessor
-	if actions := strings.Count(e.What, ", ") + 1; actions > maxRepeatedActions {
+	line.weight = gainsExpected
+	if actions := len(e.Actions()); actions > maxRepeatedActions {
 		line.what = "the same " + amount.Of(actions, "action")
 	}
 	return line
 }
 
 // pairSuccessors removes each loss whose principal gains the same actions on other resources. previous
-// holds the resources of those losses, by the index of the gain in rest.
-func pairSuccessors(effects []exposure.Effect) (rest []exposure.Effect, previous map[int]string) {
+// holds those losses, by the index of the gain in rest.
+func pairSuccessors(effects []exposure.Effect) (rest []exposure.Effect, previous map[int]exposure.Effect) {
 	type grant struct{ who, what, target, conditions string }
 	unpaired := map[grant]int{}
-	previous = map[int]string{}
+	previous = map[int]exposure.Effect{}
 	for _, e := range effects { // gains come before losses
 		key := grant{e.Who, e.What, e.Target, exactConditions(e)}
 		switch i, found := unpaired[key]; {
@@ -176,7 +174,7 @@ func pairSuccessors(effects []exposure.Effect) (rest []exposure.Effect, previous
 		case e.Broadens():
 			unpaired[key] = len(rest)
 		case !e.Added && found && rest[i].On != e.On:
-			previous[i] = e.On
+			previous[i] = e
 			delete(unpaired, key)
 			continue
 		}
@@ -192,7 +190,9 @@ func allUnknown(resources string) bool {
 
 // line describes an effect. A rule that is deleted together with its target is not shown.
 func (n planNames) line(e exposure.Effect) (_ accessLine, shown bool) {
-	line := accessLine{weight: weightOf(e), deny: e.Deny, what: n.actions(e), on: n.list(e.On), exactConditions: exactConditions(e)}
+	line := accessLine{weight: n.own.weightOf(e), deny: e.Deny, what: n.actions(e), on: n.list(e), exactConditions: exactConditions(e)}
+	_, line.except = e.Resources()
+	line.outbound = e.Form == exposure.Outbound
 	if line.weight == loses && !e.Added {
 		if e.Change.Action == plan.Delete && n.deleted(cmp.Or(e.Target, e.On), anyResource) {
 			return line, false
@@ -230,7 +230,7 @@ func mergeLines(lines []accessLine) (merged []accessLine) {
 		seen[line] = true
 		key := line
 		key.on = ""
-		listsResources := line.on != "" && !strings.HasPrefix(line.on, "all except ") && line.insteadOf == ""
+		listsResources := line.on != "" && !line.except && line.insteadOf == ""
 		if i, found := position[key]; found && listsResources {
 			merged[i].on += ", " + line.on
 			continue
@@ -241,47 +241,6 @@ func mergeLines(lines []accessLine) (merged []accessLine) {
 		merged = append(merged, line)
 	}
 	return merged
-}
-
-func weightOf(e exposure.Effect) weight {
-	switch {
-	case !e.Broadens() && e.Added && !e.Deny:
-		return keeps
-	case !e.Broadens():
-		return loses
-	case e.Public():
-		return gainsPublic
-	case e.Deny, strings.HasPrefix(e.What, "all except "):
-		return gainsControl
-	case strings.HasSuffix(e.What, "/service-role/AWSLambdaBasicExecutionRole"):
-		return gainsRoutine
-	case strings.HasPrefix(e.What, "all permissions of "):
-		return gainsControl
-	case e.What == "sts:AssumeRole" && e.Change.Action == plan.Create && strings.HasSuffix(e.Who, ".amazonaws.com"):
-		return gainsRoutine
-	}
-	heaviest := gainsReads
-	for action := range strings.SplitSeq(e.What, ", ") {
-		heaviest = min(heaviest, actionWeight(action))
-	}
-	return heaviest
-}
-
-// actionWeight judges an IAM action by its verb.
-func actionWeight(action string) weight {
-	service, name, _ := strings.Cut(action, ":")
-	startsWith := func(verbs ...string) bool {
-		return slices.ContainsFunc(verbs, func(verb string) bool { return strings.HasPrefix(name, verb) })
-	}
-	switch {
-	case startsWith("Get", "List", "Describe", "BatchGet", "Query", "Scan", "Receive", "ConditionCheck"):
-		return gainsReads
-	case action == "*", name == "*", service == "iam", service == "sts", strings.HasSuffix(name, "Policy"):
-		return gainsControl
-	case startsWith("Delete", "BatchDelete", "Terminate", "Purge", "Remove", "ScheduleKeyDeletion"):
-		return gainsDeletes
-	}
-	return gainsWrites
 }
 
 // actionList lists IAM actions with the weightiest first, and names each service once:

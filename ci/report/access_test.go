@@ -143,6 +143,28 @@ func TestAccessChangesShowWhatIsGainedAndLost(t *testing.T) {
 				`{"KeyPolicy": {"Statement": [{"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": "kms:Decrypt", "Resource": "*"}]}}`)}, `
   anyone (*)
     ! kms:Decrypt on * in the policy of Shop/Key (public)`},
+		"the group is the subject of an outbound rule, and the CDK's placeholder is no rule": {
+			[]*plan.Change{edited("Group", "EC2::SecurityGroup", `{"SecurityGroupEgress": [%s]}`, anyEgress, `{"CidrIp": "255.255.255.255/32", "IpProtocol": "icmp", "FromPort": 252, "ToPort": 86}`),
+				created("Rule", "EC2::SecurityGroupEgress", `{"GroupId": "group", "CidrIp": "10.0.0.0/8", "IpProtocol": "tcp", "FromPort": 443}`)}, `
+  Shop/Group
+    + outbound tcp 443 to 10.0.0.0/8
+    - outbound everything to 0.0.0.0/0`},
+		"a new route is listed if it could have an authorizer and has none": {
+			[]*plan.Change{
+				created("Open", "ApiGateway::Method", `{"HttpMethod": "GET", "AuthorizationType": "NONE"}`),
+				created("Signed", "ApiGateway::Method", `{"HttpMethod": "GET", "AuthorizationType": "AWS_IAM"}`),
+				created("Keyed", "ApiGateway::Method", `{"HttpMethod": "GET", "ApiKeyRequired": true}`),
+				created("Cors", "ApiGateway::Method", `{"HttpMethod": "OPTIONS"}`),
+				created("Preflight", "ApiGatewayV2::Route", `{"RouteKey": "OPTIONS /all"}`),
+				created("Chat", "ApiGatewayV2::Api", `{"ProtocolType": "WEBSOCKET"}`),
+				created("Connect", "ApiGatewayV2::Route", `{"ApiId": {"Ref": "Chat"}, "RouteKey": "$connect"}`),
+				created("Send", "ApiGatewayV2::Route", `{"ApiId": {"Ref": "Chat"}, "RouteKey": "$default"}`),
+				created("Private", "ApiGateway::RestApi", `{"EndpointConfiguration": {"Types": ["PRIVATE"]}}`),
+				created("Inner", "ApiGateway::Method", `{"RestApiId": {"Ref": "Private"}, "HttpMethod": "GET"}`)}, `
+  anyone (*)
+    ! calls without authentication on Shop/Open, Shop/Connect (public)
+    + calls without authentication on Shop/Keyed if ApiKeyRequired: true
+    + calls without authentication on Shop/Inner if EndpointType: PRIVATE`},
 		"a deleted role is one line": {
 			[]*plan.Change{accessChange("Old", "AWS::IAM::Role", trust, ""),
 				edit(strings.Replace(workerPolicy(allowing("s3:GetObject", objects), allowing("dynamodb:Scan", table)), "worker", "old", 1), "")}, `

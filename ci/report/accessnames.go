@@ -169,10 +169,10 @@ func (n planNames) succeeded(resources string) bool {
 }
 
 // list names each resource of a rule's list.
-func (n planNames) list(text string) string {
-	members, negated := strings.CutPrefix(text, "all except ")
+func (n planNames) list(e exposure.Effect) string {
+	members, negated := e.Resources()
 	var names []string
-	for member := range strings.SplitSeq(members, ", ") {
+	for _, member := range members {
 		names = append(names, n.name(member, anyResource))
 	}
 	if negated {
@@ -199,22 +199,17 @@ func (n planNames) principal(e exposure.Effect) string {
 }
 
 func (n planNames) actions(e exposure.Effect) string {
-	for _, prefix := range []string{"all permissions of ", "actions outside the boundary "} {
-		if policy, found := strings.CutPrefix(e.What, prefix); found {
-			return prefix + n.name(policy, anyResource)
-		}
+	switch e.Form {
+	case exposure.Policy, exposure.Boundary:
+		return string(e.Form) + n.name(e.Operand, anyResource)
+	case exposure.Inbound:
+		return "inbound " + e.Operand
+	case exposure.Outbound:
+		return "outbound " + e.Operand
+	case exposure.Actions:
+		return actionList(e.Actions())
 	}
-	if e.Kind == exposure.Network {
-		direction, traffic, _ := strings.Cut(e.What, " ")
-		if direction == "in" || direction == "out" {
-			return direction + "bound " + traffic
-		}
-	}
-	actions := strings.Split(e.What, ", ")
-	if slices.ContainsFunc(actions, func(action string) bool { return strings.Contains(action, " ") }) {
-		return e.What // a description, or the exceptions of NotAction
-	}
-	return actionList(actions)
+	return e.What
 }
 
 // conditions formats a rule's conditions, with sensitive values hidden.

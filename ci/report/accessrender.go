@@ -1,10 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 	"strings"
-
-	"github.com/org/cdkd-action/engine/amount"
 )
 
 // text renders the access changes for a log. A line starts with "+" for a gain, "!" for a gain of the
@@ -57,7 +56,11 @@ func (l accessLine) sentence(quote func(string) string) string {
 		b.WriteString("deny removed: ")
 	}
 	b.WriteString(quote(l.what))
-	for _, clause := range [][2]string{{" on ", l.on}, {" instead of ", l.insteadOf}, {" in the policy of ", l.policyOf}, {" if ", l.conditions}} {
+	on := " on "
+	if l.outbound {
+		on = " to "
+	}
+	for _, clause := range [][2]string{{on, l.on}, {" instead of ", l.insteadOf}, {" in the policy of ", l.policyOf}, {" if ", l.conditions}} {
 		if text := quote(clause[1]); text != "" {
 			b.WriteString(clause[0] + text)
 		}
@@ -71,24 +74,16 @@ func (l accessLine) sentence(quote func(string) string) string {
 	return b.String()
 }
 
-// markdown renders the access changes for a comment. The first principals are always visible.
+// markdown renders the access changes for a comment, without the routine ones.
 func (a access) markdown() string {
-	if len(a.groups) == 0 {
-		return ""
-	}
-	var public, visible, rest strings.Builder
-	lines, folded := 0, 0
-	for i, g := range a.groups {
-		list := &visible
-		if lines += 1 + len(g.lines); lines > maxExpandedLines && i > 0 {
-			list, folded = &rest, folded+len(g.principals)
+	var public, list strings.Builder
+	for _, g := range a.groups {
+		if !g.routine() {
+			list.WriteString(g.markdown())
 		}
-		list.WriteString("- " + strings.Join(quoteAll(g.principals, code), ", ") + "\n")
 		for _, line := range g.lines {
-			_, verb := line.marker()
-			list.WriteString("  - " + verb + line.sentence(code) + "\n")
 			if line.weight == gainsPublic {
-				public.WriteString("- " + code(line.publicResource()) + " allows **public access**: " + code(line.what) + "\n")
+				public.WriteString("- " + code(cmp.Or(line.policyOf, line.on)) + " allows **public access**: " + code(line.what) + "\n")
 			}
 		}
 	}
@@ -96,26 +91,23 @@ func (a access) markdown() string {
 	if public.Len() > 0 {
 		p.alert("WARNING", public.String())
 	}
-	p.line("**Access changes**")
-	p.line(visible.String())
-	if folded > 0 {
-		p.folded("Access changes of "+amount.Of(folded, "more principal"), false, func() { p.line(rest.String()) })
+	if list.Len() > 0 {
+		p.line("**Access changes**")
+		p.line(list.String())
 	}
 	return p.b.String()
 }
 
-func (l accessLine) publicResource() string {
-	if l.policyOf != "" {
-		return l.policyOf
-	}
-	return l.on
-}
+func (g accessGroup) routine() bool { return g.lines[0].weight == gainsRoutine }
 
-func quoteAll(texts []string, quote func(string) string) (quoted []string) {
-	for _, text := range texts {
-		quoted = append(quoted, quote(text))
+func (g accessGroup) markdown() string {
+	var b strings.Builder
+	b.WriteString("- " + markdownStyle.each(g.principals) + "\n")
+	for _, line := range g.lines {
+		_, verb := line.marker()
+		b.WriteString("  - " + verb + line.sentence(code) + "\n")
 	}
-	return quoted
+	return b.String()
 }
 
 // hanging wraps text to 100 columns, to the right of its label. It returns "" for an empty text.
@@ -135,7 +127,7 @@ func lineEnd(text []rune, width int) int {
 	if len(text) <= width {
 		return len(text)
 	}
-	for _, separators := range []string{" ", "/:"} {
+	for _, separators := range []string{" ", "/:", "."} {
 		for i, r := range slices.Backward(text[:width]) {
 			if i > 0 && strings.ContainsRune(separators, r) {
 				return i + 1

@@ -27,7 +27,7 @@ var palette = []struct {
 	{regexp.MustCompile(`^ *(what to do:)`), bold},
 	{regexp.MustCompile(`^\S.*?: (warning:)`), yellow},
 	{regexp.MustCompile(`^  (delete|replace|may replace|\[-\]) `), boldRed},
-	{regexp.MustCompile(`^  (update|retain|move|\[~\]) `), yellow},
+	{regexp.MustCompile(`^  (update|new revision|retain|move|\[~\]) `), yellow},
 	{regexp.MustCompile(`^  (create|\[\+\]) `), green},
 	{regexp.MustCompile(`^ {4,}.*(\[(?:requires|may require) replacement\])`), red},
 	{regexp.MustCompile(`^ {4,}(\+ .*)`), green},

@@ -13,6 +13,9 @@ import (
 // actions lists the actions in display order, most destructive first.
 var actions = []plan.Action{plan.Delete, plan.Replace, plan.MayReplace, plan.Retain, plan.Update, plan.Create}
 
+// newRevision is the action of a row that stands for a routine replacement. See [revisions].
+const newRevision plan.Action = "new-revision"
+
 // labelsOf holds the display label of each action.
 var labelsOf = map[plan.Action]string{
 	plan.Delete:     "delete",
@@ -21,6 +24,7 @@ var labelsOf = map[plan.Action]string{
 	plan.Retain:     "retain",
 	plan.Update:     "update",
 	plan.Create:     "create",
+	newRevision:     "new revision",
 }
 
 // verb formats an action and count as a verb phrase, such as "possibly replace 2".
@@ -45,6 +49,44 @@ func PlannedCounts(run *result.Run) plan.Counts {
 		n.Add(countsOf(s.Plan))
 	}
 	return n
+}
+
+// headlineCounts is like PlannedCounts, but counts a new revision as one update, and a nested stack
+// by its changes alone. An unchanged nested stack is one resource, as it is for a deploy.
+func headlineCounts(run *result.Run) plan.Counts {
+	n := PlannedCounts(run)
+	for _, s := range run.Stacks {
+		eachPlan(s.Plan, func(p *plan.Plan) {
+			for c, previous := range revisionsOf(p) {
+				n[plan.Update]++
+				n[c.Action]--
+				if previous != c {
+					n[previous.Action]--
+				}
+			}
+			for _, c := range p.Changes {
+				if repeatsChild(p, c) {
+					n[plan.Update]--
+				}
+			}
+			if p != s.Plan && !p.Changed() {
+				n[plan.NoChange] -= len(p.Changes)
+			}
+		})
+	}
+	return n
+}
+
+// deployedCounts counts a run's changes as its plan's headline did, unless it created, replaced or
+// deleted another number of resources than planned.
+func deployedCounts(run *result.Run) result.Counts {
+	c, n := run.Counts(), PlannedCounts(run)
+	if c.Created == n[plan.Create] && c.Replaced == n[plan.Replace] && c.Deleted == n[plan.Delete] && n[plan.MayReplace] == 0 {
+		h, unneeded := headlineCounts(run), n[plan.Update]+n[plan.Replace]-c.Updated
+		c.Created, c.Replaced, c.Deleted = h[plan.Create], h[plan.Replace], h[plan.Delete]
+		c.Updated = h[plan.Update] + h[plan.Replace] - unneeded
+	}
+	return c
 }
 
 // plannedCountsText formats planned counts, such as "1 to delete · 2 to create".

@@ -27,7 +27,7 @@ func TestOnlyChangesThatLoseDataOrServiceAreFlaggedDestructive(t *testing.T) {
 		nested := &plan.Plan{Stack: "S", Children: []*plan.Plan{{Stack: "S~Child", Changes: tt.changes}}}
 		run := &result.Run{Command: "diff", Stacks: []*result.Stack{{Name: "S", Plan: nested}}}
 		text := Markdown(run)
-		if got := Destructive(run); got != tt.want || strings.Contains(text, "CAUTION") != (tt.want > 0) || !strings.Contains(text, tt.changes[0].Type) {
+		if got := Destructive(run); got != tt.want || strings.Contains(text, "CAUTION") != (tt.want > 0) || !strings.Contains(text, strings.TrimPrefix(tt.changes[0].Type, "AWS::")) {
 			t.Errorf("%s: %d destructive changes, want %d:\n%s", tt.name, got, tt.want, text)
 		}
 	}

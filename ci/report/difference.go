@@ -19,16 +19,29 @@ type detail struct {
 	replaces bool
 	edits    []edit
 	follows  []string // the resources whose changes are the only cause of this one
+	routine  string   // what a routine change is called, or ""
+	inline   []edit   // the changes of inline code, which do not tell rows apart
 }
 
 // details returns what changes in a resource. source is c before redaction.
 func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 	for i, p := range c.Properties {
+		revises := in.followsRevision(source.Properties[i])
+		if !o.piped { // scripts rely on the marks
+			if in.revisions[c] != nil {
+				p.Replaces, p.MayReplace = false, false
+			}
+			p.Propagated = p.Propagated && !revises
+		}
 		d := detail{path: oneLine(p.Path), marks: propertyMarks(p), replaces: p.Replaces || p.MayReplace}
 		if p.Propagated || p.Carried {
-			d.follows = in.causes(source.Properties[i])
+			d.follows = distinct(in.names(in.causes(source.Properties[i])))
 		}
 		switch {
+		case revises:
+			d = d.asRoutine("uses the new revision")
+		case p.Path == templateURL && childPlan(in.plan, c) != nil:
+			d = d.asRoutine("new template")
 		case d.follows != nil:
 			d.marks = " follows " + plainStyle.each(d.follows) + d.marks
 		case p.NoEcho:
@@ -39,7 +52,7 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 			if d.edits = propertyEdits(c, p); d.edits == nil && d.marks == "" {
 				d.marks = " " + noVisibleDifference
 			}
-			d = in.named(d)
+			d = in.named(d).withoutCode(c.Type)
 			o.noteHidden(source, i, d)
 		}
 		all = append(all, d)
@@ -51,18 +64,43 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 	return all
 }
 
-// causes names the changing resources that a property refers to.
-func (in *scope) causes(p plan.PropertyChange) (names []string) {
+func (d detail) asRoutine(name string) detail {
+	d.routine, d.marks = name, " "+name+d.marks
+	return d
+}
+
+// withoutCode replaces the edits of code by two words, so that all resources with new code share a row.
+func (d detail) withoutCode(resourceType string) detail {
+	before := len(d.edits)
+	d.edits = slices.DeleteFunc(d.edits, func(e edit) bool {
+		isCode := isNewCode(resourceType, e)
+		if isCode && e.path == inlineCode {
+			d.inline = append(d.inline, e)
+		}
+		return isCode
+	})
+	switch len(d.edits) {
+	case before:
+	case 0:
+		d = d.asRoutine("new code")
+	default:
+		d.marks += " (also new code)"
+	}
+	return d
+}
+
+// causes returns the changing resources that a property refers to.
+func (in *scope) causes(p plan.PropertyChange) (changes []*plan.Change) {
 	pending := p.Partial
 	if pending == nil {
 		pending = p.New
 	}
 	for _, id := range graph.Mentioned(pending) {
 		if c := in.changes[id]; c != nil && c.Action != plan.NoChange {
-			names = append(names, in.name(id))
+			changes = append(changes, c)
 		}
 	}
-	return distinct(names)
+	return changes
 }
 
 // named rewrites the references in a detail to construct paths, unless that hides the difference.
@@ -81,27 +119,35 @@ func (in *scope) named(d detail) detail {
 
 var (
 	listIndex  = regexp.MustCompile(`\[[^\]]*\]`)
+	namedValue = regexp.MustCompile(`\["([\w-]+)"\]\.Value$`)
 	simplePath = regexp.MustCompile(`^[\w/-]+$`)
 )
 
 // noteHidden remembers the show-values entry for the first hidden value that this input can reveal.
+// If more resources of the type hide a change at that path, the entry names the type.
 func (o *outline) noteHidden(source *plan.Change, property int, d detail) {
 	isHidden := func(e edit) bool { return strings.HasPrefix(e.new, "(hidden") }
 	i := slices.IndexFunc(d.edits, isHidden)
-	if i < 0 || o.hidden != "" {
+	if i < 0 || source == o.hiddenIn {
 		return
 	}
-	subject := source.LogicalID
-	if path := ConstructName(source.Path); simplePath.MatchString(path) {
-		subject = path
+	path := ":" + listIndex.ReplaceAllString(namedValue.ReplaceAllString(d.edits[i].path, ".$1"), "")
+	if o.hiddenIn != nil {
+		if source.Type == o.hiddenIn.Type && strings.HasSuffix(o.hidden, path) {
+			o.hidden = source.Type + path
+		}
+		return
 	}
-	entry := subject + ":" + listIndex.ReplaceAllString(d.edits[i].path, "")
+	entry := source.LogicalID + path
+	if name := ConstructName(source.Path); simplePath.MatchString(name) {
+		entry = name + path
+	}
 	revealed := view{show: []string{entry}}.change(source)
 	stillHidden := slices.ContainsFunc(propertyEdits(revealed, revealed.Properties[property]), func(e edit) bool {
 		return e.path == d.edits[i].path && isHidden(e)
 	})
 	if !stillHidden {
-		o.hidden = entry
+		o.hidden, o.hiddenIn = entry, source
 	}
 }
 

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"strings"
 
@@ -17,6 +18,8 @@ type scope struct {
 	prefix  string // precedes the name of a resource without a path
 	changes map[string]*plan.Change
 	all     map[string][]*scope // the run's scopes, by stack name
+
+	revisions revisions // set only in an outline's scopes
 }
 
 // scopesOf returns the scope of each plan of a run, parents first.
@@ -27,6 +30,11 @@ func scopesOf(run *result.Run) (scopes []*scope) {
 			in := &scope{stack: s, plan: p, prefix: p.Stack, changes: make(map[string]*plan.Change, len(p.Changes)), all: all}
 			if p == s.Plan {
 				in.prefix = cmp.Or(s.DisplayName, p.Stack)
+			} else if name, id, _ := stackname.Parent(p.Stack); all[name] != nil {
+				parent := all[name][len(all[name])-1]
+				if c := parent.changes[id]; c != nil && c.Path != "" {
+					in.prefix = parent.name(id)
+				}
 			}
 			for _, c := range p.Changes {
 				in.changes[c.LogicalID] = c
@@ -48,12 +56,22 @@ var hashedID = regexp.MustCompile(`^(.+)[0-9A-F]{8}(?:[0-9a-f]{16}){0,2}$`)
 // by its logical ID without the CDK's hash.
 func (in *scope) name(logicalID string) string {
 	if c := in.changes[logicalID]; c != nil && c.Path != "" {
+		if strings.HasSuffix(c.Path, ".NestedStackResource") { // as in Api/Jobs.NestedStack/Jobs.NestedStackResource
+			return strings.TrimSuffix(path.Dir(c.Path), ".NestedStack")
+		}
 		return ConstructName(c.Path)
 	}
 	if m := hashedID.FindStringSubmatch(logicalID); m != nil {
 		return in.prefix + "/" + m[1]
 	}
 	return logicalID
+}
+
+func (in *scope) names(changes []*plan.Change) (names []string) {
+	for _, c := range changes {
+		names = append(names, in.name(c.LogicalID))
+	}
+	return names
 }
 
 // other returns the scope of another stack of the run, or nil. It prefers the same account.

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -41,13 +40,18 @@ type outline struct {
 	risks    []riskList
 	dangers  []danger // most serious first
 
-	hidden string // a show-values entry for the first hidden value of the listings, or ""
-	source *result.Run
+	hidden   string       // a show-values entry for the first hidden value of the listings, or ""
+	hiddenIn *plan.Change // the resource that has that value
+	piped    bool         // the listings are for scripts
+	source   *result.Run
 }
 
 func outlineOf(run *result.Run, st style) *outline {
 	o := &outline{style: st, source: run, run: shown(run)}
 	o.scopes, o.headline = scopesOf(o.run), title(o.run, st.quote)
+	for _, in := range o.scopes {
+		in.revisions = revisionsOf(in.plan)
+	}
 	if planned(run) {
 		o.access = accessOf(run)
 		o.findRefusals()
@@ -81,87 +85,6 @@ func (o *outline) place(in *scope, c *plan.Change) string {
 		return ""
 	}
 	return " in " + o.quote(in.plan.Stack+apart)
-}
-
-// A listing holds the changes of one stack or nested stack.
-type listing struct {
-	*scope
-	rows      []row
-	outputs   []detail
-	generated int // the changed outputs that the CDK generated, which are only counted
-}
-
-// A row is one change, or several updates that show the same differences.
-type row struct {
-	action     plan.Action
-	annotation string
-	changes    []*plan.Change
-	details    []detail
-	diff       string // details as the lines of a diff
-}
-
-// listings returns the changes of each plan that has any.
-func (o *outline) listings() (all []listing) {
-	for i, source := range scopesOf(o.source) {
-		l := listing{scope: o.scopes[i]}
-		l.rows = o.rows(l.scope, source)
-		generated := map[string]bool{}
-		for _, output := range l.plan.Outputs {
-			if name, ok := plan.GeneratedOutput(output.Name); ok {
-				generated[name] = true // an export counts with its output
-			} else {
-				l.outputs = append(l.outputs, l.named(outputDetail(output)))
-			}
-		}
-		if l.generated = len(generated); len(l.rows)+len(l.plan.Outputs)+len(l.plan.Moves) > 0 {
-			all = append(all, l)
-		}
-	}
-	return all
-}
-
-// rows returns a plan's changes, most destructive first. Updates that only follow from other changes
-// come last. source is the same plan before redaction.
-func (o *outline) rows(in, source *scope) (rows []row) {
-	dangerous := map[*plan.Change]bool{}
-	for _, d := range o.dangers {
-		dangerous[d.change] = true
-	}
-	position := map[[2]string]int{}
-	for _, c := range changing(in.plan) {
-		r := row{action: c.Action, annotation: annotation(c), changes: []*plan.Change{c}}
-		r.details = o.details(in, c, source.changes[c.LogicalID])
-		r.diff = diffText(r.details...)
-		if c.Action == plan.Update && r.diff != "" && !dangerous[c] {
-			key := [2]string{r.annotation, r.diff}
-			if i, seen := position[key]; seen {
-				rows[i].changes = append(rows[i].changes, c)
-				continue
-			}
-			position[key] = len(rows)
-		}
-		rows = append(rows, r)
-	}
-	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank(), b.rank()) })
-	return rows
-}
-
-func (r row) rank() int {
-	if r.action == plan.Update && r.causes() != nil {
-		return len(actions)
-	}
-	return slices.Index(actions, r.action)
-}
-
-// causes returns the resources from whose changes a row follows, or nil if it has differences of its own.
-func (r row) causes() (names []string) {
-	for _, d := range r.details {
-		if d.follows == nil {
-			return nil
-		}
-		names = append(names, d.follows...)
-	}
-	return distinct(names)
 }
 
 // each quotes names and joins them with commas.

@@ -63,12 +63,7 @@ func body(run *result.Run) string {
 	}
 	p.appWarnings(run.AppWarnings)
 	p.moves(o)
-	for _, l := range o.listings() {
-		p.listing(o, l)
-	}
-	if o.hidden != "" && planned(run) {
-		p.line("To see a hidden value, add " + code(o.hidden) + " to `show-values`.")
-	}
+	p.listings(o)
 	p.outputs()
 	return p.b.String()
 }

@@ -17,8 +17,9 @@ func newResources(run *result.Run) string {
 	var p page
 	for _, in := range scopesOf(run) {
 		var blocks []string
+		revisions := revisionsOf(in.plan)
 		for _, c := range in.plan.Changes {
-			if c.Action != plan.Create {
+			if c.Action != plan.Create || revisions[c] != nil {
 				continue
 			}
 			var b strings.Builder

@@ -108,19 +108,23 @@ func (p *page) leftovers(all []leftover) {
 	p.line(b.String())
 }
 
-// risks writes the warnings about planned changes, such as "Likely to fail". It shows only the
-// first few of each kind, to leave room for the plan in a pull request comment.
+// alertItems lists as many of n items as leave room for the rest of a plan within GitHub's size limit.
+// rest says where the others are.
+func alertItems(n int, rest string, item func(int) string) string {
+	var b strings.Builder
+	for i := range n {
+		if b.Len() > CommentLimit/5 {
+			return fmt.Sprintf("%s- and %d more, in the %s\n", b.String(), n-i, rest)
+		}
+		b.WriteString(item(i))
+	}
+	return b.String()
+}
+
+// risks writes the warnings about planned changes, such as "Likely to fail".
 func (p *page) risks(o *outline) {
 	for _, list := range o.risks {
-		var b strings.Builder
-		b.WriteString("**" + list.title + "**\n")
-		for _, r := range list.risks[:min(len(list.risks), maxExpandedLines)] {
-			b.WriteString(r.item(""))
-		}
-		if more := len(list.risks) - maxExpandedLines; more > 0 {
-			fmt.Fprintf(&b, "- %d more are in the log\n", more)
-		}
-		p.alert("WARNING", b.String())
+		p.alert("WARNING", "**"+list.title+"**\n"+alertItems(len(list.risks), "log", func(i int) string { return list.risks[i].item("") }))
 	}
 	if text := o.unchecked(); text != "" && planned(o.run) {
 		p.line("**Not checked:** " + text)
@@ -130,16 +134,12 @@ func (p *page) risks(o *outline) {
 // destructive writes an alert that lists the changes that can lose data or interrupt service.
 // The alert of the refusals has those that are refused.
 func (p *page) destructive(o *outline) {
-	var b strings.Builder
 	dangers := slices.DeleteFunc(slices.Clone(o.dangers), func(d danger) bool { return d.change.Refused != "" })
-	for _, d := range dangers[:min(len(dangers), maxDangers)] {
-		b.WriteString(strings.TrimSuffix("- **"+labelsOf[d.change.Action]+"** "+o.subject(d.in, d.change)+": "+o.why(d), ": ") + "\n")
-	}
-	if more := len(dangers) - maxDangers; more > 0 {
-		fmt.Fprintf(&b, "- and %d more, in the lists below\n", more)
-	}
-	if b.Len() > 0 {
-		p.alert("CAUTION", b.String())
+	if len(dangers) > 0 {
+		p.alert("CAUTION", alertItems(len(dangers), "lists below", func(i int) string {
+			d := dangers[i]
+			return strings.TrimSuffix("- **"+labelsOf[d.change.Action]+"** "+o.subject(d.in, d.change)+": "+o.why(d), ": ") + "\n"
+		}))
 	}
 }
 

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/amount"
@@ -20,7 +21,7 @@ func (opt TextOptions) PlanText(p *plan.Plan) string {
 	}
 	t := opt.layout(&result.Run{Command: "diff", Stacks: []*result.Stack{{Name: p.Stack, Region: p.Region, Plan: p}}})
 	t.plans()
-	if len(t.access.gainers())+len(t.access.described) > 0 {
+	if len(t.access.gainers(gainsPublic, gainsReads))+len(t.access.described) > 0 {
 		t.paragraph(t.access.text())
 	}
 	return t.b.String()
@@ -39,8 +40,11 @@ func (t *layout) plans() {
 		}
 	}
 	var stacks []string
+	t.piped = !t.Terminal
 	for _, l := range t.listings() {
-		stacks = append(stacks, t.listing(l))
+		if len(l.rows)+len(l.plan.Outputs)+len(l.plan.Moves) > 0 {
+			stacks = append(stacks, t.listing(l))
+		}
 	}
 	t.paragraph(idle + strings.Join(stacks, "\n"))
 }
@@ -49,6 +53,8 @@ func (t *layout) listing(l listing) string {
 	var b strings.Builder
 	if l.plan == l.stack.Plan {
 		b.WriteString("Stack " + oneLine(l.plan.Stack+t.run.Apart(l.stack)) + ":\n")
+	} else if t.Terminal {
+		b.WriteString("Nested stack: " + oneLine(l.prefix) + ":\n")
 	} else {
 		b.WriteString("Nested stack: " + oneLine(l.plan.Stack) + ":\n")
 	}
@@ -78,15 +84,21 @@ func (t *layout) pipeRows(b *strings.Builder, l listing) {
 	}
 	for _, r := range l.rows {
 		for _, c := range r.changes {
+			if previous := l.revisions[c]; previous != nil && previous != c {
+				fmt.Fprintf(b, "  %s %s (%s)%s  previous revision\n", sign(previous.Action), oneLine(previous.LogicalID), oneLine(c.Type), annotation(previous))
+			}
 			more := ConstructName(c.Path)
 			if c.Action == plan.Replace || c.Action == plan.MayReplace {
 				more = labelsOf[c.Action] + " " + more
 			}
+			if r.action == newRevision {
+				more += " (new revision)"
+			}
 			line := fmt.Sprintf("  %s %s (%s)%s  %s", sign(c.Action), oneLine(c.LogicalID), oneLine(c.Type), r.annotation, oneLine(more))
 			b.WriteString(strings.TrimRight(line, " ") + "\n")
 		}
-		details := t.detailLines(detailIndent, r.details)
-		if len(r.changes) > 1 {
+		details := t.detailLines(detailIndent, r.textDetails())
+		if len(r.changes) > 1 && details != "" {
 			each := fmt.Sprintf("%sall %d above:", detailIndent, len(r.changes))
 			if len(r.changes) == 2 {
 				each = detailIndent + "both:"
@@ -115,21 +127,24 @@ func (t *layout) terminalRows(b *strings.Builder, l listing) {
 		write("move", oneLine(from)+" → "+oneLine(to)+shortType(m.Type))
 	}
 	for _, r := range l.rows {
-		text := t.each(l.names(r)) + shortType(r.changes[0].Type)
+		text := t.each(l.names(r.changes)) + shortType(r.changes[0].Type)
 		if len(r.changes) > 1 {
-			text = amount.Of(len(r.changes), "resource") + ": " + t.each(l.names(r))
+			text = amount.Of(len(r.changes), "resource") + ": " + t.each(l.names(r.changes))
 		}
 		write(labelsOf[r.action], text+r.annotation)
-		b.WriteString(t.detailLines(indent+"  ", r.details))
+		b.WriteString(t.detailLines(indent+"  ", r.textDetails()))
 	}
 }
 
-func (l listing) names(r row) []string {
-	names := make([]string, len(r.changes))
-	for i, c := range r.changes {
-		names[i] = l.name(c.LogicalID)
+// textDetails adds the diff of inline code to the row of a single function.
+func (r row) textDetails() []detail {
+	all := slices.Clip(r.details)
+	for _, d := range r.details {
+		if d.inline != nil && len(r.changes) == 1 {
+			all = append(all, detail{edits: d.inline})
+		}
 	}
-	return names
+	return all
 }
 
 // detailLines writes details like a diff, with one line for what fits on one.

@@ -153,6 +153,12 @@ func (r *redactor) at(resourceType string, path []string, v any) any {
 	case *value.Object:
 		out := value.NewObject()
 		for k, m := range v.All() {
+			if k == "Value" && r.permitted != nil {
+				if named := append(slices.Clone(path), elementName(v)); r.permits(named) {
+					out.Set(k, r.at(resourceType, named, m))
+					continue
+				}
+			}
 			if k == "Value" && namesSecret(v) && !safeToShow(m) && !r.permits(append(slices.Clone(path), k)) {
 				out.Set(r.text(k), r.hide(m))
 				continue

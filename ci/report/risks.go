@@ -74,7 +74,7 @@ type danger struct {
 	losses []string // nil if the action itself is the danger
 }
 
-// maxDangers is the number of dangers that are explained. The listings have the rest.
+// maxDangers is the number of dangers that the log explains. The listings have the rest.
 const maxDangers = 30
 
 func (o *outline) findDangers() {

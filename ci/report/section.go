@@ -56,7 +56,7 @@ type Section struct {
 func NewSection(run *result.Run) Section {
 	return Section{
 		Title: title(run, code), Outcome: run.Outcome, Planned: planned(run), Changed: run.Changed(),
-		Counts: PlannedCounts(run), Moves: len(movesOf(run)), Stacks: len(run.Stacks), Templates: fromTemplates(run), Body: body(run) + footer(run),
+		Counts: headlineCounts(run), Moves: len(movesOf(run)), Stacks: len(run.Stacks), Templates: fromTemplates(run), Body: body(run) + footer(run),
 	}
 }
 

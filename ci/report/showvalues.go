@@ -9,7 +9,7 @@ import (
 // Users can reveal values at sensitive paths with the input show-values, whose entries have the
 // form Subject:Path. The subject is a construct path, a logical ID, a resource type, "Outputs" or
 // * for any of them. The path is a dotted list of member names, in which * matches any one name, and
-// covers everything below it.
+// covers everything below it. In a list of names and values, the last member can be an entry's name.
 //
 // Known secrets and apparent credentials stay hidden.
 

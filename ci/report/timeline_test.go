@@ -74,11 +74,3 @@ func TestReportHasNoDiagramIfNoResourceOperationRan(t *testing.T) {
 		}
 	}
 }
-
-func TestEstimatesFromOneMinuteAreShownInMinutes(t *testing.T) {
-	for d, want := range map[time.Duration]string{59 * time.Second: "59 s", time.Minute: "1 min", 90 * time.Second: "2 min"} {
-		if got := estimateText(d); got != want {
-			t.Errorf("%v: got %q, want %q", d, got, want)
-		}
-	}
-}

@@ -78,7 +78,7 @@ func title(run *result.Run, name func(string) string) string {
 	if planned(run) {
 		return wouldChange(run, changedStacksText(run, subject, name))
 	}
-	c := run.Counts()
+	c := deployedCounts(run)
 	c.Unchanged = 0
 	text := resultCountsText(c)
 	if n := len(movesOf(run)); n > 0 {
@@ -86,6 +86,9 @@ func title(run *result.Run, name func(string) string) string {
 	}
 	if n := retained(run); n > 0 && run.Command == "destroy" {
 		text = strings.TrimPrefix(fmt.Sprintf("%s · %d retained", text, n), " · ")
+	}
+	if run.Command == "deploy" {
+		subject = changedStacksText(run, subject, name)
 	}
 	if text != "" {
 		return did + " " + subject + ": " + strings.ReplaceAll(text, " · ", ", ")
@@ -186,7 +189,7 @@ func onlyResumes(s *result.Stack) bool {
 }
 
 func wouldChange(run *result.Run, subject string) string {
-	text := wouldDo(PlannedCounts(run), len(movesOf(run)))
+	text := wouldDo(headlineCounts(run), len(movesOf(run)))
 	switch templates := fromTemplates(run); {
 	case text != "" && templates:
 		return "Compared with the base branch, this would " + text + " in " + subject

@@ -107,10 +107,12 @@ func shortenLines(text string) string {
 	return strings.Join(lines, "\n")
 }
 
+const moreCharacters = " more characters)"
+
 func shorten(text string, to int) string {
 	text, omitted := secret.Shorten(text, to)
 	if omitted > 0 {
-		return fmt.Sprintf("%s (%d more characters)", text, omitted)
+		return fmt.Sprintf("%s (%d"+moreCharacters, text, omitted)
 	}
 	return text
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/plan"
@@ -30,19 +29,17 @@ func (o *outline) sumUp() {
 }
 
 func (o *outline) sumUpPlan() {
-	run, counts := o.run, PlannedCounts(o.run)
+	run, counts := o.run, headlineCounts(o.run)
 	if text := wouldDo(counts, len(movesOf(run))); text != "" && !strings.Contains(o.headline, text) {
 		o.notes = append(o.notes, "The plan would "+text+".")
 	}
 	if n := len(o.omitted); n > 0 {
 		o.notes = append(o.notes, "A deploy needs the NoEcho "+amount.Form(n, "parameter ", "parameters ")+o.each(o.omitted)+".")
 	}
-	switch gainers := o.access.gainers(); {
-	case len(gainers) > maxNamed:
-		o.notes = append(o.notes, fmt.Sprintf("%s and %d more gain access.", o.each(gainers[:maxNamed-1]), len(gainers)-maxNamed+1))
-	case len(gainers) > 0:
-		o.notes = append(o.notes, o.each(gainers)+amount.Form(len(gainers), " gains", " gain")+" access.")
-	}
+	o.noteGainers(o.access.gainers(gainsPublic, gainsOutside), maxExpandedLines, o.strong("access from outside the account"))
+	o.noteGainers(o.access.gainers(gainsAdmin, gainsAdmin), maxExpandedLines, o.strong("administrative access"))
+	o.noteGainers(o.access.gainers(gainsUnplaced, gainsUnplaced), maxExpandedLines, "access")
+	o.noteGainers(o.access.gainers(gainsControl, gainsReads), maxNamed, "access")
 	if run.Changed() {
 		switch n := len(o.dangers); {
 		case n > 0:
@@ -55,15 +52,17 @@ func (o *outline) sumUpPlan() {
 			o.figures = append(o.figures, fmt.Sprintf("%d unchanged", n))
 		}
 	}
-	longest := time.Duration(0)
-	for _, s := range run.Stacks {
-		longest = max(longest, chainTime(s))
-	}
-	if longest >= minShownEstimate {
-		o.figures = append(o.figures, "estimated time: "+estimateText(longest)+" or more")
-	}
 	if run.DryRun {
 		o.figures = append(o.figures, "dry run: nothing was written")
+	}
+}
+
+func (o *outline) noteGainers(principals []string, limit int, what string) {
+	switch n := len(principals); {
+	case n > limit:
+		o.notes = append(o.notes, fmt.Sprintf("%s and %d more gain %s.", o.each(principals[:limit-1]), n-limit+1, what))
+	case n > 0:
+		o.notes = append(o.notes, o.each(principals)+amount.Form(n, " gains ", " gain ")+what+".")
 	}
 }
 

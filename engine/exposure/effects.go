@@ -35,13 +35,13 @@ func Effects(p *plan.Plan) (all []Effect) {
 			fillInKnownReferences(c, after)
 			old, current := rulesOfSides(c, before, after)
 			was, is = separate(c, before, old), separate(c, after, current)
-			certain = separate(c, after, slices.Concat(dependentRules(p, c), roleAndAuthChanges(c)))
+			certain = separate(c, after, slices.Concat(dependentRules(p, c), roleAndAuthChanges(c), openRoute(p, c)))
 		}
 		all = append(all, gains(was, is)...)
 		all = append(all, certain...)
 		all = append(all, losses(was, is, &remaining)...)
 	}
-	return slices.DeleteFunc(all, func(e Effect) bool { return e.Who == accountEndpointPrefix+p.Account })
+	return slices.DeleteFunc(all, func(e Effect) bool { return e.Who == accountEndpointPrefix+p.Account || e.isPlaceholder() })
 }
 
 // fillInKnownReferences resolves what it can of the edited properties. One reference to a new

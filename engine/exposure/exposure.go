@@ -41,19 +41,23 @@ type Rule struct {
 	// Condition maps each operator and key in Conditions to its values, which are not redacted. It
 	// may be nil.
 	Condition *value.Object
+	// Form and Operand hold the facts that What puts into words.
+	Form    Form
+	Operand string
 
 	// hiddenDetails holds details that are compared but not displayed, such as condition values and the
 	// resources that a policy is attached to.
 	hiddenDetails  string
 	statement      *value.Object // nil unless the rule is a policy statement
 	allows         *allowance    // nil unless the rule is a plain Allow statement
+	external       bool          // Who describes someone outside the account
 	alreadyAllowed bool          // the added rule only narrows or regroups earlier statements
 }
 
 // key returns a form of the rule for use as a map key. Rules that list the same principals,
 // actions, resources and conditions in a different order have the same key.
 func (r Rule) key() Rule {
-	r.Condition, r.statement, r.allows = nil, nil, nil
+	r.Condition, r.statement, r.allows, r.Operand, r.external = nil, nil, nil, "", false
 	for _, text := range []*string{&r.Who, &r.What, &r.On, &r.Conditions, &r.hiddenDetails} {
 		*text = strings.Join(slices.Sorted(strings.SplitSeq(*text, ", ")), ", ")
 	}
@@ -65,7 +69,7 @@ func (r Rule) Broadens() bool { return r.Added != r.Deny && !r.alreadyAllowed }
 
 // Public reports whether a rule allows access to everyone.
 func (r Rule) Public() bool {
-	if r.Deny || r.restricted() || strings.HasPrefix(r.What, outgoing) {
+	if r.Deny || r.restricted() || strings.HasPrefix(r.What, string(Outbound)) {
 		return false
 	}
 	return slices.ContainsFunc(strings.Split(r.Who, ", "), func(who string) bool {
@@ -207,9 +211,9 @@ func roleAndAuthChanges(c *plan.Change) (out []Rule) {
 		switch {
 		case c.Action == plan.Create || p.Secret || p.NoEcho || p.Propagated || p.Carried || c.KeepsValue(p):
 		case slices.Contains(roles, p.Path) && known:
-			out = append(out, Rule{Change: c, Added: true, Kind: Permission, Who: "${" + c.LogicalID + "}", What: "all permissions of " + to})
+			out = append(out, Rule{Change: c, Added: true, Kind: Permission, Who: "${" + c.LogicalID + "}"}.with(Policy, to))
 		case p.Path == "AuthorizationType" && p.HasOld && p.Old != "NONE" && (!p.HasNew || to == "NONE"):
-			out = append(out, Rule{Change: c, Added: true, Kind: Network, Who: "*", What: "calls without authentication"})
+			out = append(out, Rule{Change: c, Added: true, Kind: Network, Who: "*", What: unauthenticated})
 		}
 	}
 	return out
@@ -306,16 +310,16 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 		switch {
 		case name == "Users" && resourceType == "AWS::IAM::UserToGroupAddition":
 			for _, user := range list(v) {
-				out = append(out, Rule{Kind: Permission, Who: plan.Readable(user), What: "all permissions of " + texts(properties.Value("GroupName"))})
+				out = append(out, Rule{Kind: Permission, Who: plan.Readable(user)}.with(Policy, texts(properties.Value("GroupName"))))
 			}
 		case name == "Statement" && resourceType == "AWS::Events::EventBusPolicy":
 			out = append(out, statements(identity, properties)...)
 		case name == "ManagedPolicyArns", name == "ManagedPolicies", name == "CustomerManagedPolicyReferences", name == "Groups" && resourceType == "AWS::IAM::User":
 			for _, arn := range list(v) {
-				out = append(out, Rule{Kind: Permission, Who: identity, What: "all permissions of " + plan.Readable(arn)})
+				out = append(out, Rule{Kind: Permission, Who: identity}.with(Policy, plan.Readable(arn)))
 			}
 		case name == "PermissionsBoundary":
-			out = append(out, Rule{Kind: Permission, Deny: true, Who: identity, What: "actions outside the boundary " + plan.Readable(v)})
+			out = append(out, Rule{Kind: Permission, Deny: true, Who: identity}.with(Boundary, plan.Readable(v)))
 		case name == "Policies" && strings.HasPrefix(resourceType, "AWS::IAM::"):
 			for _, p := range list(v) {
 				out = append(out, statements(identity, object(p).Value("PolicyDocument"))...)
@@ -383,13 +387,14 @@ func statements(identity string, document any) []Rule {
 			r.Who = identity
 		}
 		r.allows = allowanceOf(o, r.Who)
-		r.What = texts(o.Value("Action"))
+		r.external = o.Has("NotPrincipal") || o.Object("Principal").Has("Federated")
+		r.Form, r.What = Actions, texts(o.Value("Action"))
 		if o.Has("NotAction") {
-			r.What = "all except " + texts(o.Value("NotAction"))
+			r = r.with(AllExcept, texts(o.Value("NotAction")))
 		}
 		r.On = texts(o.Value("Resource"))
 		if o.Has("NotResource") {
-			r.On = "all except " + texts(o.Value("NotResource"))
+			r.On = string(AllExcept) + texts(o.Value("NotResource"))
 		}
 		out = append(out, r)
 	}
@@ -444,7 +449,7 @@ func singleStatementRules(p *value.Object) []Rule {
 	if !p.Has("Principal") || !p.Has("Action") {
 		return nil
 	}
-	r := Rule{Kind: Permission, Who: texts(p.Value("Principal")), What: texts(p.Value("Action")),
+	r := Rule{Kind: Permission, Who: texts(p.Value("Principal")), Form: Actions, What: texts(p.Value("Action")),
 		On: texts(p.Value("FunctionName")) + texts(p.Value("LayerVersionArn")) + texts(p.Value("EventBusName"))}
 	for _, k := range []string{"SourceArn", "SourceAccount", "PrincipalOrgID", "EventSourceToken", "FunctionUrlAuthType", "OrganizationId", "Condition"} {
 		if p.Has(k) {

@@ -18,27 +18,27 @@ func network(resourceType string, p *value.Object) []Rule {
 	switch resourceType {
 	case "AWS::EC2::SecurityGroup":
 		for _, r := range list(p.Value("SecurityGroupIngress")) {
-			out = append(out, traffic(object(r), "in ", ""))
+			out = append(out, traffic(object(r), Inbound, ""))
 		}
 		for _, r := range list(p.Value("SecurityGroupEgress")) {
-			out = append(out, traffic(object(r), outgoing, ""))
+			out = append(out, traffic(object(r), Outbound, ""))
 		}
 	case "AWS::EC2::SecurityGroupIngress":
-		out = append(out, traffic(p, "in ", plan.Readable(p.Value("GroupId"))))
+		out = append(out, traffic(p, Inbound, plan.Readable(p.Value("GroupId"))))
 	case "AWS::EC2::SecurityGroupEgress":
-		out = append(out, traffic(p, outgoing, plan.Readable(p.Value("GroupId"))))
+		out = append(out, traffic(p, Outbound, plan.Readable(p.Value("GroupId"))))
 	case "AWS::Lambda::Url":
 		if p.String("AuthType") == "NONE" {
-			out = append(out, Rule{Kind: Network, Who: "*", What: "calls without authentication", On: plan.Readable(p.Value("TargetFunctionArn"))})
+			out = append(out, Rule{Kind: Network, Who: "*", What: unauthenticated, On: plan.Readable(p.Value("TargetFunctionArn"))})
 		}
 	case "AWS::ElasticLoadBalancingV2::LoadBalancer":
 		if p.String("Scheme") == "internet-facing" {
-			out = append(out, Rule{Kind: Network, Who: "the internet", What: "connections to its listeners"})
+			out = append(out, Rule{Kind: Network, Who: "the internet", external: true, What: "connections to its listeners"})
 		}
 	case "AWS::EC2::Route":
 		to := p.String("DestinationCidrBlock") + p.String("DestinationIpv6CidrBlock")
 		if (to == "0.0.0.0/0" || to == "::/0") && p.Has("GatewayId") {
-			out = append(out, Rule{Kind: Network, Who: "the internet", What: "connections through " + plan.Readable(p.Value("GatewayId")), On: plan.Readable(p.Value("RouteTableId"))})
+			out = append(out, Rule{Kind: Network, Who: "the internet", external: true, What: "connections through " + plan.Readable(p.Value("GatewayId")), On: plan.Readable(p.Value("RouteTableId"))})
 		}
 	case "AWS::EC2::SubnetRouteTableAssociation":
 		// A SubnetId that is still an unresolved reference means a new subnet, which has no
@@ -70,7 +70,7 @@ func network(resourceType string, p *value.Object) []Rule {
 		}
 	}
 	if text, _ := value.Text(p.Value("PubliclyAccessible")); text == "true" {
-		out = append(out, Rule{Kind: Network, Who: "the internet", What: "connections"})
+		out = append(out, Rule{Kind: Network, Who: "the internet", external: true, What: "connections"})
 	}
 	return out
 }
@@ -88,7 +88,7 @@ func subscriber(p *value.Object) []Rule {
 	} else if !slices.Contains([]string{"http", "https", "email", "email-json", "sms"}, p.String("Protocol")) {
 		return nil
 	}
-	return []Rule{{Kind: Permission, Who: who, What: "receive messages by " + p.String("Protocol"), On: texts(p.Value("TopicArn")), hiddenDetails: plan.Readable(p.Value("Endpoint"))}}
+	return []Rule{{Kind: Permission, Who: who, external: true, What: "receive messages by " + p.String("Protocol"), On: texts(p.Value("TopicArn")), hiddenDetails: plan.Readable(p.Value("Endpoint"))}}
 }
 
 // publicAccess is the bucket property for S3 Block Public Access.
@@ -112,29 +112,31 @@ func acl(name string) (who, what string) {
 	return "", ""
 }
 
-// outgoing is the prefix of Rule.What for egress rules.
-const outgoing = "out "
+// isPlaceholder reports whether r is the rule, matching no traffic, with which the CDK displaces a
+// security group's default outbound rule.
+func (r Rule) isPlaceholder() bool {
+	return r.Form == Outbound && r.Who == "255.255.255.255/32" && r.Operand == "icmp 252-86"
+}
 
 // peers lists the properties of a security group rule that identify its source or destination.
 var peers = []string{"CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "DestinationSecurityGroupId", "SourcePrefixListId", "DestinationPrefixListId"}
 
-func traffic(r *value.Object, direction, group string) Rule {
+func traffic(r *value.Object, direction Form, group string) Rule {
 	out := Rule{Kind: Network, On: group}
 	for _, name := range peers {
 		if r.Has(name) {
 			out.Who = plan.Readable(r.Value(name))
 		}
 	}
-	out.What = direction + ports(r)
-	return out
+	return out.with(direction, ports(r))
 }
 
 // aclEntry returns the rule for a network ACL entry. Its number is significant, because it sets
 // precedence.
 func aclEntry(p *value.Object) Rule {
-	direction := "in "
+	direction := Inbound
 	if egress, _ := value.Text(p.Value("Egress")); egress == "true" {
-		direction = outgoing
+		direction = Outbound
 	}
 	what := value.NewObject("IpProtocol", "protocol "+plan.Readable(p.Value("Protocol")))
 	if span := p.Object("PortRange"); span != nil {
@@ -142,7 +144,7 @@ func aclEntry(p *value.Object) Rule {
 		what.Set("ToPort", span.Value("To"))
 	}
 	return Rule{Kind: Network, Deny: strings.EqualFold(p.String("RuleAction"), "deny"), Who: plan.Readable(cmp.Or(p.Value("CidrBlock"), p.Value("Ipv6CidrBlock"))),
-		What: direction + ports(what), On: plan.Readable(p.Value("NetworkAclId")), hiddenDetails: plan.Readable(p.Value("RuleNumber"))}
+		On: plan.Readable(p.Value("NetworkAclId")), hiddenDetails: plan.Readable(p.Value("RuleNumber"))}.with(direction, ports(what))
 }
 
 func ports(r *value.Object) string {
@@ -150,7 +152,7 @@ func ports(r *value.Object) string {
 	from, to := plan.Readable(r.Value("FromPort")), plan.Readable(r.Value("ToPort"))
 	switch {
 	case protocol == "-1":
-		return "everything"
+		return AllTraffic
 	case !r.Has("FromPort") || from == "0" && to == "65535":
 		return protocol + ", all ports"
 	case from == to || !r.Has("ToPort"):

@@ -60,4 +60,9 @@ func Clean(text string) string {
 func Discreet(text string) string { return secret.Discreet(text) }
 
 // oneLine is like Clean, but also collapses the text to one line.
-func oneLine(text string) string { return strings.Join(strings.Fields(Clean(text)), " ") }
+func oneLine(text string) string {
+	if text = Clean(text); !strings.ContainsFunc(text, unicode.IsSpace) {
+		return text
+	}
+	return strings.Join(strings.Fields(text), " ")
+}

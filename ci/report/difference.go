@@ -64,8 +64,12 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 	return all
 }
 
+// asRoutine names a routine change. One with a mark, such as an unknown outcome, stays visible.
 func (d detail) asRoutine(name string) detail {
-	d.routine, d.marks = name, " "+name+d.marks
+	if d.marks == "" {
+		d.routine = name
+	}
+	d.marks = " " + name + d.marks
 	return d
 }
 

@@ -91,12 +91,14 @@ type revisions map[*plan.Change]*plan.Change
 var revisionID = regexp.MustCompile(`^(.+)[0-9a-f]{32}$`)
 
 func revisionsOf(p *plan.Plan) revisions {
-	candidates := slices.DeleteFunc(slices.Clone(p.Changes), func(c *plan.Change) bool {
-		return !plan.IsRevision(c.Type) || c.Refused != ""
-	})
+	var candidates []*plan.Change
 	construct := func(c *plan.Change) string { return c.Type + " " + revisionID.ReplaceAllString(c.LogicalID, "$1") }
 	created := map[string]*plan.Change{}
-	for _, c := range candidates {
+	for _, c := range p.Changes {
+		if !plan.IsRevision(c.Type) || c.Refused != "" {
+			continue
+		}
+		candidates = append(candidates, c)
 		if c.Action == plan.Create {
 			created[construct(c)] = c
 		}

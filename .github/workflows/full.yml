@@ -5,6 +5,10 @@ on:
     - cron: "23 2 * * 0"
   workflow_dispatch:
   workflow_call:
+    inputs:
+      skip:
+        description: A part to leave out
+        type: string
 
 permissions:
   contents: read
@@ -16,7 +20,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, sweeps, outages, overlaps, simulation, race, corpus, containers, fuzz, benchmarks]
+        part: [tests, sweeps, outages, overlaps, simulation, race, corpus, containers, fuzz, benchmarks, exploration]
+        exclude:
+          - part: ${{ inputs.skip || 'none' }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:

@@ -25,6 +25,8 @@ jobs:
 
   full:
     uses: ./.github/workflows/full.yml
+    with:
+      skip: exploration # new seeds find old, rare bugs; the weekly run draws them
 
   vulnerabilities:
     uses: ./.github/workflows/vulnerabilities.yml

@@ -132,6 +132,11 @@ func (a *App) Obstacles(account string, cached *value.Object) []Obstacle {
 	slices.SortStableFunc(all, func(x, y Obstacle) int { return cmp.Compare(x.Kind, y.Kind) })
 	// An input is listed once, with its first reader.
 	listed := map[string]bool{}
+	for _, o := range all {
+		if m := secretInARN.FindStringSubmatch(o.Detail); m != nil && o.Kind == Input {
+			listed["secret "+m[1]] = true
+		}
+	}
 	return slices.DeleteFunc(all, func(o Obstacle) bool {
 		if o.Kind != Input {
 			return false

@@ -72,6 +72,24 @@ func TestResourcesImportedByALiteralAreListed(t *testing.T) {
 	}
 }
 
+func TestSecretsThatAPolicyGrantsByNameAreListedOnce(t *testing.T) {
+	const foreign = "arn:aws:secretsmanager:eu-west-1:999999999999:secret:partner-??????"
+	others := `"Declared": {"Type": "AWS::SecretsManager::Secret", "Properties": {"Name": "own"}},
+		"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"ContainerDefinitions": [{"Secrets": [{"ValueFrom": ` + ownARN("secretsmanager", "secret:db") + `}]}]}}`
+	for arn, want := range map[string]string{
+		ownARN("secretsmanager", "secret:shop/api-key-??????"): "secret shop/api-key",
+		ownARN("secretsmanager", "secret:own-??????"):          "",
+		ownARN("secretsmanager", "secret:db-??????"):           "",
+		ownARN("secretsmanager", "secret:shop/*"):              "",
+		`"` + foreign + `"`:                                    foreign,
+	} {
+		all := details(obstacles("", stack(t, "Shop", "IAM::Policy", `"PolicyDocument": {"Statement": [{"Resource": `+arn+`}]}`, others)), Input)
+		if got := strings.Trim(strings.Replace(all, "arn:aws:secretsmanager:${Region}:${AccountId}:secret:db", "", 1), ", "); got != want {
+			t.Errorf("%s: got %q, want %q", arn, got, want)
+		}
+	}
+}
+
 func TestResultsOfTheAccountsLookupsAreNotImports(t *testing.T) {
 	app := Of(&assembly.Assembly{Stacks: []*assembly.Stack{stack(t, "Preview-1/Shop", "EC2::SecurityGroup", `"VpcId": "vpc-0123abcd"`)}}, "Preview-1")
 	for lookedUpIn, want := range map[string][]Kind{account: nil, "222222222222": {Input}} {

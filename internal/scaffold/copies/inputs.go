@@ -10,8 +10,10 @@ import (
 )
 
 var (
-	// The CDK splits the ARN in a reference to a secret, so only its end may be in one string.
-	secretARNEnd = regexp.MustCompile(`:secret:([\w/+=.@-]+):SecretString:`)
+	// The CDK splits the ARN in a reference to a secret, so only its end may be in one string. A grant
+	// on a secret that is imported by name ends in wildcards.
+	secretARNEnd = regexp.MustCompile(`:secret:([\w/+=.@-]+)(?::SecretString:|-\?{6}$)`)
+	secretInARN  = regexp.MustCompile(`^arn:.*:secret:([^:]+?)(?::|-\?{6}$|$)`)
 	literalARN   = regexp.MustCompile(`^arn:[\w-]+:[\w-]+:[\w-]*:(\d{12}):\S+[^:/]$`)
 	// Principals and layers of other accounts are normally meant for every account.
 	publicARN = regexp.MustCompile(`:root$|:layer:`)

@@ -11,7 +11,7 @@ updates:
         patterns: ["*"]
         exclude-patterns: ["github.com/aws/*"]
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /assembly, /synth]
     schedule: { interval: weekly }
     cooldown: { default-days: 7 }
     groups:

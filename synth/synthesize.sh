@@ -1,0 +1,46 @@
+#!/bin/bash
+# Runs cdk synth in the current directory, and packs the assembly.
+set -euo pipefail
+# shellcheck source=synth/common.sh
+source "$GITHUB_ACTION_PATH/common.sh"
+
+# Yarn's Plug'n'Play has no node_modules for npx to search.
+uses_yarn() {
+	[[ $SYNTH_INSTALLER != yarn ]] || return 0
+	[[ -f package.json ]] && nearest .pnp.cjs >/dev/null
+}
+
+# npx prefers the project's own program, and cdk init in a directory named cdk gave the app that name.
+# npx -c would find the CLI, but passes on a variable that breaks npx in the app's command.
+if uses_yarn; then
+	cdk=(yarn cdk)
+elif [[ $(query has-program-named-cdk) != true ]]; then
+	cdk=(npx --yes cdk)
+elif cli=$(nearest node_modules/aws-cdk/bin/cdk); then
+	cdk=(node "$cli")
+	PATH=$(ancestors | sed 's,$,/node_modules/.bin,' | tr '\n' :)$PATH
+else
+	cdk=(npx --yes aws-cdk)
+fi
+
+selection=('**')
+if [[ -n $SYNTH_PREVIEW ]]; then
+	# Without the feature flag, each REST API would replace API Gateway's logging role for the whole
+	# region, and destroying the preview would delete that role.
+	selection=("$SYNTH_PREVIEW/**" --exclusively --context "preview=$SYNTH_PREVIEW" --context @aws-cdk/aws-apigateway:disableCloudWatchRole=true)
+fi
+
+if before_merge && npx=$(command -v npx); then
+	shortcut=$(mktemp -d "$RUNNER_TEMP/npx.XXXXXX")
+	install "$GITHUB_ACTION_PATH/npx.sh" "$shortcut/npx"
+	echo "$npx" >"$shortcut/npx.original"
+	PATH=$shortcut:$PATH
+fi
+
+parse_context
+rm -f cdk.out/manifest.json # an earlier assembly must not pass for the new one
+"${cdk[@]}" synth "${selection[@]}" --quiet --output cdk.out ${context_flags[@]+"${context_flags[@]}"}
+[[ -f cdk.out/manifest.json ]] || fail "'${cdk[*]} synth' wrote no assembly to cdk.out. Check that this command runs the CDK's CLI."
+
+# An artifact would lose file modes and links.
+tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out .

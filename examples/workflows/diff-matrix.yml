@@ -29,15 +29,8 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-          cache: npm
-      - run: npm ci
-      - run: npx cdk synth '**' --quiet --output cdk.out
-      - run: tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out . # keeps file modes and links
-      - uses: actions/upload-artifact@v6
-        with:
-          name: assembly
-          path: ${{ runner.temp }}/assembly.tar
-          overwrite: true
+          package-manager-cache: false
+      - uses: org/cdkd-action/synth@v1
       - uses: org/cdkd-action@v1
         id: list
         with:
@@ -60,11 +53,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v7
-        with:
-          name: assembly
-          path: ${{ runner.temp }}
-      - run: mkdir cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out
+      - uses: org/cdkd-action/assembly@v1
       - uses: aws-actions/configure-aws-credentials@v6
         with:
           role-to-assume: arn:aws:iam::123456789012:role/diff
@@ -76,5 +65,4 @@ jobs:
           app: cdk.out
           stacks: ${{ matrix.stack }}
           exclusively: true
-          state-bucket: my-cdk-state
           comment: changes # no comment until there is a change

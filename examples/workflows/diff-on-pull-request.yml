@@ -30,15 +30,8 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-          cache: npm
-      - run: npm ci
-      - run: npx cdk synth '**' --quiet --output cdk.out
-      - run: tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out . # keeps file modes and links
-      - uses: actions/upload-artifact@v6
-        with:
-          name: assembly
-          path: ${{ runner.temp }}/assembly.tar
-          overwrite: true
+          package-manager-cache: false
+      - uses: org/cdkd-action/synth@v1
 
   diff:
     needs: synth
@@ -52,11 +45,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v7
-        with:
-          name: assembly
-          path: ${{ runner.temp }}
-      - run: mkdir cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out
+      - uses: org/cdkd-action/assembly@v1
 
       # Pull request code is unreviewed, so use a read-only role.
       - uses: aws-actions/configure-aws-credentials@v6
@@ -70,4 +59,3 @@ jobs:
           behavior-version: 4
           app: cdk.out
           stacks: "**" # all stacks, including those in Stages
-          state-bucket: my-cdk-state

@@ -31,5 +31,4 @@ jobs:
           command: drift
           behavior-version: 4
           all: true
-          state-bucket: my-cdk-state
           drift-issues: true

@@ -26,15 +26,8 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-          cache: npm
-      - run: npm ci
-      - run: npx cdk synth '**' --quiet --output cdk.out
-      - run: tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out . # keeps file modes and links
-      - uses: actions/upload-artifact@v6
-        with:
-          name: assembly
-          path: ${{ runner.temp }}/assembly.tar
-          overwrite: true
+          package-manager-cache: false
+      - uses: org/cdkd-action/synth@v1
 
   plan:
     needs: synth
@@ -48,11 +41,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v7
-        with:
-          name: assembly
-          path: ${{ runner.temp }}
-      - run: mkdir cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out
+      - uses: org/cdkd-action/assembly@v1
       - uses: aws-actions/configure-aws-credentials@v6
         with:
           role-to-assume: arn:aws:iam::123456789012:role/diff
@@ -63,4 +52,3 @@ jobs:
           behavior-version: 4
           app: cdk.out
           stacks: "**" # all stacks, including those in Stages
-          state-bucket: my-cdk-state

@@ -129,13 +129,11 @@ func newWorkflowWorld(t *testing.T) *workflowWorld {
 	})
 	w.hub.Open(repository, pullNumber, "abc123")
 	var err error
-	if w.aws, err = sandbox.Start(t.Context(), sandbox.Options{Stored: stateshape.Watch(t, t.Name(), "my-cdk-state", "cdkd-state-123456789012")}); err != nil {
+	if w.aws, err = sandbox.Start(t.Context(), sandbox.Options{Stored: stateshape.Watch(t, t.Name(), "cdkd-state-123456789012")}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { w.aws.Close() })
-	for _, bucket := range []string{"my-cdk-state", "cdkd-state-123456789012"} {
-		w.aws.S3.AddBucket(bucket, "us-east-1", "")
-	}
+	w.aws.S3.AddBucket("cdkd-state-123456789012", "us-east-1", "")
 	for _, app := range []string{"cdk.out", "base/cdk.out"} {
 		artifacts := map[string]any{}
 		for _, stack := range []string{"Network", "Preview-7-Shop"} {
@@ -155,7 +153,7 @@ func newWorkflowWorld(t *testing.T) *workflowWorld {
 // match.
 func (w *workflowWorld) review() {
 	w.t.Helper()
-	diff := map[string]string{"command": "diff", "app": "cdk.out", "all": "true", "state-bucket": "my-cdk-state"}
+	diff := map[string]string{"command": "diff", "app": "cdk.out", "all": "true"}
 	w.start(diff, "pull_request", false, githubtest.Permissions{"pull-requests": "write"})
 }
 
@@ -173,7 +171,7 @@ func (w *workflowWorld) write(name, text string) {
 // drift deploys, and changes a queue by hand.
 func (w *workflowWorld) drift() {
 	w.t.Helper()
-	w.start(map[string]string{"command": "deploy", "app": "cdk.out", "all": "true", "state-bucket": "my-cdk-state"}, "push", false, nil)
+	w.start(map[string]string{"command": "deploy", "app": "cdk.out", "all": "true"}, "push", false, nil)
 	queues := sqs.NewFromConfig(w.aws.Config())
 	list, err := queues.ListQueues(w.t.Context(), &sqs.ListQueuesInput{})
 	if err != nil || len(list.QueueUrls) == 0 {
@@ -190,7 +188,7 @@ func (w *workflowWorld) drift() {
 func (w *workflowWorld) run(workflow *githubtest.Workflow, u use, granted githubtest.Permissions) string {
 	w.t.Helper()
 	for _, step := range workflow.Jobs[u.job].Steps {
-		if !strings.HasPrefix(step.Uses, "org/cdkd-action") {
+		if step.With["command"] == "" {
 			continue
 		}
 		with := map[string]string{}

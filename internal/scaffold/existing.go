@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	runsCDK = regexp.MustCompile(`(?m)^[^#\n]*\bcdk(@\S+)?[ :-].*\b(deploy|synth|github-actions?)\b`)
+	runsCDK = regexp.MustCompile(`(?m)^[^#\n]*\bcdk(@\S+)?[ :-].*\b(deploy|synth|github-actions?)\b|cdkd-action/synth@`)
 	// A workflow with AWS credentials may run the CDK through a script.
 	usesAWS = regexp.MustCompile(`configure-aws-credentials|AWS_ACCESS_KEY_ID`)
 	sweeps  = regexp.MustCompile(`command: *["']?sweep`)
@@ -54,4 +54,32 @@ func (p project) existsWithout(name, text string) bool {
 func (p project) callsSynth(root *os.Root) bool {
 	text, err := root.ReadFile(p.file("deploy"))
 	return err == nil && strings.Contains(string(text), p.file("synth"))
+}
+
+// hasSettings reports whether a file has every setting of the generated text. The owner may have added
+// others, changed those marked EDIT, and chosen other versions of the actions.
+func hasSettings(root *os.Root, file, generated string) bool {
+	text, err := root.ReadFile(file)
+	if err != nil {
+		return false
+	}
+	present := map[string]bool{"": true}
+	for line := range strings.Lines(string(text)) {
+		present[setting(line)] = true
+	}
+	for line := range strings.Lines(generated) {
+		if !present[setting(line)] && !strings.Contains(line, "# EDIT") {
+			return false
+		}
+	}
+	return true
+}
+
+// setting returns a line of YAML without its comment, and without the variant and version of an action.
+func setting(line string) string {
+	line, _, _ = strings.Cut(line, "#")
+	if strings.Contains(line, "uses: ") {
+		line, _, _ = strings.Cut(strings.Replace(line, "/slim@", "@", 1), "@")
+	}
+	return strings.TrimSpace(line)
 }

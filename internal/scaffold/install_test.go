@@ -15,16 +15,20 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
-const lockWithESBuild = `{"lockfileVersion": 3, "packages": {"": {}, "node_modules/esbuild": {}}}`
+// fakeCLI stands in for the CDK's CLI. Its app is the script app.sh.
+const fakeCLI = `#!/usr/bin/env node
+require('child_process').execSync('mkdir -p cdk.out && touch cdk.out/manifest.json && sh -e app.sh', {stdio: 'inherit'})`
 
 // serveRegistry serves two versions of some npm packages. Like Prisma, the package client generates
 // code from a file of the project.
 func serveRegistry(t *testing.T) string {
 	fields := map[string]string{
 		"client":  `"scripts": {"postinstall": "cat index.js $INIT_CWD/schema >generated"}`,
+		"aws-cdk": `"bin": {"cdk": "bin/cdk"}`,
 		"native":  `"scripts": {"install": "exit 1"}`,
 		"esbuild": `"bin": {"esbuild": "index.js", "other": "index.js"}`,
 	}
@@ -43,6 +47,7 @@ func serveRegistry(t *testing.T) string {
 		defer archive.Close()
 		if err := archive.AddFS(fstest.MapFS{
 			"package/package.json": {Data: []byte(manifest(version)), Mode: 0o644},
+			"package/bin/cdk":      {Data: []byte(fakeCLI), Mode: 0o755},
 			"package/index.js":     {Data: []byte("#!/bin/sh\necho " + version + ` "by ${npm_command:-shell}" "$@"` + "\n"), Mode: 0o755},
 		}); err != nil {
 			t.Error(err)
@@ -59,13 +64,14 @@ type npmApp struct {
 }
 
 func newNPMApp(t *testing.T, manifest string) npmApp {
-	tier.Require(t, tier.Integration) // needs npm and jq
+	tier.Require(t, tier.Integration) // needs npm
 	t.Parallel()
-	root := checkout(t, "infra/schema")
+	root := checkout(t, "infra/schema", "infra/cdk.json")
 	a := npmApp{
 		newRunner(t, root, "npm_config_registry="+serveRegistry(t), "npm_config_audit=false"),
 		Options{Dir: filepath.Join(root, "infra"), App: "node app.js", Region: "eu-west-1"},
 	}
+	a.Skip = []string{"Synthesize", "Upload the assembly"}
 	a.setManifest(manifest)
 	return a
 }
@@ -77,24 +83,23 @@ func (a npmApp) setManifest(fields string) {
 }
 
 // wantSameAsNPMCI runs the synth job, and compares the files that it leaves with those of npm ci.
-func (a npmApp) wantSameAsNPMCI(workflow, event string) jobResult {
+func (a npmApp) wantSameAsNPMCI(workflow, event string) jobrunner.Result {
 	a.t.Helper()
 	installed := func() map[string]string {
 		files := a.files("infra")
 		delete(files, "node_modules/.package-lock.json") // npm's own cache of the tree
+		delete(files, "cdk.out/manifest.json")
 		return files
 	}
 	a.checkOut()
 	a.shell("infra", "npm ci")
 	want := installed()
-	result := a.run(workflow, "synth", event, false)
+	result := a.run(workflow, event)
 	if diff := cmp.Diff(want, installed()); diff != "" {
-		a.t.Errorf("files (-npm ci +workflow):\n%s\nafter:\n%s", diff, result.scripts)
+		a.t.Errorf("files (-npm ci +workflow):\n%s\nafter:\n%s", diff, result.Log)
 	}
 	return result
 }
-
-func (r jobResult) downloaded() bool { return strings.Contains(r.scripts, "npm ci --ignore-scripts") }
 
 func TestPreviewsInstallWhatNPMCIDoes(t *testing.T) {
 	const (
@@ -105,7 +110,7 @@ func TestPreviewsInstallWhatNPMCIDoes(t *testing.T) {
 	initPreviews(t, a.opt, devAccount)
 	workflow := readWorkflow(t, a.source, "previews-infra")
 
-	a.run(workflow, "cache", "schedule", false)
+	a.run(workflow, "schedule")
 	if files := a.files("infra/node_modules/client"); files["index.js"] == "" || files["generated"] != "" {
 		t.Errorf("the nightly job must install the package without running its script: %q", files)
 	}
@@ -126,8 +131,8 @@ func TestPreviewsInstallWhatNPMCIDoes(t *testing.T) {
 		if push.manifest != "" {
 			a.setManifest(push.manifest)
 		}
-		if result := a.wantSameAsNPMCI(workflow, "pull_request"); result.downloaded() != push.downloads {
-			t.Errorf("%s: downloaded is %t", push.name, result.downloaded())
+		if result := a.wantSameAsNPMCI(workflow, "pull_request"); result.Saved != push.downloads {
+			t.Errorf("%s: downloaded is %t", push.name, result.Saved)
 		}
 		if code := a.files("infra/node_modules/client")["generated"]; !strings.HasSuffix(code, push.name) {
 			t.Errorf("%s: the generated code is stale: %q", push.name, code)
@@ -136,67 +141,64 @@ func TestPreviewsInstallWhatNPMCIDoes(t *testing.T) {
 }
 
 func TestOnlyPullRequestsTakeShortcuts(t *testing.T) {
-	a := newNPMApp(t, `"dependencies": {"client": "1.0.0", "esbuild": "1.0.0"}`)
-	writeNodejsFunction(t, a.opt.Dir)
+	a := newNPMApp(t, `"dependencies": {"aws-cdk": "1.0.0", "client": "1.0.0", "esbuild": "1.0.0"}`)
+	a.Skip = nil
+	writeFiles(t, a.opt.Dir, "app.sh", `unset npm_command; npx --no-install esbuild 'a  b' c && npx --no-install other 'a  b' && cd cdk.out && npx --no-install esbuild`)
 	check(t, Write(t.Context(), a.opt, io.Discard))
-	a.run(readWorkflow(t, a.source, "drift-infra"), "cache", "schedule", false)
+	workflow := readWorkflow(t, a.source, "synth-infra")
+	a.run(workflow, "schedule")
+	cached := a.shell(".", `tar -tf "$STORE"/cdkd-modules-*`, "STORE="+a.Store)
+	wantText(t, cached, "client/index.js", true)
+	wantText(t, cached, "client/generated", false)
 	for event, shortcuts := range map[string]bool{"pull_request": true, "merge_group": true, "push": false, "workflow_dispatch": false, "schedule": false} {
-		result := a.wantSameAsNPMCI(readWorkflow(t, a.source, "synth-infra"), event)
-		if result.usedCache != shortcuts || result.downloaded() {
+		result := a.wantSameAsNPMCI(workflow, event)
+		if result.Restored != shortcuts || result.Saved {
 			t.Errorf("%s: got %+v", event, result)
 		}
-		want := map[bool]string{true: "shell", false: "exec"}[shortcuts]
-		if got := a.shell("infra", `npx --no-install esbuild 'a  b' c`); got != "1.0.0 by "+want+" a  b c\n" {
-			t.Errorf("%s: esbuild printed %q, want it run by %s", event, got, want)
-		}
-		if !shortcuts {
-			continue
-		}
-		if got := a.shell("infra", `npx --no-install other 'a  b' && cd cdk.out && npx --no-install esbuild`); got != "1.0.0 by exec a  b\n1.0.0 by exec\n" {
-			t.Errorf("%s: want other commands and directories left to npx, got %q", event, got)
-		}
+		// Other commands and directories are left to npx.
+		starter := map[bool]string{true: "shell", false: "exec"}[shortcuts]
+		wantText(t, result.Log, "1.0.0 by "+starter+" a  b c\n1.0.0 by exec a  b\n1.0.0 by exec\n", true)
 	}
 }
 
-func writeNodejsFunction(t *testing.T, dir string) {
-	writeFiles(t, dir, "cdk.out/tree.json", `{"constructInfo": {"fqn": "aws-cdk-lib.aws_lambda_nodejs.NodejsFunction"}}`)
-	writeStack(t, dir, "Web", "unknown-account/unknown-region", "Lambda::Function")
+func TestCacheWithoutDevelopmentPackagesIsNotReused(t *testing.T) {
+	a := newNPMApp(t, `"dependencies": {"client": "1.0.0"}, "devDependencies": {"esbuild": "1.0.0"}`)
+	initPreviews(t, a.opt, devAccount)
+	workflow := readWorkflow(t, a.source, "previews-infra")
+	for _, variable := range []string{"NODE_ENV: production", "NPM_CONFIG_OMIT: dev"} {
+		a.run(strings.Replace(workflow, "# env: { NAME: value", "env: { "+variable, 1), "pull_request")
+		a.shell("infra", "test ! -e node_modules/esbuild")
+	}
+	a.wantSameAsNPMCI(workflow, "pull_request")
 }
 
-func TestWorkflowsHaveOnlyTheShortcutsThatTheAppGainsFrom(t *testing.T) {
-	const modules, nightly, esbuild, types = "cache/restore", "\n  cache:", "without npx", "TS_NODE_TRANSPILE_ONLY"
-	for _, tt := range []struct {
-		name, app, lockFile, lock string
-		bundles                   bool
-		want                      []string
-	}{
-		{"tsx", "npx tsc && npx tsx app.ts", "package-lock.json", lockWithESBuild, false, []string{modules, nightly}},
-		{"NodejsFunction", "npx tsx app.ts", "package-lock.json", lockWithESBuild, true, []string{modules, nightly, esbuild}},
-		{"Docker bundling", "node app.js", "package-lock.json", `{"packages": {"": {}}}`, true, []string{modules, nightly}},
-		{"ts-node", "npx ts-node --prefer-ts-exts app.ts", "package-lock.json", lockWithESBuild, false, []string{modules, nightly, types}},
-		{"ts-node without checks", "npx ts-node --transpile-only app.ts", "yarn.lock", "", true, nil},
-		{"pnpm", "pnpm ts-node app.ts", "pnpm-lock.yaml", "", true, []string{types}},
-		{"workspaces", "node app.js", "package-lock.json", `{"packages": {"node_modules/a": {"link": true}}}`, false, []string{nightly}},
-		{"package from git", "node app.js", "package-lock.json", `{"packages": {"node_modules/a": {"resolved": "git+ssh://a"}}}`, false, []string{nightly}},
-		{"npm 6", "node app.js", "package-lock.json", `{"lockfileVersion": 1}`, false, []string{nightly}},
+func TestModulesAreCachedOnlyIfACopyIsComplete(t *testing.T) {
+	for _, tt := range []struct{ name, lock, otherFile, want string }{
+		{"packages from a registry", `{"packages": {"": {}}}`, ".npmrc", "modules"},
+		{"shrinkwrap", `{"packages": {"": {}}}`, "npm-shrinkwrap.json", "packages"},
+		{"workspaces", `{"packages": {"node_modules/a": {"link": true}}}`, ".npmrc", "packages"},
+		{"package from git", `{"packages": {"node_modules/a": {"resolved": "git+ssh://a"}}}`, ".npmrc", "packages"},
+		{"npm 6", `{"lockfileVersion": 1}`, ".npmrc", "packages"},
 	} {
-		opt := Options{Dir: checkout(t), App: tt.app, Region: "eu-west-1"}
-		if writeFiles(t, opt.Dir, tt.lockFile, tt.lock); tt.bundles {
-			writeNodejsFunction(t, opt.Dir)
-		}
+		t.Run(tt.name, func(t *testing.T) {
+			r := withStubs(t, checkout(t, "cdk.json", "package.json", tt.otherFile))
+			writeFiles(t, r.source, "package-lock.json", tt.lock)
+			wantText(t, r.run(synthJob("preview: Preview-"), "schedule").Log, "cdk synth", false)
+			wantText(t, r.shell(".", `ls "$STORE"`, "STORE="+r.Store), "cdkd-"+tt.want, true)
+		})
+	}
+}
+
+func TestOnlyPreviewsSkipTheTypeCheckOfTSNode(t *testing.T) {
+	const variable = "TS_NODE_TRANSPILE_ONLY"
+	for app, want := range map[string]bool{
+		"npx ts-node --prefer-ts-exts app.ts": true, "pnpm ts-node app.ts": true, "npx ts-node --transpile-only app.ts": false, "npx tsc && npx tsx app.ts": false,
+	} {
+		opt := Options{Dir: checkout(t, "package.json"), App: app, Region: "eu-west-1"}
 		initPreviews(t, opt, devAccount)
-		var got []string
-		for _, shortcut := range []string{modules, nightly, esbuild, types} {
-			if strings.Contains(readWorkflow(t, opt.Dir, "previews"), shortcut) {
-				got = append(got, shortcut)
-			}
-		}
-		if diff := cmp.Diff(tt.want, got); diff != "" {
-			t.Errorf("%s (-want +got):\n%s", tt.name, diff)
-		}
-		if check(t, Write(t.Context(), opt, io.Discard)); strings.Contains(readWorkflow(t, opt.Dir, "synth"), types) {
-			t.Errorf("%s: production skips the type check", tt.name)
-		}
+		initPipeline(t, opt)
+		wantText(t, readWorkflow(t, opt.Dir, "previews"), variable, want)
+		wantText(t, readWorkflow(t, opt.Dir, "synth"), variable, false)
 	}
 }
 

@@ -1,16 +1,15 @@
 package scaffold
 
 import (
+	"fmt"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
+	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
@@ -18,31 +17,31 @@ func TestManualWorkflowAcceptsOnlyAssembliesOfTrustedRuns(t *testing.T) {
 	tier.Require(t, tier.Integration) // needs curl and jq
 	opt := stagesApp(t)
 	check(t, Write(t.Context(), opt, io.Discard))
-	var workflow struct {
-		Jobs map[string]struct {
-			Permissions githubtest.Permissions
-			Steps       []struct{ Run string }
-		}
-	}
-	check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, "manual")), &workflow))
-	job := workflow.Jobs["find-plan"]
-	find := func(t *testing.T, token string, runs ...githubtest.Run) (log, outputs string, err error) {
+	text := readWorkflow(t, opt.Dir, "manual")
+	workflow, err := githubtest.ReadWorkflow([]byte(text))
+	check(t, err)
+	// find returns the ID of the run whose assembly the job unpacks. Its own run is 9.
+	find := func(t *testing.T, token string, runs ...githubtest.Run) (log, from string, err error) {
 		hub := githubtest.New()
 		defer hub.Close()
-		hub.Grant("valid", githubtest.Actions, job.Permissions)
-		for _, run := range runs {
+		hub.Grant("valid", githubtest.Actions, workflow.Granted("manual"))
+		r := newRunner(t, t.TempDir())
+		r.checkOut()
+		for _, run := range append(runs, githubtest.Run{ID: 9, Artifacts: []string{"assembly"}}) {
 			hub.AddRun(run)
+			for _, name := range run.Artifacts {
+				id := fmt.Sprint(run.ID)
+				r.shell(".", `mkdir -p "$DIR" && touch $ID && tar -cf "$DIR/assembly.tar" $ID`, "DIR="+r.Artifact(id, name), "ID="+id)
+			}
 		}
-		file := filepath.Join(t.TempDir(), "outputs")
-		check(t, os.WriteFile(file, nil, 0o600))
-		cmd := exec.CommandContext(t.Context(), "bash", "-eo", "pipefail", "-c", job.Steps[0].Run)
-		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GITHUB_API_URL=" + hub.URL, "GITHUB_REPOSITORY=Acme/shop", "GITHUB_SHA=c2",
-			"GITHUB_OUTPUT=" + file, "TOKEN=" + token, "DIGEST= D1\n", "COMMIT=c1"}
-		out, err := cmd.CombinedOutput()
+		result := r.Run(t, text, "manual", map[string]string{
+			"github.api_url": hub.URL, "github.repository": "Acme/shop", "github.sha": "c2", "github.token": token, "github.run_id": "9",
+			"inputs.environment": "prod", "inputs.command": "deploy", "inputs.approved-plan": " D1\n", "inputs.commit": "c1",
+		})
 		if faults := hub.Faults(); faults != nil {
 			t.Errorf("invalid GitHub requests: %q", faults)
 		}
-		return string(out), readText(t, file), err
+		return result.Log, strings.TrimSpace(r.shell(".", "mkdir -p cdk.out && ls cdk.out")), result.Err
 	}
 
 	type run = githubtest.Run
@@ -65,20 +64,79 @@ func TestManualWorkflowAcceptsOnlyAssembliesOfTrustedRuns(t *testing.T) {
 		{"expired", "No assembly was kept", func(r *run) { r.Expired = true }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			newer, want := trusted, ""
+			newer, want := trusted, "9"
 			newer.ID = 2
 			if tt.change(&newer); tt.want == accepted {
-				want = "run=2\nartifact=plan-d1-c1\n"
+				want = "2"
 			}
-			if log, outputs, err := find(t, "valid", newer); err != nil || outputs != want || !strings.Contains(log, tt.want) {
-				t.Errorf("got %v and the outputs %q; want %q, and %q in:\n%s", err, outputs, want, tt.want, log)
+			if log, from, err := find(t, "valid", newer); err != nil || from != want || !strings.Contains(log, tt.want) {
+				t.Errorf("got %v and the assembly of run %q; want %q, and %q in:\n%s", err, from, want, tt.want, log)
 			}
-			if _, outputs, _ := find(t, "valid", trusted, newer); want == "" && !strings.HasPrefix(outputs, "run=1\n") {
-				t.Errorf("the run hides an older, trusted one: got the outputs %q", outputs)
+			if _, from, _ := find(t, "valid", trusted, newer); want == "9" && from != "1" {
+				t.Errorf("the run hides an older, trusted one: got the assembly of run %q", from)
 			}
 		})
 	}
-	if log, outputs, err := find(t, "revoked", trusted); err == nil || outputs != "" {
+	if log, from, err := find(t, "revoked", trusted); err == nil || from != "" {
 		t.Errorf("a rejected request did not fail the job:\n%s", log)
+	}
+}
+
+func TestManualJobRejectsIncompleteForms(t *testing.T) {
+	opt := stagesApp(t)
+	initPipeline(t, opt)
+	r := newRunner(t, t.TempDir())
+	r.checkOut()
+	for _, tt := range []struct{ command, stack, resource, commit, want string }{
+		{"rollback", "", "", "", "Enter the name of the stack"},
+		{"drift --revert (also undeclared)", "Prod-Api", "", "", "Enter the logical IDs"},
+		{"rollback", "Prod-Api", "", "c1", "Only deploy takes a commit"},
+		{"state orphan (whole stack)", "Prod-Api", "Queue", "", "takes no resource"},
+		{"rollback", "Prod-Api", "", "", "<nil>"},
+	} {
+		result := r.Run(t, readWorkflow(t, opt.Dir, "manual"), "manual", map[string]string{
+			"inputs.command": tt.command, "inputs.stack": tt.stack, "inputs.resource": tt.resource, "inputs.commit": tt.commit,
+		})
+		wantText(t, fmt.Sprint(result.Err), tt.want, true)
+	}
+}
+
+func TestManualJobGetsTheStacksAndRolesOfTheChosenStage(t *testing.T) {
+	opt := stagesApp(t)
+	opt.StateBucket = "state" // in the account of Test, which Prod therefore needs too
+	initPipeline(t, opt)
+	var workflow struct {
+		Env  map[string]string
+		Jobs map[string]struct {
+			Steps []struct {
+				If   string
+				With map[string]string
+			}
+		}
+	}
+	check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, "manual")), &workflow))
+	shorten := strings.NewReplacer("arn:aws:iam::", "", devAccount, "dev", prodAccount, "prod", "role/cdkd-acme-shop-", "")
+	for _, tt := range []struct{ job, environment, command, want string }{
+		{"verify-commit", "test", "deploy", "Test/** as dev:plan"},
+		{"verify-commit", "prod", "deploy", "Prod/** as dev:plan, prod:plan"},
+		{"manual", "test", "deploy", "Test/** as dev:deploy"},
+		{"manual", "prod", "import", "Prod/** as dev:deploy, prod:deploy"},
+		{"manual", "test", "rollback", " as dev:deploy"},
+		{"manual", "prod", "rollback", " as prod:deploy"},
+		{"manual", "prod", "state orphan --pending", "Prod/** as prod:deploy"},
+	} {
+		contexts := map[string]string{"inputs.environment": tt.environment, "inputs.command": tt.command, "inputs.stack": "Api", "inputs.account": prodAccount}
+		for name, text := range workflow.Env {
+			contexts["env."+name] = jobrunner.Interpolate(t, text, contexts)
+		}
+		var got string
+		for _, s := range workflow.Jobs[tt.job].Steps {
+			if s.With["role-arn"] != "" && jobrunner.Holds(t, s.If, contexts) {
+				got += shorten.Replace(jobrunner.Interpolate(t, s.With["allowed-stacks"]+" as "+s.With["role-arn"], contexts))
+			}
+		}
+		if got != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
+		}
 	}
 }

@@ -15,9 +15,7 @@ import (
 	"github.com/org/cdkd-action/internal/scaffold/copies"
 )
 
-// previewSynth holds the cdk synth arguments for a pull request's preview Stage. Without the
-// disableCloudWatchRole feature flag, each REST API in a preview would replace API Gateway's
-// logging role for the whole region, and destroying the preview would delete that role.
+// previewSynth holds the arguments that the synth action passes to cdk synth for a preview.
 const previewSynth = `"$PREVIEW/**" --exclusively --context "preview=$PREVIEW" --context @aws-cdk/aws-apigateway:disableCloudWatchRole=true`
 
 // previewName returns the part of a preview Stage's name before the pull request number, such as
@@ -129,7 +127,7 @@ func (p project) withoutPreviews(app *assembly.Assembly) *assembly.Assembly {
 
 // trialSynth returns the command that synthesizes a preview as the workflow does.
 func (p project) trialSynth() string {
-	return p.toolchain.CDK + " synth " + strings.ReplaceAll(previewSynth, "$PREVIEW", p.previewName()+"-1") +
+	return p.cdkCommand() + " synth " + strings.ReplaceAll(previewSynth, "$PREVIEW", p.previewName()+"-1") +
 		` --quiet --output "` + printable(p.opt.output()) + "/" + trialDir + `"`
 }
 
@@ -142,7 +140,7 @@ func (p project) fillPreview(text, code string) string {
 		"[[PreviewRole]]", role, "[[PreviewRoleFile]]", p.file("preview-role"),
 		"[[PreviewRoleArn]]", fmt.Sprintf("arn:%s:iam::%s:role/%s", partition.Of(p.opt.Region), p.accounts()[0], role),
 		"[[PreviewCode]]", indent(code, 5), "[[PreviewStage]]", p.preview.stage,
-		"[[PreviewsFile]]", p.file("previews"), "[[TrialSynth]]", p.trialSynth(),
+		"[[PreviewsFile]]", p.file("previews"), "[[TrialSynth]]", p.trialSynth(), "[[CDK]]", p.cdkCommand(),
 	).Replace(text)
 }
 

@@ -38,8 +38,7 @@ func initPreviews(t *testing.T, opt Options, account string) string {
 
 func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
 	const example = "../../examples/workflows/pull-request-environments.yml"
-	root := checkout(t)
-	writeFiles(t, root, "package-lock.json", lockWithESBuild)
+	root := checkout(t, "package-lock.json")
 	initPreviews(t, Options{Dir: root, App: "npx tsx app.ts", Region: "eu-west-1"}, "123456789012")
 	workflow := readText(t, root, ".github/workflows/cdkd-previews.yml")
 	if *update {

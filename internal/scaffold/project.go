@@ -21,7 +21,6 @@ type project struct {
 	repository
 	opt       Options
 	toolchain toolchain
-	npm       npmProject
 	stages    []stage
 	boundary  string // ARN of the permissions boundary in cdk.json, or ""
 	preview   preview
@@ -94,7 +93,6 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 		p.regions = p.otherRegions(stacks)
 	}
 	p.ignored = p.ignoredFiles(ctx)
-	p.npm = p.inspectNPM(app)
 	p.facts = p.findFacts(stacks)
 	p.mayBuildAssets = app == nil || slices.ContainsFunc(app.Stacks, buildsAssets)
 	return p, nil
@@ -108,7 +106,9 @@ func (p project) findFacts(stacks []*assembly.Stack) map[string]bool {
 		"validates": validates,
 		"keys":      version != "4" || !validates,
 		"variable":  len(p.opt.Accounts) == 0,
-		"npm":       p.npm.locked,
+		"npm":       p.toolchain.marker == "package-lock.json",
+		"ts-node":   p.checksTypesInTSNode(),
+		"spans":     slices.ContainsFunc(p.stages, stage.spansAccounts),
 		"regions":   len(p.regions) > 0,
 		"emulated":  slices.ContainsFunc(stacks, needsEmulation),
 	}

@@ -20,7 +20,7 @@ import (
 // The old job finds the cache of an earlier push, which is its best case. The new job is a first push,
 // which finds only what the nightly job saved.
 func BenchmarkPush(b *testing.B) {
-	old := readText(b, "testdata/491a4102.yml")
+	old := regexp.MustCompile(`hashFiles\(.*\)`).ReplaceAllString(readText(b, "testdata/491a4102.yml"), "'unchanged'")
 	for _, project := range []struct {
 		name, app, packages string
 		apps                []string
@@ -30,11 +30,10 @@ func BenchmarkPush(b *testing.B) {
 	} {
 		b.Run(project.name, func(b *testing.B) {
 			r := newCDKProject(b, project.app, project.packages)
-			r.run(old, "synth", "pull_request", false)
 			for _, app := range project.apps {
 				b.Run(app, func(b *testing.B) {
 					r := *r
-					r.t, r.env = b, append(slices.Clone(r.env), "APP="+app)
+					r.t, r.Env = b, append(slices.Clone(r.Env), "APP="+app)
 					comparePushes(b, &r, old, project.app)
 				})
 			}
@@ -65,22 +64,28 @@ func newCDKProject(b *testing.B, app, packages string) *runner {
 func comparePushes(b *testing.B, r *runner, old, app string) {
 	samples := map[string][]float64{}
 	push := func(name, workflow string) map[string]string {
-		result := r.run(workflow, "synth", "pull_request", true)
-		if result.downloaded() {
+		result := r.run(workflow, "pull_request")
+		if result.Saved {
 			b.Error("the push missed the nightly job's cache")
 		}
-		b.Logf("%s: install %.1f s, synthesis %.1f s", name, result.install.Seconds(), result.synth.Seconds())
-		samples[name+"-install"] = append(samples[name+"-install"], result.install.Seconds())
-		samples[name+"-synth"] = append(samples[name+"-synth"], result.synth.Seconds())
+		synth := result.CPU["Synthesize"]
+		install := -synth
+		for _, cpu := range result.CPU {
+			install += cpu
+		}
+		b.Logf("%s: install %.1f s, synthesis %.1f s", name, install.Seconds(), synth.Seconds())
+		samples[name+"-install"] = append(samples[name+"-install"], install.Seconds())
+		samples[name+"-synth"] = append(samples[name+"-synth"], synth.Seconds())
 		assembly := r.files("cdk.out")
 		delete(assembly, "performance-counters.json") // differs in every synthesis
 		return assembly
 	}
+	r.run(old, "pull_request")
 	for b.Loop() {
 		want := push("old", old)
-		check(b, Write(b.Context(), Options{Dir: r.workspace, App: app, Region: "eu-west-1", Previews: true, Accounts: []string{"123456789012"}}, io.Discard))
-		workflow := readWorkflow(b, r.workspace, "previews")
-		r.run(workflow, "cache", "schedule", false)
+		check(b, Write(b.Context(), Options{Dir: r.Workspace, App: app, Region: "eu-west-1", Previews: true, Accounts: []string{"123456789012"}}, io.Discard))
+		workflow := readWorkflow(b, r.Workspace, "previews")
+		r.run(workflow, "schedule")
 		got := push("new", workflow)
 		if len(got) != len(want) {
 			b.Errorf("the assembly has %d files, want %d", len(got), len(want))

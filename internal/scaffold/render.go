@@ -19,14 +19,6 @@ var (
 	eachStage = regexp.MustCompile(`(?s)\[\[EachStage]]\n(.*?)\[\[End]]\n`)
 )
 
-// These fragments are used in the manually triggered workflow. needsApp is the condition for the
-// steps that need the app. It excludes rollback and force-unlock, because those commands must work
-// even if the app does not synthesize.
-const (
-	needsApp     = "inputs.command != 'rollback' && inputs.command != 'force-unlock'"
-	chosenCommit = "ref: ${{ inputs.commit }}"
-)
-
 // notFork is the condition of the jobs that skip pull requests from forks. It is not on the job that
 // calls the synth workflow, because a skipped call never reports the called job's status check.
 const notFork = "github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name == github.repository"
@@ -43,22 +35,14 @@ func (p project) render(name string) (string, error) {
 		return string(part)
 	})
 	text = numberSteps(p.fillPreview(p.selectLines(text), p.selectLines(string(lines))))
-	var accountInput string
+	text = p.fillManual(text)
 	text = eachStage.ReplaceAllStringFunc(text, func(block string) string {
 		var b strings.Builder
 		previous := "synth"
 		for _, s := range p.stages {
-			account := s.accounts[0]
-			if len(s.accounts) > 1 {
-				account = "${{ inputs.account }}"
-				accountInput = `      account:
-        description: For rollback, force-unlock and state orphan, the account of the stack.
-        type: choice
-        options: ["` + strings.Join(p.opt.Accounts, `", "`) + "\"]\n"
-			}
 			b.WriteString(strings.NewReplacer(
 				"[[Stage]]", s.id, "[[Previous]]", previous, "[[Stacks]]", strings.Join(s.patterns, ", "),
-				"[[PlanRoles]]", p.roles("plan", s.accounts...), "[[DeployRoles]]", p.roles("deploy", s.accounts...), "[[OneDeployRole]]", p.roles("deploy", account),
+				"[[PlanRoles]]", p.roles("plan", s.accounts...), "[[DeployRoles]]", p.roles("deploy", s.accounts...),
 			).Replace(eachStage.FindStringSubmatch(block)[1]))
 			previous = "deploy-" + s.id
 		}
@@ -89,13 +73,12 @@ func (p project) render(name string) (string, error) {
 		"[[Owner]]", p.Owner, "[[Name]]", p.Name, "[[Branch]]", p.Branch, "[[Title]]", title,
 		"[[Account]]", p.accounts()[0], "[[Region]]", p.opt.Region, "[[Partition]]", awsPartition, "[[Audience]]", audience,
 		"[[Prefix]]", p.prefix(), "[[RolesFile]]", p.file("roles"), "[[RequireReview]]", strconv.FormatBool(p.opt.RequireReview),
-		"[[SynthSteps]]", p.synthSteps(), "[[FillCache]]", p.fillCacheSteps(), "[[Restore]]", p.restoreSteps(), "[[RestoreOfPlan]]", p.restorePlanSteps(),
-		"[[SynthFile]]", p.file("synth"), "[[DeployFile]]", p.file("deploy"), "[[ManualFile]]", p.file("manual"),
-		"[[NeedsApp]]", needsApp, "[[NotFork]]", notFork, "[[DeployedCommit]]", deployedCommit, "[[StartingPoint]]", p.startingPoint(),
+		"[[SynthSteps]]", p.synthSteps(), "[[Restore]]", p.restoreSteps(), "[[SynthFile]]", p.file("synth"),
+		"[[NotFork]]", notFork, "[[DeployedCommit]]", deployedCommit, "[[StartingPoint]]", p.startingPoint(),
 		"[[DiffCommand]]", p.diffCommand(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
 		"[[Action]]", p.actionStep(slimAction), "[[DeployAction]]", p.actionStep(p.deployAction()),
 		"[[StateBucket]]", cmp.Or(p.opt.StateBucket, "cdkd-state-${AWS::AccountId}"),
-		"[[AccountInput]]", accountInput, "[[Mappings]]", mappings, "[[Environments]]", environments,
+		"[[Mappings]]", mappings, "[[Environments]]", environments,
 		"[[BootstrapFlags]]", p.bootstrapFlags(), "[[OtherRegions]]", p.bootstrapOtherRegions(), "[[StageNote]]", stageNote,
 		"[[RunnerWarnings]]", p.runnerWarnings(), "[[Emulator]]", p.emulatorStep(),
 		"[[Boundary]]", boundary, "[[BoundaryStep]]", boundaryStep, "[[PreviewWarnings]]", p.preview.warnings,
@@ -140,7 +123,7 @@ func (p project) roles(kind string, accounts ...string) string {
 	for _, account := range accounts {
 		arns = append(arns, fmt.Sprintf("arn:%s:iam::%s:role/%s-%s", partition.Of(p.opt.Region), account, p.prefix(), kind))
 	}
-	return strings.Join(arns, "\n            ")
+	return strings.Join(arns, ", ")
 }
 
 // environmentsByAccount returns the GitHub environments that the deploy role trusts. With several

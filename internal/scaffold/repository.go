@@ -57,7 +57,7 @@ func findRepository(ctx context.Context, dir, branch string) (repository, error)
 	if remote == nil {
 		return r, errors.New("the git remote origin is not a repository on github.com, which init requires. " +
 			"For GitHub Enterprise Server or ghe.com, adapt https://github.com/org/cdkd-action/tree/main/examples/workflows: " +
-			"the roles must trust your host's OIDC issuer, and Enterprise Server needs v3 of upload-artifact and download-artifact")
+			"the roles must trust your host's OIDC issuer, and Enterprise Server needs cdk synth and v3 of upload-artifact and download-artifact in place of the synth and assembly actions")
 	}
 	r.Owner, r.Name = remote[1], remote[2]
 

@@ -56,7 +56,7 @@ func Write(ctx context.Context, opt Options, out io.Writer) error {
 	if err := root.MkdirAll(".github/workflows", 0o755); err != nil {
 		return err
 	}
-	skipped := 0
+	skipped, outdated := 0, false
 	for _, name := range p.templates() {
 		text, err := p.render(name + ".yml")
 		if err != nil {
@@ -65,7 +65,11 @@ func Write(ctx context.Context, opt Options, out io.Writer) error {
 		switch err := create(root, p.file(name), text); {
 		case errors.Is(err, fs.ErrExist):
 			skipped++
-			fmt.Fprintf(out, "Skipped %s (already exists)\n", p.file(name))
+			reason := "already exists"
+			if !hasSettings(root, p.file(name), text) {
+				reason, outdated = "already exists, with other settings", true
+			}
+			fmt.Fprintf(out, "Skipped %s (%s)\n", p.file(name), reason)
 		case err != nil:
 			return err
 		default:
@@ -83,7 +87,7 @@ func Write(ctx context.Context, opt Options, out io.Writer) error {
 	case p.preview.stage != "" && skipped == len(p.templates()):
 		nextSteps = "preview-left.txt"
 	}
-	if skipped > 0 && nextSteps != "preview-left.txt" {
+	if outdated && nextSteps != "preview-left.txt" {
 		fmt.Fprintln(out, regenerate)
 	}
 	if !opt.Previews && !p.callsSynth(root) {

@@ -45,23 +45,28 @@ func checkout(t *testing.T, files ...string) string {
 }
 
 var apps = []struct {
-	name, dir, command, files, want string
+	name, dir, command, files string
+	want                      string // in the synth workflow
+	runs                      string // matches the log of its job
+	downloads                 string // the cached directory
 }{
-	{"npm", ".", "npx ts-node bin/app.ts", "package-lock.json requirements.txt", "npm ci\n"},
-	{"no lock file", ".", "npx tsx bin/app.ts", "package.json", "npm install"},
-	{"compiled TypeScript", ".", "node bin/app.js", "yarn.lock tsconfig.json", "npm run build"},
-	{"pnpm workspace", "apps/infra", "npx tsx app.ts", "pnpm-lock.yaml apps/infra/package.json", "dependencies\n        run: |\n          " + enableCorepack + "\n          pnpm install"},
-	{"pip", "infra", "python3 app.py", "infra/requirements.txt infra/package-lock.json", "working-directory: \"infra\"\n        run: |\n          python -m venv"},
-	{"uv", ".", "uv run app.py", "uv.lock pyproject.toml", "uv sync"},
-	{"Maven", ".", "mvn -e -q compile exec:java", "pom.xml", "setup-java"},
-	{"Go", ".", "go mod download && go run app.go", "go.mod", "setup-go"},
-	{".NET", ".", "dotnet run --project src/App/App.csproj", "src/App/App.csproj", "setup-dotnet"},
-	{"wrapper script", ".", "./synth.sh", "poetry.lock", "poetry install"},
+	{"npm", ".", "npx ts-node bin/app.ts", "package-lock.json requirements.txt", synthAction, "npm ci\n", ".npm"},
+	{"no lock file", ".", "npx tsx bin/app.ts", "package.json", synthAction, "npm install", ".npm"},
+	{"compiled TypeScript", ".", "node bin/app.js", "yarn.lock tsconfig.json", "npm run build", "corepack enable.*yarn install --frozen-lockfile.*npm run build.*yarn cdk synth", ".cache/yarn"},
+	{"pnpm workspace", "apps/infra", "npx tsx app.ts", "pnpm-lock.yaml apps/infra/package.json", synthAction, "work: pnpm install --frozen-lockfile.*infra: npx", ".local/share/pnpm/store"},
+	{"Bun", ".", "bun app.ts", "bun.lockb package.json", synthAction, "bun install --frozen-lockfile", ".bun/install/cache"},
+	{"pip", "infra", "python3 app.py", "infra/requirements.txt infra/package-lock.json", "setup-python", "^infra: python -m venv.*pip install -r.*infra/.venv/bin/pip", ".cache/pip"},
+	{"uv", "apps/infra", "uv run app.py", "uv.lock pyproject.toml", "optional dependency, add --all-extras", "work: uv sync --locked --all-packages\n.*work/.venv/bin/pip", ".cache/uv"},
+	{"Maven", "infra", "mvn -e -q compile exec:java", "pom.xml package.json", "setup-java", "^infra: npx", ".m2/repository"},
+	{"Gradle", ".", "./gradlew run", "build.gradle.kts", "setup-java", "^work: npx", ".gradle/caches"},
+	{"Go", ".", "go mod download && go run app.go", "go.mod", "setup-go", "^work: npx", "go/pkg/mod"},
+	{".NET", ".", "dotnet run --project src/App/App.csproj", "src/App/App.csproj", "setup-dotnet", "^work: npx", ".nuget/packages"},
+	{"wrapper script", ".", "./synth.sh", "poetry.lock", "poetry install", "poetry install --no-root\n", ".cache/pypoetry"},
 }
 
 func generate(t *testing.T, dir, command, files string) (root string, workflows []string) {
 	t.Helper()
-	root = checkout(t, strings.Fields(files)...)
+	root = checkout(t, append(strings.Fields(files), dir+"/cdk.json")...)
 	check(t, Write(t.Context(), Options{Dir: filepath.Join(root, dir), App: command, Region: "eu-west-1"}, io.Discard))
 	workflows, err := filepath.Glob(filepath.Join(root, ".github/workflows/*.yml"))
 	if len(workflows) != 5 {
@@ -91,8 +96,10 @@ func TestGeneratedWorkflowsAndRolesPassLinters(t *testing.T) {
 	// actionlint does not recognize GitHub's "queue" key for concurrency groups.
 	ignore := []string{"-ignore", `unexpected key "queue" for "concurrency"`}
 	stages := stagesApp(t)
-	writeFiles(t, stages.Dir, "package-lock.json", lockWithESBuild, "cdk.out/tree.json", "aws_lambda_nodejs.NodejsFunction", "cdk.out/Test/t.json", loggingStage)
-	check(t, Write(t.Context(), stages, io.Discard))
+	writeFiles(t, stages.Dir, "package-lock.json", "", "cdk.out/Test/t.json", loggingStage)
+	spanning := stages
+	spanning.StateBucket = "state"
+	check(t, Write(t.Context(), spanning, io.Discard))
 	initPreviews(t, stages, devAccount)
 	run(t, stages.Dir, "actionlint", ignore...)
 	roles := []string{filepath.Join(stages.Dir, ".github/cdkd-roles.yml"), filepath.Join(stages.Dir, ".github/cdkd-preview-role.yml")}
@@ -129,4 +136,17 @@ func TestRoleNameForLongRepositoryNameIsShortenedTo64Characters(t *testing.T) {
 	if name := p.prefix() + "-deploy"; len(name) != 64 {
 		t.Errorf("role name %s has %d characters, want 64", name, len(name))
 	}
+}
+
+func TestInitAdvisesRegeneratingOnlyFilesThatDiffer(t *testing.T) {
+	const advice, file = "delete all these files", ".github/workflows/cdkd-synth.yml"
+	opt := stagesApp(t)
+	initPipeline(t, opt)
+	edits := strings.NewReplacer("# build: COMMAND", "build: make", "node-version: 24", "node-version: 22", "@v5", "@abc # v5.0.0", "\n", "\r\n")
+	writeFiles(t, opt.Dir, file, edits.Replace(readText(t, opt.Dir, file)))
+	wantText(t, initPipeline(t, opt), advice, false)
+	writeFiles(t, opt.Dir, file, readText(t, "testdata/491a4102.yml"))
+	out := initPipeline(t, opt)
+	wantText(t, out, advice, true)
+	wantText(t, out, file+" (already exists, with other settings)", true)
 }

@@ -69,7 +69,7 @@ func TestGeneratedIAMRolesTrustOnlyTheWorkflowJobsThatNeedThem(t *testing.T) {
 		want           string // the production account's role that must trust the job, or ""
 	}{
 		{"deploy", "deploy-prod", trunk, nil, "deploy"},
-		{"manual", "manual-prod", trunk, nil, "deploy"},
+		{"manual", "manual", trunk, nil, "deploy"},
 		{"immutable subject", "deploy-prod", trunk, oidctest.Claims{"sub": "repo:Acme@11/shop@22:environment:prod"}, "deploy"},
 		{"diff", "diff-prod", "refs/pull/1/merge", nil, "plan"},
 		{"merge queue", "diff-prod", "refs/heads/gh-readonly-queue/trunk/pr-1-abc", nil, "plan"},
@@ -84,7 +84,7 @@ func TestGeneratedIAMRolesTrustOnlyTheWorkflowJobsThatNeedThem(t *testing.T) {
 		{"a later owner of the name deploys", "deploy-prod", trunk, oidctest.Claims{"repository_id": "99"}, ""},
 		{"a later owner of the name plans", "drift-prod", trunk, oidctest.Claims{"repository_id": "99"}, ""},
 	} {
-		claims := oidctest.JobClaims(t, opt.Dir, "Acme/shop", tt.job, tt.ref)
+		claims := oidctest.JobClaims(t, opt.Dir, "Acme/shop", tt.job, tt.ref).Choose("prod")
 		maps.Copy(claims, tt.claims)
 		for _, role := range []string{"plan", "deploy"} {
 			if got := roles.Trust("arn:aws:iam::"+prodAccount+":role/cdkd-acme-shop-"+role, claims); got != (role == tt.want) {

@@ -1,12 +1,12 @@
 package scaffold
 
-import "strings"
+import (
+	"path"
+	"strings"
+)
 
 // steps builds the steps of a job.
-type steps struct {
-	lines     []string
-	condition string // the "if" expression for the steps that are added next
-}
+type steps struct{ lines []string }
 
 func (s *steps) String() string { return strings.Join(s.lines, "\n") }
 
@@ -16,91 +16,89 @@ func (s *steps) add(depth int, lines ...string) {
 	}
 }
 
-func (s *steps) begin(line string) {
-	if s.add(0, "- "+line); s.condition != "" {
-		s.add(1, "if: "+s.condition)
-	}
-}
-
-// when adds steps that run only if an expression is true. With "", they always run.
-func (s *steps) when(condition string, add func()) {
-	s.condition = condition
-	add()
-	s.condition = ""
-}
-
 func (s *steps) uses(action string, inputs ...string) {
-	s.begin("uses: " + action)
+	s.add(0, "- uses: "+action)
 	s.add(1, "with:")
 	s.add(2, inputs...)
 }
 
-func (s *steps) directory(depth int, dir string) {
-	if dir != "." {
-		s.add(depth, `working-directory: "`+dir+`"`)
+// usesBriefly is like uses, for a step to which nothing is appended. It puts a single input on one line.
+func (s *steps) usesBriefly(action string, inputs ...string) {
+	switch len(inputs) {
+	case 0:
+		s.add(0, "- uses: "+action)
+	case 1:
+		s.add(0, "- uses: "+action, "  with: { "+inputs[0]+" }")
+	default:
+		s.uses(action, inputs...)
 	}
 }
 
-func (s *steps) run(name, dir string, commands ...string) {
-	if len(commands) > 0 {
-		s.begin("name: " + name)
-		s.directory(1, dir)
-		s.add(1, "run: |")
-		s.add(2, commands...)
+// inAppDirectory adds the app's directory to the inputs of one of our actions.
+func (p project) inAppDirectory(inputs ...string) []string {
+	if p.Dir == "." {
+		return inputs
 	}
+	return append(inputs, `working-directory: "`+p.Dir+`"`)
 }
+
+const (
+	synthAction    = "org/cdkd-action/synth@v1"
+	assemblyAction = "org/cdkd-action/assembly@v1"
+	chosenCommit   = "ref: ${{ inputs.commit }}"
+)
 
 func checkoutSteps(inputs ...string) *steps {
 	s := &steps{}
-	s.uses("actions/checkout@v5", append([]string{"persist-credentials: false"}, inputs...)...)
+	s.usesBriefly("actions/checkout@v5", append([]string{"persist-credentials: false"}, inputs...)...)
 	return s
 }
 
-// synthSteps returns the YAML steps that run the app and upload its assembly. A template can append
-// inputs to the upload step.
+// synthSteps returns the YAML steps that run the app and upload its assembly.
 func (p project) synthSteps() string {
-	s, t, selection := checkoutSteps(chosenCommit), p.toolchain, "'**'"
-	// A deploy must not use the package cache, because another workflow could have tampered with it.
-	mayCache := "github.event_name == 'pull_request' || github.event_name == 'merge_group'"
+	s, input := checkoutSteps(chosenCommit), "retention-days: ${{ inputs.retention-days }}"
 	if p.opt.Previews {
-		s, selection, mayCache = checkoutSteps(), previewSynth, ""
+		s, input = checkoutSteps(), "preview: ${{ env.PREVIEW }}"
 	}
-	p.setUpRuntimes(s)
-	p.install(s, mayCache)
-	if p.npm.esbuild {
-		s.add(0, "# Otherwise the CDK starts npm for each NodejsFunction, which takes longer than bundling it.")
-		s.when(mayCache, func() { s.run("Run esbuild without npx", ".", npxShortcut...) })
+	t := p.toolchain
+	for _, r := range t.Runtimes {
+		s.uses(r.action, r.inputs()...)
 	}
-	s.add(0, "# EDIT: steps that build what the app deploys, such as a site or a binary.")
-	s.run("Build", p.Dir, t.Build...)
-	s.add(0, "# EDIT: the app's context. Append --context KEY=VALUE to cdk synth.")
-	s.add(0, "# Commit cdk.context.json if the app uses lookups. tar keeps file modes and links.")
-	s.run("Synthesize", p.Dir, t.CDK+" synth "+selection+" --quiet --output cdk.out", `tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out .`)
-	if p.opt.Previews && p.checksTypesInTSNode() {
-		s.add(1, "env:")
-		s.add(2, "TS_NODE_TRANSPILE_ONLY: true # only production waits for the type check; delete if the app imports a const enum")
+	s.uses(synthAction, p.inAppDirectory(input)...)
+	switch {
+	case t.Install == "":
+	case t.Install == noInstall, t.Dir == p.Dir:
+		s.add(2, "install: "+t.Install)
+	default:
+		s.add(2, "install: cd "+p.pathTo(t.Dir)+" && "+t.Install)
 	}
-	s.uses("actions/upload-artifact@v6", "name: assembly", "path: ${{ runner.temp }}/assembly.tar", "overwrite: true")
+	build := "# build: COMMAND"
+	if t.Build != "" {
+		build = "build: " + t.Build
+	}
+	s.add(2, build+" # EDIT: builds what the app deploys, such as a site or a binary",
+		"# context: KEY=VALUE # EDIT: one on each line. Commit cdk.context.json if the app uses lookups.")
 	return s.String()
 }
 
 // restoreSteps returns the YAML steps that check out the repository, for cdk.json and the mapping
-// file, and then download and unpack the synthesized assembly.
-func (p project) restoreSteps() string { return p.unpack(checkoutSteps(), "name: assembly") }
-
-// restorePlanSteps is like restoreSteps, for the manual workflow. It prefers the assembly that the
-// job find-plan accepted. Without a token, download-artifact reads from the current run.
-func (p project) restorePlanSteps() string {
-	s := checkoutSteps(chosenCommit)
-	s.condition = needsApp
-	return p.unpack(s, "name: ${{ needs.find-plan.outputs.artifact || 'assembly' }}",
-		"run-id: ${{ needs.find-plan.outputs.run || github.run_id }}",
-		"github-token: ${{ needs.find-plan.outputs.run && github.token || '' }}")
+// file, and then download the synthesized assembly.
+func (p project) restoreSteps() string {
+	s := checkoutSteps()
+	s.usesBriefly(assemblyAction, p.inAppDirectory()...)
+	return s.String()
 }
 
-func (p project) unpack(s *steps, artifact ...string) string {
-	s.uses("actions/download-artifact@v7", append(artifact, "path: ${{ runner.temp }}")...)
-	s.run("Unpack the assembly", p.Dir, `mkdir -p cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out`)
+// restorePlanSteps is like restoreSteps, for the manual workflow. It prefers the assembly from which
+// the approved plan was made.
+func (p project) restorePlanSteps() string {
+	s := checkoutSteps(chosenCommit)
+	s.uses(assemblyAction, p.inAppDirectory(
+		"plan: ${{ inputs.command == 'deploy' && inputs.approved-plan || '' }}",
+		"commit: ${{ inputs.commit }}",
+		"planned-by: "+path.Base(p.file("deploy"))+", "+path.Base(p.file("manual")),
+		`branch: "`+p.Branch+`"`)...)
+	s.add(1, "if: "+needsApp)
 	return s.String()
 }
 
@@ -122,7 +120,6 @@ func (p project) deployAction() string {
 // actionStep returns the YAML step that runs the Action. A template can append further inputs.
 func (p project) actionStep(action string) string {
 	s := &steps{}
-	s.uses(action, "behavior-version: 4")
-	s.directory(2, p.Dir)
+	s.uses(action, p.inAppDirectory("behavior-version: 4")...)
 	return s.String()
 }

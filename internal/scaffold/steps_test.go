@@ -1,7 +1,6 @@
 package scaffold
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -33,19 +32,32 @@ func TestWorkflowsUseSmallerActionUnlessTheyMayBuildDockerImages(t *testing.T) {
 			if _, deploys, found := strings.Cut(text, "synth-commit:"); found {
 				text = deploys
 			}
-			if n := strings.Count(text, "uses: "+want); n == 0 || n != strings.Count(text, "uses: org/") {
+			if n := strings.Count(text, "uses: "+want); n == 0 || n != strings.Count(text, "uses: org/")-strings.Count(text, assemblyAction) {
 				t.Errorf("%s: the %s workflow does not use only %s", tt.name, workflow, want)
 			}
 		}
 	}
 }
 
-func TestSynthWorkflowCachesPackagesOnlyForPullRequests(t *testing.T) {
-	const cache = "actions/cache@v5\n        if: github.event_name == 'pull_request' || github.event_name == 'merge_group'\n"
+func TestWorkflowsStayShortAndHaveNoScripts(t *testing.T) {
 	for _, app := range apps {
-		root, _ := generate(t, app.dir, app.command, app.files)
-		if text := readWorkflow(t, root, slug("synth-"+app.dir)); !strings.Contains(text, cache) || !strings.Contains(text, "path: |\n            ~/") {
-			t.Errorf("%s: want a conditional cache in:\n%s", app.name, text)
+		for stacks, limit := range map[string]int{"Prod/*": 500, "Dev/* Test/* Prod/*": 700} {
+			root := checkout(t, append(strings.Fields(app.files), app.dir+"/cdk.json")...)
+			opt := Options{Dir: filepath.Join(root, app.dir), App: app.command, Region: "eu-west-1"}
+			initPreviews(t, opt, devAccount)
+			opt.Stacks = strings.Fields(stacks)
+			initPipeline(t, opt)
+			lines, total := map[string]int{}, 0
+			for _, name := range []string{"previews", "synth", "diff", "deploy", "drift", "manual"} {
+				text := readWorkflow(t, root, slug(name+"-"+app.dir))
+				wantPlainCommands(t, text)
+				lines[name] = strings.Count(text, "\n")
+				total += lines[name]
+			}
+			t.Logf("%s, %s: %d lines: %v", app.name, stacks, total, lines)
+			if lines["previews"] > 100 || total > limit {
+				t.Errorf("%s, %s: want at most 100 lines for previews, and %d in all", app.name, stacks, limit)
+			}
 		}
 	}
 }
@@ -57,16 +69,38 @@ func readWorkflow(t testing.TB, root, name string) string {
 	return string(text)
 }
 
-func TestManualWorkflowScriptsContainNoGitHubExpressions(t *testing.T) {
-	opt := stagesApp(t)
-	check(t, Write(t.Context(), opt, io.Discard))
-	var workflow struct {
-		Jobs map[string]struct{ Steps []struct{ Run string } }
+// wantPlainCommands checks that each script of a workflow or an action is one line, without an
+// expression that would turn an input into code.
+func wantPlainCommands(t *testing.T, text string) {
+	t.Helper()
+	type job struct {
+		Steps []struct {
+			Run  string
+			With struct{ Install, Build string }
+		}
 	}
-	check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, "manual")), &workflow))
-	check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, "synth")), &workflow))
-	if scripts := fmt.Sprint(workflow); !strings.Contains(scripts, "cdk synth") || strings.Contains(scripts, "${{") {
-		t.Errorf("want scripts without expressions:\n%s", scripts)
+	var file struct {
+		Runs job
+		Jobs map[string]job
+	}
+	check(t, yaml.Unmarshal([]byte(text), &file))
+	steps := file.Runs.Steps
+	for _, j := range file.Jobs {
+		steps = append(steps, j.Steps...)
+	}
+	if len(steps) == 0 {
+		t.Errorf("found no steps in:\n%s", text)
+	}
+	for _, s := range steps {
+		script := s.Run + s.With.Install + s.With.Build
+		wantText(t, script, "\n", false)
+		wantText(t, script, "${{", false)
+	}
+}
+
+func TestCompositeActionsKeepTheirScriptsInFiles(t *testing.T) {
+	for _, dir := range []string{"synth", "assembly"} {
+		wantPlainCommands(t, readText(t, "../..", dir, "action.yml"))
 	}
 }
 

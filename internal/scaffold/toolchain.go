@@ -1,7 +1,6 @@
 package scaffold
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"path"
@@ -15,10 +14,8 @@ type toolchain struct {
 	marker   string    // glob for the file that indicates this toolchain, such as yarn.lock
 	Dir      string    // the directory that has the file matching marker
 	Runtimes []runtime // Node.js, which the CDK always needs, and then that of the app's language
-	Install  []string
-	Build    []string
-	Cache    []string // directories with downloaded packages
-	CDK      string
+	Install  string    // the synth action's input; "" for JavaScript, which that action detects
+	Build    string
 	syntax   syntax
 }
 
@@ -31,55 +28,50 @@ type language struct {
 }
 
 const (
-	enableCorepack = "corepack enable || npm install --global corepack # Node.js 25 and later lack it"
-	createVenv     = "python -m venv .venv"
-	activateVenv   = `echo "$PWD/.venv/bin" >>"$GITHUB_PATH"`
+	createVenv = "python -m venv .venv"
+	noInstall  = "false" // the app's command downloads what it needs
 )
 
-var nuget = []string{"~/.nuget/packages"}
+func editExtras(arguments string) string {
+	return " # EDIT: if the CDK is an optional dependency, add " + arguments
+}
 
 var languages = []language{
 	{
-		command: regexp.MustCompile(`\b(node|tsx|npx|npm|pnpm|yarn|bunx?)\s`),
-		syntax:  typeScript,
-		toolchains: []toolchain{
-			{marker: "pnpm-lock.yaml", Cache: []string{"~/.local/share/pnpm/store"}, Install: []string{enableCorepack, "pnpm install --frozen-lockfile"}},
-			// Yarn 2 and later accept --frozen-lockfile as an alias of --immutable.
-			{marker: "yarn.lock", Cache: []string{"~/.cache/yarn", "~/.yarn/berry/cache"}, Install: []string{enableCorepack, "yarn install --frozen-lockfile"}, CDK: "yarn cdk"},
-			{marker: "bun.lock*", Cache: []string{"~/.bun/install/cache"}, Install: []string{"npm install --global bun", "bun install --frozen-lockfile"}},
-			{marker: "package-lock.json", Cache: []string{"~/.npm"}, Install: []string{"npm ci"}},
-		},
-		unlocked: []toolchain{{marker: "package.json", Cache: []string{"~/.npm"}, Install: []string{"npm install"}}},
+		command:    regexp.MustCompile(`\b(node|tsx|npx|npm|pnpm|yarn|bunx?)\s`),
+		syntax:     typeScript,
+		toolchains: []toolchain{{marker: "pnpm-lock.yaml"}, {marker: "yarn.lock"}, {marker: "bun.lock*"}, {marker: "package-lock.json"}},
+		unlocked:   []toolchain{{marker: "package.json"}},
 	},
 	{
 		command:  regexp.MustCompile(`\bpython[\d.]*\s|\.py\b`),
 		syntax:   python,
 		runtimes: []runtime{pythonRuntime},
 		toolchains: []toolchain{
-			{marker: "uv.lock", Cache: []string{"~/.cache/uv"}, Install: []string{"pip install uv", "uv sync --locked --all-packages", activateVenv}},
-			{marker: "poetry.lock", Cache: []string{"~/.cache/pypoetry"}, Install: []string{"pip install poetry", createVenv, "poetry install --no-root", activateVenv}},
-			{marker: "Pipfile.lock", Cache: []string{"~/.cache/pipenv"}, Install: []string{"pip install pipenv", createVenv, "pipenv sync --dev", activateVenv}},
-			{marker: "requirements.txt", Cache: []string{"~/.cache/pip"}, Install: []string{createVenv, ".venv/bin/pip install -r requirements.txt", activateVenv}},
+			{marker: "uv.lock", Install: "pip install uv && uv sync --locked --all-packages" + editExtras("--all-extras or --all-groups")},
+			{marker: "poetry.lock", Install: "pip install poetry && " + createVenv + " && poetry install --no-root" + editExtras("--all-extras or --all-groups")},
+			{marker: "Pipfile.lock", Install: "pip install pipenv && " + createVenv + " && pipenv sync --dev"},
+			{marker: "requirements.txt", Install: createVenv + " && .venv/bin/pip install -r requirements.txt"},
 		},
-		unlocked: []toolchain{{marker: "pyproject.toml", Cache: []string{"~/.cache/pip"}, Install: []string{createVenv, ".venv/bin/pip install .", activateVenv}}},
+		unlocked: []toolchain{{marker: "pyproject.toml", Install: createVenv + " && .venv/bin/pip install ." + editExtras("'.[EXTRA]'")}},
 	},
 	{
 		command:    regexp.MustCompile(`\b(mvnw?|gradlew?)\s`),
 		syntax:     java,
 		runtimes:   []runtime{javaRuntime},
-		toolchains: []toolchain{{marker: "pom.xml", Cache: []string{"~/.m2/repository"}}, {marker: "*.gradle*", Cache: []string{"~/.gradle/caches"}}},
+		toolchains: []toolchain{{marker: "pom.xml", Install: noInstall}, {marker: "*.gradle*", Install: noInstall}},
 	},
 	{
 		command:    regexp.MustCompile(`\bgo run\s`),
 		syntax:     golang,
 		runtimes:   []runtime{goRuntime},
-		toolchains: []toolchain{{marker: "go.mod", Cache: []string{"~/go/pkg/mod", "~/.cache/go-build"}}},
+		toolchains: []toolchain{{marker: "go.mod", Install: noInstall}},
 	},
 	{
 		command:    regexp.MustCompile(`\bdotnet\s`),
 		syntax:     cSharp,
 		runtimes:   []runtime{dotnetRuntime},
-		toolchains: []toolchain{{marker: "src/*/*.?sproj", Cache: nuget}, {marker: "*/*.?sproj", Cache: nuget}, {marker: "*.?sproj", Cache: nuget}},
+		toolchains: []toolchain{{marker: "src/*/*.?sproj", Install: noInstall}, {marker: "*/*.?sproj", Install: noInstall}, {marker: "*.?sproj", Install: noInstall}},
 	},
 }
 
@@ -98,9 +90,9 @@ func detectToolchain(repo fs.FS, dir, app string) (toolchain, error) {
 		if !ok {
 			continue
 		}
-		t.Runtimes, t.syntax, t.CDK = append([]runtime{nodeRuntime}, l.runtimes...), l.syntax, cmp.Or(t.CDK, "npx --yes cdk")
+		t.Runtimes, t.syntax = append([]runtime{nodeRuntime}, l.runtimes...), l.syntax
 		if strings.HasPrefix(app, "node ") && strings.HasSuffix(app, "js") && exists(repo, dir, "tsconfig.json") {
-			t.Build = []string{"npm run build --if-present"}
+			t.Build = "npm run build --if-present"
 		}
 		return t, nil
 	}

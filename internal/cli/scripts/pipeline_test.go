@@ -1,7 +1,6 @@
 package scripts
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
+	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 	"github.com/org/cdkd-action/internal/testutil/oidctest"
 )
 
@@ -55,10 +55,13 @@ func push(ts *testscript.TestScript, _ bool, args []string) {
 // step has the job's permissions and OIDC token, and no other credentials.
 //
 // Every stack's template is first replaced with the script's file COMMIT.json. An input named ref
-// overrides GITHUB_REF.
+// overrides GITHUB_REF. The ID manual-prod stands for the job manual, with the environment prod.
 func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 	id, commit := args[0], args[1]
-	kind, _, _ := strings.Cut(id, "-")
+	kind, environment, _ := strings.Cut(id, "-")
+	if kind == "manual" {
+		id = kind
+	}
 	if id == "verify-commit" {
 		kind = "manual"
 	}
@@ -72,7 +75,7 @@ func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 	}
 
 	onGitHub(ts, false, []string{map[string]string{"diff": "pull_request", "deploy": "push", "manual": "workflow_dispatch", "drift": "schedule"}[kind]})
-	inputs := map[string]string{"ref": "refs/heads/main"}
+	inputs := map[string]string{"ref": "refs/heads/main", "environment": environment}
 	if kind == "diff" {
 		inputs["ref"] = "refs/pull/" + ts.Getenv("PULL") + "/merge"
 		ts.Check(os.WriteFile(ts.Getenv("GITHUB_EVENT_PATH"), fmt.Appendf(nil, `{"pull_request":{"number":%s,"head":{"sha":%q}}}`, ts.Getenv("PULL"), commit), 0o600))
@@ -92,16 +95,20 @@ func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 		"INPUT_GITHUB-TOKEN=ghs_job", "GITHUB_SHA=" + commit, "GITHUB_REF=" + inputs["ref"], "GITHUB_RUN_ID=" + strconv.Itoa(len(hubOf(ts).Requests())),
 		"GITHUB_REPOSITORY_ID=" + oidctest.RepositoryID, "GITHUB_ACTOR=octocat",
 		"AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_ENDPOINT_URL_STS=" + sts,
-		"ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token", "ACTIONS_ID_TOKEN_REQUEST_URL=" + sts + "/token?job=" + id + "&ref=" + inputs["ref"],
+		"ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token", "ACTIONS_ID_TOKEN_REQUEST_URL=" + sts + "/token?job=" + id + "&ref=" + inputs["ref"] + "&environment=" + environment,
 	}
-	var conditions struct {
+	var expressions struct {
+		Env  map[string]string
 		Jobs map[string]struct{ Steps []struct{ If string } }
 	}
-	ts.Check(yaml.Unmarshal(text, &conditions))
+	ts.Check(yaml.Unmarshal(text, &expressions))
+	for name, v := range expressions.Env {
+		contexts["env."+name] = jobrunner.Interpolate(t, v, contexts)
+	}
 	for i, step := range workflow.Jobs[id].Steps {
-		if strings.HasPrefix(step.Uses, "org/cdkd-action") && truthy(interpolate(ts, "${{ "+cmp.Or(conditions.Jobs[id].Steps[i].If, "'true'")+" }}", contexts)) {
+		if step.With["command"] != "" && jobrunner.Holds(t, expressions.Jobs[id].Steps[i].If, contexts) {
 			for name, v := range step.With {
-				env = append(env, "INPUT_"+strings.ToUpper(name)+"="+interpolate(ts, v, contexts))
+				env = append(env, "INPUT_"+strings.ToUpper(name)+"="+jobrunner.Interpolate(t, v, contexts))
 			}
 			if err := ts.Exec("env", append(env, "cdkd-action", "action")...); (err != nil) != neg {
 				ts.Fatalf("job %s: %v", id, err)

@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
+	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
@@ -77,7 +78,7 @@ func newOwner(t *testing.T, name string) *owner {
 	check(t, err)
 	o.env = append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "AWS_") }),
 		"NODE_OPTIONS=--require "+confine, "AWS_ENDPOINT_URL="+o.cloud.Dev.URL, "AWS_REGION="+Region, "AWS_EC2_METADATA_DISABLED=true",
-		"AWS_CONFIG_FILE="+os.DevNull, "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull, "CDK_HOME="+home, "RUNNER_TEMP="+home,
+		"AWS_CONFIG_FILE="+os.DevNull, "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull, "CDK_HOME="+home,
 		"CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true", "CDK_VALIDATION=false", "npm_config_offline=true")
 	o.shell(o.Root, "git init --initial-branch main && git remote add origin https://github.com/acme/shop")
 	return o
@@ -118,17 +119,7 @@ func (o *owner) templates(stages string) map[string]string {
 	return all
 }
 
-type workflowFile struct {
-	Env  map[string]string
-	Jobs map[string]struct {
-		Env   map[string]string
-		Steps []struct {
-			Name, Run string
-			Dir       string `yaml:"working-directory"`
-			With      map[string]string
-		}
-	}
-}
+type workflowFile struct{ Jobs map[string]githubtest.Job }
 
 // followInit returns the text of the edited workflow.
 func (o *owner) followInit() string {
@@ -178,19 +169,10 @@ func (o *owner) parse(workflow string, number int) (w workflowFile) {
 
 // synthesize runs the scripts of the synth job, and returns the directory of the assembly.
 func (o *owner) synthesize(workflow string, number int) string {
-	w := o.parse(workflow, number)
-	var env []string
-	for _, variables := range []map[string]string{w.Env, w.Jobs["synth"].Env} {
-		for name, text := range variables {
-			env = append(env, name+"="+text)
-		}
-	}
 	o.shell(o.Root, "git add --all && git clean -fdxq --exclude node_modules") // leaves what a clone has
-	for _, step := range w.Jobs["synth"].Steps {
-		if step.Run != "" && step.Name != "Install dependencies" {
-			o.shell(filepath.Join(o.Root, step.Dir), step.Run, env...)
-		}
-	}
+	runner := jobrunner.Runner{Actions: "../../..", Workspace: o.Root, Home: o.t.TempDir(), Store: o.t.TempDir(), Env: o.env, Skip: []string{"Install dependencies"}}
+	event := map[string]string{"github.event_name": "pull_request", "github.event.number": fmt.Sprint(number), "github.ref": fmt.Sprintf("refs/pull/%d/merge", number)}
+	check(o.t, runner.Run(o.t, workflow, "synth", event).Err)
 	text := fmt.Sprint(o.templates("Preview*"))
 	if n := strings.Count(text, "deregistration_delay.timeout_seconds"); n != o.Drained {
 		o.t.Errorf("%d target groups drain faster, want %d", n, o.Drained)
@@ -201,9 +183,9 @@ func (o *owner) synthesize(workflow string, number int) string {
 	if o.Variable != "" {
 		o.Find(`("`+o.Variable+`": "previews")`, text)
 	}
-	dir := o.t.TempDir()
-	o.shell(dir, `tar -xpf "$RUNNER_TEMP/assembly.tar"`)
-	return dir
+	runner.Workspace = o.t.TempDir()
+	check(o.t, runner.Run(o.t, workflow, "preview", event).Err)
+	return filepath.Join(runner.Workspace, "cdk.out")
 }
 
 // runAction runs the CLI with the inputs of a job's last step, except those that need a runner.

@@ -131,9 +131,9 @@ func (r *Repository) EditWorkflow(printed, value string) string {
 				text = strings.Replace(text, r.Find(place, text), with, 1)
 			}
 		}
-		fill(r.Variable, `(# EDIT: the app's variables.*)`, "env: {"+r.Variable+": "+value+"}")
-		fill(r.Build, `(# EDIT: steps that build.*)`, "- run: "+r.Build)
-		fill(r.Context, `(?s)# EDIT: the app's context.*(--output cdk.out)`, "--output cdk.out --context "+r.Context)
+		fill(r.Variable, `(# env:.*)`, "env: {"+r.Variable+": "+value+"}")
+		fill(r.Build, `(# build: COMMAND)`, "build: "+r.Build)
+		fill(r.Context, `(# context: KEY=VALUE)`, "context: "+r.Context)
 		return strings.Replace(text, "# parameters: Name=value", "parameters: "+r.Parameters, 1)
 	})
 	return file

@@ -82,6 +82,7 @@ func TestActionRunsInDocker(t *testing.T) {
 	t.Run("previews", testPreviews)
 	t.Run("an existing repository", testExistingRepository)
 	t.Run("a pipeline across many runs", testPipeline)
+	t.Run("the workflows of 11dd8904", testReleasedWorkflows)
 	t.Run("repairs from the manual workflow", testRepairs)
 	t.Run("the post step waits after the docker client is killed", testPostStepWaitsForContainer)
 	t.Run("interrupted deploys", testInterruptedDeploys)

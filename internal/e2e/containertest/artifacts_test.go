@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/internal/testutil/actionrunner"
+	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 )
 
 var (
@@ -19,8 +20,8 @@ var (
 	artifactsDir = flag.String("artifacts-dir", "", "the directory with the release's archives")
 )
 
-// TestReleasedActionsDeployTheExampleApp deploys the example app with each of a release's three
-// actions: the default action, slim and setup.
+// TestReleasedActionsDeployTheExampleApp deploys the example app with each of a release's actions.
+// The default action and slim receive it through synth and assembly.
 func TestReleasedActionsDeployTheExampleApp(t *testing.T) {
 	if *released == "" {
 		t.Skip("runs with -released")
@@ -78,7 +79,7 @@ func TestReleasedActionsDeployTheExampleApp(t *testing.T) {
 			if file == "action.yml" {
 				docker(t, "run", "--rm", "--network", "none", "--entrypoint", "sh", image, "-c", "node --version && git --version && docker buildx version")
 			}
-			use := a.use(image, "cdk.out", map[string]string{"all": "true"})
+			use := a.use(image, passThroughComposites(t, *released, a.job.Workspace), map[string]string{"all": "true"})
 			result := wait(t, a.startUse(t, use))
 			a.wantResult(t, result, actionrunner.Success, 0, map[string]string{"outcome": "success"})
 			a.wantRecorded(t, "ShopOrders", "AWS::Lambda::Function")
@@ -91,6 +92,31 @@ func TestReleasedActionsDeployTheExampleApp(t *testing.T) {
 			}
 		})
 	}
+}
+
+// passThroughComposites runs synth and assembly from a checkout of this repository, with a CLI that
+// copies the example's assembly. It returns the path of the result in workspace.
+func passThroughComposites(t *testing.T, actions, workspace string) string {
+	const workflow = `jobs:
+  synth:
+    steps:
+      - run: |
+          echo {} | tee cdk.json >package.json
+          mkdir -p node_modules/.bin && cd node_modules/.bin
+          printf '#!/bin/sh\ncp -R "$EXAMPLE" cdk.out' >cdk && chmod +x cdk
+      - {uses: org/cdkd-action/synth@v1, with: {install: false}}
+  deploy:
+    steps:
+      - {uses: org/cdkd-action/assembly@v1, with: {working-directory: received}}`
+	runner := jobrunner.Runner{Actions: actions, Workspace: t.TempDir(), Store: t.TempDir(),
+		Env: append(os.Environ(), "EXAMPLE="+filepath.Join(actions, "examples/shop/cdk.out"), "npm_config_offline=true")}
+	for _, job := range []string{"synth", "deploy"} {
+		if err := runner.Run(t, workflow, job, nil).Err; err != nil {
+			t.Fatal(err)
+		}
+		runner.Workspace = workspace
+	}
+	return "received/cdk.out"
 }
 
 func readTrimmed(t *testing.T, file string) string {

@@ -35,7 +35,7 @@ func testInit(t *testing.T) {
 	if err := os.Remove(filepath.Join(w.home, "bin/npx")); err != nil {
 		t.Fatal(err)
 	}
-	w.write(t, "bin/npm", "#!/bin/sh\n[ \"$1\" = ci ] && ln -s '"+modules+"' node_modules\n")
+	w.write(t, "bin/npm", "#!/bin/sh\n[ \"$1\" = ci ] && ln -sfn '"+modules+"' node_modules\n")
 	w.write(t, "app/bin/app.ts", stagesApp)
 	w.write(t, "app/package.json", "{}")
 	w.write(t, "app/package-lock.json", "{}")

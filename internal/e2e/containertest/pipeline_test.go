@@ -64,7 +64,7 @@ func testPipeline(t *testing.T) {
 	unlock := `{"inputs": {"environment": "prod", "command": "force-unlock", "stack": "Prod-Shop"}}`
 	// The download-artifact stub normally sets the URL for OIDC tokens. This job skips that step,
 	// so set the URL here.
-	w.jobEnv = append(w.jobEnv, "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=manual-prod&ref=refs/heads/main")
+	w.jobEnv = append(w.jobEnv, "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=manual&environment=prod&ref=refs/heads/main")
 	unnamed := `{"inputs": {"environment": "dev", "command": "rollback"}}`
 	if log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", unnamed); err == nil || !strings.Contains(log, "Failure - Main Require a stack name") {
 		t.Errorf("a rollback without a stack name: %v\n%s", err, log)

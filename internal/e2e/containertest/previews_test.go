@@ -130,7 +130,7 @@ func newPreviews(t *testing.T) *previews {
 	p.write(t, "app/.gitignore", "cdk.out")
 	p.write(t, "app/package.json", "{}")
 	p.write(t, "app/package-lock.json", `{"packages": {"": {}}}`)
-	p.write(t, "bin/npm", "#!/bin/sh\necho \"$*\" >>'"+p.home+"/npm.log'\n")
+	p.write(t, "bin/npm", "#!/bin/sh\n[ \"$1\" = config ] || echo \"$*\" >>'"+p.home+"/npm.log'\n")
 	p.write(t, "app/cdk.json", `{"app": "CDK_VALIDATION=false node app.js", "requireApproval": "any-change", "notices": false}`)
 	p.edit("")
 	p.repo = newCheckout(t, filepath.Join(p.home, "app"))

@@ -42,7 +42,7 @@ jobs:
       - uses: aws-actions/configure-aws-credentials@v6
         with: {role-to-assume: plan, aws-region: eu-west-1}
       - id: diff
-        run: exec cdkd-action diff --app cdk.out --state-bucket my-cdk-state
+        run: exec cdkd-action diff --app cdk.out
         env: {GITHUB_TOKEN: "${{ github.token }}"}
       - id: list
         uses: org/cdkd-action/slim@v1

@@ -130,7 +130,7 @@ func newWorkflowsIn(t *testing.T, a *awsAccount) *workflows {
 	}
 	w := &workflows{awsAccount: a, home: mountedDir(t)}
 	w.hub = w.onPullRequest(t)
-	w.S3.AddBucket("my-cdk-state", region, "")
+	w.S3.AddBucket("cdkd-state-"+account, region, "")
 	w.write(t, "bin/npm", "#!/bin/sh\nexit 0\n")
 	// This stub of "npx cdk synth … --output DIR" copies a prepared assembly to DIR. The file
 	// "assembly" in the checkout says which.
@@ -177,7 +177,7 @@ runs:
     - shell: sh
       run: |
         cp "`+w.home+`/artifacts/${{ inputs.github-token && inputs.run-id || env.RUN }}/${{ inputs.name }}"/* "${{ inputs.path }}"
-        [ -z "$ISSUER" ] || echo "ACTIONS_ID_TOKEN_REQUEST_URL=$ISSUER/token?job=$GITHUB_JOB&ref=$GITHUB_REF" >>"$GITHUB_ENV"
+        [ -z "$ISSUER" ] || echo "ACTIONS_ID_TOKEN_REQUEST_URL=$ISSUER/token?job=$GITHUB_JOB&ref=$GITHUB_REF&environment=${{ github.event.inputs.environment }}" >>"$GITHUB_ENV"
 `)
 	w.write(t, "credentials/action.yml", `name: credentials
 inputs: {role-to-assume: {required: true}, aws-region: {required: true}}
@@ -191,6 +191,8 @@ runs:
 `)
 	w.pinImage(t, "action.yml")
 	w.pinImage(t, "slim/action.yml")
+	w.copyComposite(t, "synth")
+	w.copyComposite(t, "assembly")
 	for _, name := range []string{"cdk.out", "cdk.out.changed"} {
 		if err := os.CopyFS(filepath.Join(w.home, "assemblies", name), os.DirFS(filepath.Join(root, "examples", "shop", name))); err != nil {
 			t.Fatal(err)
@@ -210,6 +212,17 @@ func (w *workflows) pinImage(t *testing.T, name string) {
 		t.Fatal(err)
 	}
 	w.write(t, "cdkd-action/"+name, regexp.MustCompile(`(?m)^  image: .+`).ReplaceAllString(string(action), "  image: docker://"+slim))
+}
+
+// copyComposite copies a composite action to where act finds it. The copy names other actions by
+// their major version, as the stubs are registered.
+func (w *workflows) copyComposite(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.CopyFS(filepath.Join(w.home, "cdkd-action", dir), os.DirFS(filepath.Join(root, dir))); err != nil {
+		t.Fatal(err)
+	}
+	action := readTrimmed(t, filepath.Join(root, dir, "action.yml"))
+	w.write(t, "cdkd-action/"+dir+"/action.yml", regexp.MustCompile(`@[0-9a-f]{40} # (v\d+).*`).ReplaceAllString(action, "@$1"))
 }
 
 func indented(lines []string) string {
@@ -277,6 +290,11 @@ func (w *workflows) repository(t *testing.T, assemblies ...string) checkout {
 	dir := mountedDir(t)
 	if err := os.CopyFS(filepath.Join(dir, ".github", "workflows"), os.DirFS(filepath.Join(root, "examples", "workflows"))); err != nil {
 		t.Fatal(err)
+	}
+	for _, name := range []string{"cdk.json", "package.json"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("{}"), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	c := newCheckout(t, dir)
 	for _, a := range assemblies {

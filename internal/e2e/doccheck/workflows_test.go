@@ -58,7 +58,8 @@ func checkStep(t *testing.T, source string, s step) {
 // availability zones instead of three.
 func checkSynthesis(t *testing.T, source, text string) {
 	t.Helper()
-	if !strings.Contains(text, "jobs:") || !strings.Contains(text, "cdk synth") {
+	synthesizes := strings.Contains(text, "cdk synth") || strings.Contains(text, action+"/synth@")
+	if !strings.Contains(text, "jobs:") || !synthesizes {
 		return
 	}
 	var workflow struct{ Env map[string]string }

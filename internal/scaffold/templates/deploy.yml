@@ -43,8 +43,7 @@ jobs:
           image-cache: true # cached layers also keep their package versions
           # If true, deploy only changes that a pull request showed before its merge.
           require-reviewed-plan: [[RequireReview]]
-          role-arn: |
-            [[DeployRoles]]
+          role-arn: [[DeployRoles]]
         id: deploy
 [[Include keep-plan.yml]]
 [[End]]

@@ -40,6 +40,5 @@ jobs:
           [[DiffCommand]]
           app: cdk.out
           stacks: "[[Stacks]]"
-          role-arn: |
-            [[PlanRoles]]
+          role-arn: [[PlanRoles]]
 [[End]]

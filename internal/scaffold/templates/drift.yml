@@ -38,7 +38,5 @@ jobs:
           stacks: "[[Stacks]]"
           drift-issues: true
           drift-ignore: ${{ vars.CDKD_DRIFT_IGNORE }} # optional Type:Path patterns; the manual workflow uses them too
-          role-arn: |
-            [[PlanRoles]]
+          role-arn: [[PlanRoles]]
 [[End]]
-[[Include cache.yml]]

@@ -41,12 +41,19 @@ on:
       replace:
         description: For deploy, delete first where a replacement needs the same name.
         type: boolean
-[[AccountInput]]
+[[If spans]]      account:
+[[If spans]]        description: For rollback, force-unlock and state orphan, the account of the stack.
+[[If spans]]        type: choice
+[[If spans]]        options: [[Accounts]]
+
 permissions:
   contents: read
 
 env:
   AWS_REGION: [[Region]]
+  STACKS: [[ChosenStacks]]
+  PLAN_ROLES: [[ChosenPlanRoles]]
+  DEPLOY_ROLES: [[ChosenDeployRoles]]
 
 jobs:
   synth:
@@ -67,18 +74,14 @@ jobs:
     timeout-minutes: 10
     steps:
 [[Restore]]
-[[EachStage]]
 [[Action]]
           command: check
           app: cdk.out
-          stacks: ${{ inputs.stack || '[[Stacks]]' }}
+          stacks: ${{ inputs.stack || env.STACKS }}
           exclusively: true
-          allowed-stacks: "[[Stacks]]"
+          allowed-stacks: ${{ env.STACKS }}
           earlier-commit: ${{ inputs.commit }}
-          role-arn: |
-            [[PlanRoles]]
-        if: inputs.environment == '[[Stage]]'
-[[End]]
+          role-arn: ${{ env.PLAN_ROLES }}
 
   synth-commit:
     needs: verify-commit
@@ -88,17 +91,15 @@ jobs:
       retention-days: 30
       commit: ${{ inputs.commit }}
 
-[[Include find-plan.yml]]
-[[EachStage]]
-
-  manual-[[Stage]]:
-    needs: [synth, verify-commit, synth-commit, find-plan]
+  manual:
+    name: manual-${{ inputs.environment }}
+    needs: [synth, verify-commit, synth-commit]
     if: >-
-      !failure() && !cancelled() && inputs.environment == '[[Stage]]' &&
+      !failure() && !cancelled() &&
       (inputs.command != 'deploy' || !inputs.commit || needs.synth-commit.result == 'success')
-    environment: "[[Stage]]"
+    environment: ${{ inputs.environment }}
     concurrency:
-      group: cdkd-[[Stage]]
+      group: cdkd-${{ inputs.environment }}
       queue: max
     permissions:
       actions: read # to download the planned assembly
@@ -124,17 +125,16 @@ jobs:
 [[DeployAction]]
           command: deploy
           app: cdk.out
-          stacks: ${{ inputs.stack || '[[Stacks]]' }}
+          stacks: ${{ inputs.stack || env.STACKS }}
           exclusively: ${{ (inputs.stack || inputs.commit || inputs.force-stateful-recreation) && 'true' || 'false' }}
-          allowed-stacks: ${{ (inputs.stack || inputs.commit || inputs.force-stateful-recreation) && '[[Stacks]]' || '' }}
+          allowed-stacks: ${{ (inputs.stack || inputs.commit || inputs.force-stateful-recreation) && env.STACKS || '' }}
           earlier-commit: ${{ inputs.commit }}
           force-stateful-recreation: ${{ inputs.force-stateful-recreation }}
           replace: ${{ inputs.replace }}
           image-cache: true # cached layers also keep their package versions
           require-approval: any-change
           approved-plan: ${{ inputs.approved-plan }}
-          role-arn: |
-            [[DeployRoles]]
+          role-arn: ${{ env.DEPLOY_ROLES }}
         if: inputs.command == 'deploy'
         id: deploy
 [[Include keep-plan.yml]]
@@ -149,7 +149,7 @@ jobs:
           app: cdk.out
           stacks: ${{ inputs.stack }}
           exclusively: ${{ startsWith(inputs.command, 'drift') }}
-          allowed-stacks: "[[Stacks]]"
+          allowed-stacks: ${{ env.STACKS }}
           resource: ${{ inputs.resource }}
           revert: ${{ startsWith(inputs.command, 'drift --revert') }}
           declared-only: ${{ inputs.command == 'drift --revert' }}
@@ -157,18 +157,16 @@ jobs:
           drift-ignore: ${{ startsWith(inputs.command, 'drift') && vars.CDKD_DRIFT_IGNORE || '' }}
           migrate-from-cloudformation: ${{ inputs.command == 'import --migrate-from-cloudformation' }}
           yes: true
-          role-arn: |
-            [[DeployRoles]]
+          role-arn: ${{ env.DEPLOY_ROLES }}
         if: startsWith(inputs.command, 'drift') || startsWith(inputs.command, 'import') || inputs.command == 'orphan'
 [[DeployAction]]
           command: state orphan
           app: cdk.out
           stacks: ${{ inputs.stack }}
-          allowed-stacks: "[[Stacks]]"
+          allowed-stacks: ${{ env.STACKS }}
           # With the brackets, a blank entry is an error and does not select the whole stack.
           resource: ${{ inputs.command == 'state orphan --resource' && format('[{0}]', inputs.resource) || '' }}
           pending: ${{ inputs.command == 'state orphan --pending' && format('[{0}]', inputs.resource) || '' }}
           yes: true
           role-arn: [[OneDeployRole]]
         if: startsWith(inputs.command, 'state orphan')
-[[End]]

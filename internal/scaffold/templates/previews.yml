@@ -1,7 +1,6 @@
 # Deploys a copy of the app for each pull request, and destroys it when that closes.
 # From `cdkd-action init --previews`: https://github.com/org/cdkd-action/blob/main/docs/previews.md
-# The role trusts this workflow's name.
-name: CDK previews[[Title]]
+name: CDK previews[[Title]] # the role trusts this name
 
 on:
   pull_request:
@@ -9,8 +8,7 @@ on:
   schedule:
     - cron: "17 3 * * *" # cleans up after missed or failed closes
 
-# The next push, or the close, waits for a running deploy of the same pull request.
-concurrency: ${{ github.workflow }}-${{ github.event.number }}
+concurrency: ${{ github.workflow }}-${{ github.event.number }} # a push or close waits for a running deploy
 
 permissions:
   contents: read
@@ -19,26 +17,24 @@ env:
   AWS_REGION: [[Region]]
   CDK_DEFAULT_ACCOUNT: "[[Account]]"
   PREVIEW: [[PreviewName]]-${{ github.event.number }} # the name of the Stage
+[[If ts-node]]  TS_NODE_TRANSPILE_ONLY: true # EDIT: delete if the app imports a const enum; production still checks types
 
 jobs:
-  # The app and its dependencies run here, without id-token, so this job cannot assume the role.
-  synth:
-    # Forks and Dependabot get no preview.
-    if: >-
-      github.event.action != 'closed' && github.actor != 'dependabot[bot]' &&
-      github.event.pull_request.head.repo.full_name == github.repository
+  synth: # the app runs here, without id-token; forks and Dependabot get no preview
+[[If npm]]    if: github.event_name == 'schedule' ||
+[[If npm]]      (github.event.action != 'closed' && github.actor != 'dependabot[bot]' &&
+[[If npm]]      github.event.pull_request.head.repo.full_name == github.repository)
+[[If !npm]]    if: github.event.action != 'closed' && github.actor != 'dependabot[bot]' &&
+[[If !npm]]      github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # EDIT: the app's variables, with values for previews. A secret here reaches every branch and the uploaded assembly.
-    # env:
-    #   MAIL_FROM: ${{ vars.PREVIEW_MAIL_FROM }}
+    # env: { NAME: value } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
     steps:
 [[SynthSteps]]
-          retention-days: 3
 
-  # Without a checkout, the approval setting and the mapping file of other Stages do not apply.
-  preview:
+  preview: # without a checkout, the approval setting and the mapping file of other Stages do not apply
     needs: synth
+[[If npm]]    if: github.event_name == 'pull_request' # on schedule, synth only fills the package cache
     permissions:
       contents: read # to refuse a rerun of an older commit
       id-token: write # to assume the role
@@ -47,11 +43,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 120
     steps:
-      - uses: actions/download-artifact@v7
-        with:
-          name: assembly
-          path: ${{ runner.temp }}
-      - run: mkdir -p cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out
+      - uses: org/cdkd-action/assembly@v1
 [[If emulated]][[Emulator]]
       - uses: org/cdkd-action@v1 # without container images, org/cdkd-action/slim@v1 starts sooner
         with:
@@ -64,8 +56,7 @@ jobs:
           force-stateful-recreation: true # the data is disposable
           skip-final-snapshot: true
           exports-in-use: warn # one push may change an export and its imports
-          # EDIT: template parameters, if the app has any.
-          # parameters: Name=value
+          # parameters: Name=value # EDIT: template parameters, if the app has any
           lock-wait: 30m
           image-cache: true
           environment: [[PreviewEnvironment]]-${{ github.event.number }}
@@ -74,9 +65,8 @@ jobs:
           state-bucket: cdkd-state-[[Account]]
 
   sweep:
-    if: >-
-      github.event_name == 'schedule' ||
-      github.event.action == 'closed' && github.event.pull_request.head.repo.full_name == github.repository
+    if: github.event_name == 'schedule' ||
+      (github.event.action == 'closed' && github.event.pull_request.head.repo.full_name == github.repository)
     permissions:
       id-token: write # to assume the role
       pull-requests: write # to find closed pull requests and update their comments
@@ -96,4 +86,3 @@ jobs:
           environment: [[PreviewEnvironment]]-{pr}
           role-arn: [[PreviewRoleArn]]
           state-bucket: cdkd-state-[[Account]]
-[[Include cache.yml]]

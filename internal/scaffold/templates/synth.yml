@@ -24,9 +24,6 @@ jobs:
     if: [[NotFork]]
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
-    # env:
-    #   MAIL_FROM: ${{ vars.MAIL_FROM }}
+    # env: { NAME: value } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
     steps:
 [[SynthSteps]]
-          retention-days: ${{ inputs.retention-days }}

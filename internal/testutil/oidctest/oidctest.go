@@ -32,8 +32,16 @@ const (
 // Claims are the claims of a GitHub OIDC token, such as "sub" and "aud".
 type Claims map[string]string
 
+// Choose fills in the environment that a manual run's form names, and returns c.
+func (c Claims) Choose(environment string) Claims {
+	for name, text := range c {
+		c[name] = strings.ReplaceAll(text, "${{ inputs.environment }}", environment)
+	}
+	return c
+}
+
 // Start starts a server for the Git checkout in dir and returns its URL. A job requests its OIDC
-// token at URL/token?job=ID&ref=REF.
+// token at URL/token?job=ID&ref=REF, to which a manual run adds &environment=NAME.
 //
 // The server is also an STS endpoint. It rejects AssumeRoleWithWebIdentity if the role does not
 // trust the token, and forwards all other requests to the URL upstream.
@@ -51,7 +59,7 @@ func Start(t *testing.T, dir, repository, upstream string) string {
 		read(t, file, &roles) // adds to its maps
 	}
 	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
-		claims := JobClaims(t, dir, repository, r.FormValue("job"), r.FormValue("ref"))
+		claims := JobClaims(t, dir, repository, r.FormValue("job"), r.FormValue("ref")).Choose(r.FormValue("environment"))
 		if claims == nil {
 			http.Error(w, "the job lacks id-token: write", http.StatusForbidden)
 			return

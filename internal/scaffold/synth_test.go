@@ -1,0 +1,148 @@
+package scaffold
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/internal/testutil/tier"
+)
+
+// fakeSynth prints the arguments of cdk synth, and writes an assembly.
+const fakeSynth = `printf '<%s>' "$@"; mkdir -p cdk.out && touch cdk.out/manifest.json`
+
+// withStubs returns a runner whose package managers only print their commands.
+func withStubs(t *testing.T, root string) *runner {
+	tier.Require(t, tier.Integration) // needs Node.js
+	r := newRunner(t, root)
+	for _, program := range []string{"npm", "pnpm", "bun", "corepack", "pip", "poetry", "pipenv"} {
+		r.stub(program, "")
+	}
+	for _, program := range []string{"python", "uv"} {
+		r.stub(program, `mkdir -p .venv/bin && cp "${0%/*}/pip" .venv/bin`)
+	}
+	r.stub("npx", "command -v pip; "+fakeSynth)
+	r.stub("yarn", fakeSynth)
+	return r
+}
+
+func synthJob(inputs string) string {
+	return `jobs: {synth: {steps: [{uses: ` + synthAction + `, with: {` + inputs + `}}]}}`
+}
+
+func TestEachToolchainIsInstalledAndCachedOnlyBeforeAMerge(t *testing.T) {
+	for _, app := range apps {
+		t.Run(app.name, func(t *testing.T) {
+			t.Parallel()
+			root, _ := generate(t, app.dir, app.command, app.files)
+			r, workflow := withStubs(t, root), readWorkflow(t, root, slug("synth-"+app.dir))
+			download := filepath.Join(r.Home, app.downloads, "package")
+			first := r.run(workflow+fmt.Sprintf("        env: {BASH_ENV: %q}\n", writeDownloader(t, download)), "pull_request")
+			if !regexp.MustCompile("(?s)" + app.runs).MatchString(first.Log) {
+				t.Errorf("want %s in:\n%s", app.runs, first.Log)
+			}
+			for event, want := range map[string]bool{"pull_request": true, "merge_group": true, "merged": false, "push": false, "schedule": false} {
+				r.run(workflow, event)
+				if _, err := os.Stat(download); (err == nil) != want {
+					t.Errorf("%s: want the downloads restored: %t, got %v", event, want, err)
+				}
+			}
+			r.Store = t.TempDir()
+			for _, event := range []string{"merge_group", "merged", "push", "pull_request_target"} {
+				if r.run(workflow, event).Saved {
+					t.Errorf("%s saved a cache after the app ran", event)
+				}
+			}
+		})
+	}
+}
+
+// writeDownloader returns a script that creates a file, as a package manager would.
+func writeDownloader(t *testing.T, file string) string {
+	dir := t.TempDir()
+	writeFiles(t, dir, "download", fmt.Sprintf("mkdir -p %q && touch %q", filepath.Dir(file), file))
+	return filepath.Join(dir, "download")
+}
+
+func TestSynthActionPassesContextAsText(t *testing.T) {
+	r := withStubs(t, checkout(t, "my app/cdk.json"))
+	log := r.run(synthJob(`working-directory: my app/, install: false, context: " a=b  c\r\n\n# note\nd=$(echo 'e') * \\n=,\nempty="`), "push").Log
+	wantText(t, log, `<synth><**><--quiet><--output><cdk.out><--context><a=b  c><--context><d=$(echo 'e') * \n=,><--context><empty=>`, true)
+}
+
+func TestInitPrintsTheArgumentsOfAPreviewsSynthesis(t *testing.T) {
+	r := withStubs(t, checkout(t, "cdk.json", "package.json"))
+	wantText(t, r.run(synthJob("preview: Preview-1"), "pull_request").Log,
+		"<synth>"+r.shell(".", "printf '<%s>' "+previewSynth, "PREVIEW=Preview-1")+"<--quiet>", true)
+}
+
+func TestSynthActionUploadsNothingAfterAnError(t *testing.T) {
+	r := withStubs(t, checkout(t, "cdk.json", "cdk.out/manifest.json"))
+	r.stub("npx", "")
+	for inputs, want := range map[string]string{
+		"working-directory: infra":              "Found no cdk.json",
+		"":                                      "Set the install input",
+		`context: "a=b\nhunter2"`:               "Line 2 of the context input",
+		`context: "--context a=hunter2"`:        "Line 1 of the context input",
+		`preview: "*"`:                          "name of a Stage",
+		`install: "(exit 7) | cat; true"`:       "exit status 7",
+		`install: false, build: "exit 8 | cat"`: "exit status 8",
+		"install: false":                        "wrote no assembly",
+	} {
+		failure := fmt.Sprint(r.try(synthJob(inputs), "push").Err)
+		wantText(t, failure, want, true)
+		wantText(t, failure, "hunter2", false)
+	}
+	if _, err := os.Stat(r.Artifact("", "assembly")); err == nil {
+		t.Error("an assembly was uploaded")
+	}
+}
+
+func TestSynthActionWarnsIfTheAppCouldGetAnIDToken(t *testing.T) {
+	r := withStubs(t, checkout(t, "cdk.json", "package.json"))
+	wantText(t, r.run(synthJob(""), "push").Log, "::warning", false)
+	r.Env = append(r.Env, "ACTIONS_ID_TOKEN_REQUEST_URL=set")
+	wantText(t, r.run(synthJob(""), "push").Log, "::warning title=cdkd-action synth::This job has the permission id-token", true)
+}
+
+func TestAssemblyKeepsModesAndLinks(t *testing.T) {
+	r := withStubs(t, checkout(t, "cdk.json", "package.json"))
+	r.stub("npx", fakeSynth+" cdk.out/.bootstrap && chmod 755 cdk.out/.bootstrap && ln -s .bootstrap cdk.out/link")
+	r.run(synthJob("artifact: shop"), "push")
+	r.run(strings.Replace(synthJob("artifact: shop, working-directory: my app"), synthAction, assemblyAction, 1), "push")
+	r.shell("my app/cdk.out", "test -L link && test -x link")
+}
+
+func TestCLIRunsAlthoughTheAppIsNamedCDK(t *testing.T) {
+	for name, program := range map[string]string{"one": `"name": "cdk", "bin": "app.js"`, "several": `"bin": {"cdk": "app.js"}`} {
+		t.Run(name, func(t *testing.T) {
+			a := newNPMApp(t, program+`, "dependencies": {"aws-cdk": "1.0.0", "esbuild": "1.0.0"}`)
+			a.Skip = nil
+			writeFiles(t, a.opt.Dir, "app.js", "#!/bin/sh\n", "app.sh", "npx --no-install other ran")
+			initPreviews(t, a.opt, devAccount)
+			wantText(t, a.run(readWorkflow(t, a.source, "previews-infra"), "pull_request").Log, "1.0.0 by exec ran", true)
+
+			a.shell("infra", "rm -r cdk.out")
+			a.opt.Dir = filepath.Join(a.Workspace, "infra") // has the packages
+			printed := initPreviews(t, a.opt, devAccount)
+			for _, command := range []string{`credentials, (.* diff '\*\*')`, `(.* synth "Preview.*)`} {
+				wantText(t, a.shell("infra", regexp.MustCompile(command).FindStringSubmatch(printed)[1]), "1.0.0 by exec ran", true)
+			}
+		})
+	}
+}
+
+func TestUnpinnedPNPMIsReportedUntilItIsPinned(t *testing.T) {
+	tier.Require(t, tier.Integration) // needs npm
+	root := checkout(t, "my app/pnpm-lock.yaml")
+	writeFiles(t, root, "my app/package.json", "{}")
+	opt := Options{Dir: filepath.Join(root, "my app"), App: "node app.js", Region: "eu-west-1"}
+	command := regexp.MustCompile(`npm pkg set .*`).FindString(initPipeline(t, opt))
+	wantText(t, initPreviews(t, opt, devAccount), command, true)
+	run(t, root, "sh", "-c", "pnpm() { echo 10.1.0; }; "+command)
+	wantText(t, readText(t, opt.Dir, "package.json"), `"pnpm@10.1.0"`, true)
+	wantText(t, initPipeline(t, opt), "packageManager", false)
+}

@@ -31,4 +31,5 @@ jobs:
           command: drift
           behavior-version: 4
           all: true
+          drift-checks: policies, code
           drift-issues: true

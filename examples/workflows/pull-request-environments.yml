@@ -9,6 +9,7 @@ on:
     - cron: "17 3 * * *" # cleans up after missed or failed closes
 
 concurrency: ${{ github.workflow }}-${{ github.event.number }} # a push or close waits for a running deploy
+
 permissions:
   contents: read
 
@@ -24,11 +25,10 @@ jobs:
       github.event.pull_request.head.repo.full_name == github.repository)
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # env: { NAME: value } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
+    # env: { NAME: "${{ vars.NAME }}" } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
     steps:
       - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
+        with: { persist-credentials: false }
       - uses: actions/setup-node@v5
         with:
           node-version: 24 # EDIT: the version that you use

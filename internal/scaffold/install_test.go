@@ -166,7 +166,7 @@ func TestCacheWithoutDevelopmentPackagesIsNotReused(t *testing.T) {
 	initPreviews(t, a.opt, devAccount)
 	workflow := readWorkflow(t, a.source, "previews-infra")
 	for _, variable := range []string{"NODE_ENV: production", "NPM_CONFIG_OMIT: dev"} {
-		a.run(strings.Replace(workflow, "# env: { NAME: value", "env: { "+variable, 1), "pull_request")
+		a.run(strings.Replace(workflow, "# env: {", "env: { "+variable+",", 1), "pull_request")
 		a.shell("infra", "test ! -e node_modules/esbuild")
 	}
 	a.wantSameAsNPMCI(workflow, "pull_request")

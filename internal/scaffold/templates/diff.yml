@@ -26,8 +26,7 @@ jobs:
 
   diff-[[Stage]]:
     needs: synth
-    # Pull requests from forks cannot assume the role.
-    if: [[NotFork]]
+    if: [[NotFork]] # forks get no role
     permissions:
       contents: read
       id-token: write # to assume the role

@@ -36,6 +36,7 @@ jobs:
           command: drift
           app: cdk.out
           stacks: "[[Stacks]]"
+          drift-checks: policies, code
           drift-issues: true
           drift-ignore: ${{ vars.CDKD_DRIFT_IGNORE }} # optional Type:Path patterns; the manual workflow uses them too
           role-arn: [[PlanRoles]]

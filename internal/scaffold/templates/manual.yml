@@ -154,6 +154,7 @@ jobs:
           revert: ${{ startsWith(inputs.command, 'drift --revert') }}
           declared-only: ${{ inputs.command == 'drift --revert' }}
           accept: ${{ inputs.command == 'drift --accept' }}
+          drift-checks: ${{ startsWith(inputs.command, 'drift') && 'policies, code' || '' }}
           drift-ignore: ${{ startsWith(inputs.command, 'drift') && vars.CDKD_DRIFT_IGNORE || '' }}
           migrate-from-cloudformation: ${{ inputs.command == 'import --migrate-from-cloudformation' }}
           yes: true

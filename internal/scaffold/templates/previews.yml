@@ -28,7 +28,7 @@ jobs:
 [[If !npm]]      github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # env: { NAME: value } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
+    # env: { NAME: "${{ vars.NAME }}" } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
     steps:
 [[SynthSteps]]
 

@@ -24,6 +24,6 @@ jobs:
     if: [[NotFork]]
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # env: { NAME: value } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
+    # env: { NAME: "${{ vars.NAME }}" } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
     steps:
 [[SynthSteps]]

@@ -54,7 +54,7 @@ func writeExported(b *strings.Builder, x *engine.Exported, below string, planned
 		b.WriteString("\n")
 	}
 	for _, n := range x.Nested {
-		writeExported(b, n, stackname.LogicalID(n.Stack)+"/", planned)
+		writeExported(b, n, below+stackname.LogicalID(n.Stack)+"/", planned)
 	}
 }
 

@@ -93,7 +93,7 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, planned
 		fmt.Fprintf(b, "  %s%s: %s from state and left in AWS\n", report.Line(below), report.Line(id), dropped)
 	}
 	for _, n := range i.Nested {
-		writeImported(b, n, stackname.LogicalID(n.Stack)+"/", planned)
+		writeImported(b, n, below+stackname.LogicalID(n.Stack)+"/", planned)
 	}
 }
 

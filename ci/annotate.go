@@ -72,7 +72,7 @@ func withRemedy(message, remedy string) string {
 	if remedy == "" {
 		return message
 	}
-	return message + "\nWhat to do: " + remedy
+	return message + "\nNext: " + remedy
 }
 
 // Locate rewrites the source file path of each [result.Risk] (a warning about a planned change) to

@@ -24,10 +24,10 @@ func TestRunErrorsAndWarningsBecomeAnnotations(t *testing.T) {
 	s := newStep(t)
 	s.Annotate(r)
 	want := `::error title=Shop in eu-west-1::1 resource failed
-::error title=Shop%3A create of Q failed::AWS::SQS::Queue: denied for (hidden)%0A::set-output name=x::y%0AWhat to do: allow sqs:CreateQueue
-::warning title=Data%3A B needs attention::AWS::S3::Bucket b: not empty%0AWhat to do: empty it
+::error title=Shop%3A create of Q failed::AWS::SQS::Queue: denied for (hidden)%0A::set-output name=x::y%0ANext: allow sqs:CreateQueue
+::warning title=Data%3A B needs attention::AWS::S3::Bucket b: not empty%0ANext: empty it
 ::warning title=Data::old record
-::warning title=Net in eu-west-1 needs attention::stack Net has termination protection%0AWhat to do: use remove-protection
+::warning title=Net in eu-west-1 needs attention::stack Net has termination protection%0ANext: use remove-protection
 `
 	if diff := cmp.Diff(want, s.out.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -69,7 +69,7 @@ func TestAnnotationEndsWithDocumentationLink(t *testing.T) {
 		s := newStep(t)
 		s.Error(Annotation{Message: message, Page: page})
 		text := strings.TrimPrefix(strings.TrimSuffix(s.out.String(), "\n"), "::error::")
-		if whole := strings.ReplaceAll(text, "%0A", "\n"); !strings.HasSuffix(whole, "\nsee "+page) || units(whole) > maxAnnotationUnits {
+		if whole := strings.ReplaceAll(text, "%0A", "\n"); !strings.HasSuffix(whole, "\nSee: "+page) || units(whole) > maxAnnotationUnits {
 			t.Errorf("got %d units, ending with %q; want text within the limit that ends with the page", units(whole), whole[max(0, len(whole)-120):])
 		}
 	}
@@ -78,7 +78,7 @@ func TestAnnotationEndsWithDocumentationLink(t *testing.T) {
 		Unaddressed: []result.Unaddressed{{LogicalID: "B", Reason: "not empty"}}})
 	s := newStep(t)
 	s.Annotate(r)
-	if !strings.Contains(s.out.String(), "not empty%0Asee "+page+"\n") {
+	if !strings.Contains(s.out.String(), "not empty%0ASee: "+page+"\n") {
 		t.Errorf("want the page after the unaddressed resource, got: %s", s.out)
 	}
 }

@@ -60,7 +60,7 @@ func (s *Surface) annotate(level Level, a Annotation) {
 	a.Title, a.Message = report.Clean(s.scrub(a.Title)), awserror.Shorten(report.Clean(s.scrub(a.Message)))
 	see := ""
 	if a.Page != "" {
-		see = "\nsee " + a.Page
+		see = "\nSee: " + a.Page
 	}
 	s.written[level]++
 	if !s.step || s.written[level] > maxAnnotations {

@@ -186,7 +186,7 @@ func TestPagesShowEachErrorsCurrentMessage(t *testing.T) {
 			}
 			looks := awserror.Shorten(err.Error()) + "\n"
 			if remedy := Remedy(err); remedy != "" {
-				looks += "what to do: " + remedy + "\n"
+				looks += "Next: " + remedy + "\n"
 			}
 			looks += "see " + page.URL("") + "\n"
 			if *update {

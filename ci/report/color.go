@@ -23,8 +23,8 @@ var palette = []struct {
 }{
 	{regexp.MustCompile(`^(Refused:|Destructive changes:|(?:A deploy|Deploy|Destroy|Rollback|Diff|Check) of .*)`), boldRed},
 	{regexp.MustCompile(`^(Likely to fail:|Adopts an existing resource:|Not checked:)`), boldAmber},
-	{regexp.MustCompile(`^((?:Stack|Nested stack:) .*:$|Access changes:|(?:This would|No changes in|Deployed|Destroyed|Rolled back) .*|Next:)`), bold},
-	{regexp.MustCompile(`^ *(what to do:)`), bold},
+	{regexp.MustCompile(`^((?:Stack|Nested stack:) .*:$|Access changes:|(?:This would|No changes in|Deployed|Destroyed|Rolled back) .*)`), bold},
+	{regexp.MustCompile(`^ *(Next:)`), bold},
 	{regexp.MustCompile(`^\S.*?: (warning:)`), yellow},
 	{regexp.MustCompile(`^  (delete|replace|may replace|\[-\]) `), boldRed},
 	{regexp.MustCompile(`^  (update|new revision|retain|move|\[~\]) `), yellow},
@@ -33,7 +33,7 @@ var palette = []struct {
 	{regexp.MustCompile(`^ {4,}(\+ .*)`), green},
 	{regexp.MustCompile(`^ {4,}(- .*)`), red},
 	{regexp.MustCompile(`^ {4,}(! .*)`), boldRed},
-	{regexp.MustCompile(`^(see https://.*|  Not shown: .*)`), faint},
+	{regexp.MustCompile(`^(See: https://.*|  Not shown: .*)`), faint},
 }
 
 // Colored adds terminal colors to a text report. Call it last, after secrets are masked and control

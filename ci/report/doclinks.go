@@ -41,7 +41,7 @@ func distinct(all []string) (out []string) {
 func seeText(pages []string) string {
 	text := ""
 	for _, page := range pages {
-		text += "see " + page + "\n"
+		text += "See: " + page + "\n"
 	}
 	return text
 }

@@ -23,7 +23,7 @@ func TestPlanWithoutNoEchoParametersSaysThatTheDeployNeedsThem(t *testing.T) {
 		c.Refused = "it depends on the omitted NoEcho parameters Pw and Key, whose previous value is not stored"
 	}
 	opt := TextOptions{Deploy: "cdkd-action deploy --all", SameFlags: []string{"--tags"}}
-	wantParts(t, opt.Text(run), "what to do: pass Jobs:Pw and Jobs:Key in the parameters", "\nA deploy needs the NoEcho parameters Jobs:Pw, Jobs:Key.\n",
+	wantParts(t, opt.Text(run), "Next: pass Jobs:Pw and Jobs:Key in the parameters", "\nA deploy needs the NoEcho parameters Jobs:Pw, Jobs:Key.\n",
 		"\nNext: cdkd-action deploy --all\n  with the same --tags and --parameters Jobs:Pw=VALUE and --parameters Jobs:Key=VALUE\n")
 	wantParts(t, Markdown(run), "**What to do:** pass Jobs", "A deploy needs the NoEcho parameters `Jobs:Pw`, `Jobs:Key`.")
 

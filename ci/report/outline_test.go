@@ -278,7 +278,7 @@ func TestRefusalComesFirstAndOnce(t *testing.T) {
 	jobs.Message, jobs.Remedy = refusalPrefix+"Jobs.Pager3330101C", "Jobs.Pager3330101C: choose another name"
 	jobs.Warnings = []string{"Pager3330101C (AWS::SNS::Topic) requires replacement, which would fail the deploy: " + cause}
 	got := Text(run)
-	if want := "Refused: replace Jobs/Pager (Jobs.Pager3330101C, AWS::SNS::Topic): " + cause + "\n  what to do: choose another name\n"; !strings.HasPrefix(got, want) {
+	if want := "Refused: replace Jobs/Pager (Jobs.Pager3330101C, AWS::SNS::Topic): " + cause + "\n  Next: choose another name\n"; !strings.HasPrefix(got, want) {
 		t.Errorf("want the text to start with %q:\n%s", want, got)
 	}
 	for _, got := range []string{got, Markdown(run)} {
@@ -302,12 +302,12 @@ Jobs in eu-west-1: update of Jobs/Refunds (AWS::SQS::Queue) failed
   no such value
   this deploy set:
     + MessageRetentionPeriod: 60
-see ` + guideTo("aws-refused") + `
+See: ` + guideTo("aws-refused") + `
 
 Deploy of Jobs failed and was rolled back
 Data stays deployed: 19 updated.
 1 failed · no changes in Auth
-what to do: check the properties
+Next: check the properties
 `
 	if got := Text(run); got != want {
 		t.Errorf("got%s\nwant%s", got, want)

@@ -134,7 +134,7 @@ func (t *layout) say(indent, prefix, message string) string {
 	return indent + strings.ReplaceAll(text, "\n", "\n"+indent) + "\n"
 }
 
-const whatToDo = "what to do: "
+const whatToDo = "Next: "
 
 func (t *layout) advise(indent, remedy string) string {
 	if remedy == t.lastRemedy {

@@ -114,7 +114,7 @@ func (s *step) finishDrift(ctx context.Context, run *result.DriftRun) error {
 func (s *step) annotateDrift(run *result.DriftRun) {
 	explain := func(title, message, remedy, page string) {
 		if remedy != "" {
-			message += "\nwhat to do: " + remedy
+			message += "\nNext: " + remedy
 		}
 		s.surface.Error(ci.Annotation{Title: title, Message: message, Page: page})
 	}

@@ -63,7 +63,7 @@ func TestRerunSucceedsAfterOutageOrExpiredCredentials(t *testing.T) {
 				if !w.failed {
 					counts[i].succeededDespiteFault.Add(1)
 				}
-				if output := w.faultedOutput.String(); w.failed && !w.killed && !strings.Contains(output, "what to do: ") {
+				if output := w.faultedOutput.String(); w.failed && !w.killed && !strings.Contains(output, "Next: ") {
 					w.t.Errorf("want a remedy in the output:\n%s", output)
 				}
 				return true, w.rerun(story, d, want)

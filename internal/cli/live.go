@@ -49,7 +49,7 @@ func resourceKey(ev engine.Event) progress.Key {
 	return progress.Key{Stack: ev.Stack, Region: ev.Region, Account: ev.Account, LogicalID: ev.LogicalID}
 }
 
-// plannedPath returns the path by which a terminal names an event's resource, or "".
+// plannedPath returns the path by which the log names an event's resource, or "".
 func (s *step) plannedPath(ev engine.Event) string {
 	stored, _ := s.paths.Load(resourceKey(ev))
 	path, _ := stored.(string)
@@ -65,8 +65,8 @@ func (s *step) key(ev engine.Event) progress.Key {
 	return k
 }
 
-// notePlanned remembers the construct paths in a stack's plan if the output goes to a terminal. It
-// returns the table's names of the resources that change.
+// notePlanned remembers the construct paths in a stack's plan. It returns the table's names of
+// the resources that change.
 func (s *step) notePlanned(ev engine.Event) (names []string) {
 	taken := map[string]bool{} // resources that a macro expands share their path
 	for _, c := range ev.Plan.Changes {
@@ -74,7 +74,7 @@ func (s *step) notePlanned(ev engine.Event) (names []string) {
 			continue
 		}
 		ev.LogicalID = c.LogicalID
-		if path := report.ConstructName(c.Path); s.surface.Terminal() && !taken[path] {
+		if path := report.ConstructName(c.Path); !taken[path] {
 			s.paths.LoadOrStore(resourceKey(ev), path)
 			taken[path] = true
 		}

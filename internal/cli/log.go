@@ -32,10 +32,13 @@ func newLog(w io.Writer, verbose bool) zerolog.Logger {
 	return zerolog.New(zerolog.ConsoleWriter{
 		Out: w, NoColor: true, TimeFormat: time.TimeOnly,
 		FormatLevel: func(level any) string {
-			if level == zerolog.LevelInfoValue {
+			switch level {
+			case zerolog.LevelInfoValue:
 				return " "
+			case zerolog.LevelWarnValue:
+				level = ci.LevelWarning
 			}
-			return strings.ToUpper(fmt.Sprint(level))
+			return fmt.Sprintf("%s:", level)
 		},
 	}).Level(level).With().Timestamp().Logger()
 }
@@ -56,7 +59,7 @@ func (s *step) observe(ev engine.Event) {
 		if bucket := report.Line(s.engine.StateBucket(ev.Account)); ev.Account != "" {
 			line += " of account " + ev.Account + "; using state bucket " + bucket
 		} else {
-			s.logBucketOnce.Do(func() { s.logBucket(bucket) })
+			s.logBucketOnce.Do(func() { s.log.Debug().Msg("looking for state in bucket " + bucket) })
 		}
 	case engine.StackPlanned:
 		line = cmp.Or(ev.Text, report.Summary(ev.Plan))
@@ -96,7 +99,9 @@ func (s *step) observe(ev engine.Event) {
 	case engine.ResourceSucceeded:
 		line = fmt.Sprintf("%s done in %s", verb(ev), format.Round(ev.Elapsed))
 	case engine.ResourceFailed:
-		log = s.log.Error()
+		if log = s.log.Error(); s.repeatsNestedFailure(ev) {
+			log = s.log.Debug()
+		}
 		line = fmt.Sprintf("%s failed after %s: %s", verb(ev), format.Round(ev.Elapsed), ev.Text)
 		if ev.Elapsed == 0 {
 			line = fmt.Sprintf("%s failed: %s", verb(ev), ev.Text)
@@ -112,7 +117,6 @@ func (s *step) observe(ev engine.Event) {
 		log = s.log.Warn()
 		line = "left: " + ev.Text
 	case engine.RollbackStarted:
-		log = s.log.Warn()
 		line = "rolling back"
 	case engine.RollbackFinished:
 		line = "rollback finished"
@@ -153,23 +157,31 @@ func (s *step) uneventful(ev engine.Event) bool {
 		return ev.Text == "" && (s.onlyPlans() || !ev.Plan.Changed())
 	case engine.StackFinished:
 		return s.onlyPlans() || ev.Result.Outcome == result.NoChange || ev.Result.NotStarted
+	case engine.ResourceStarted, engine.RollbackFinished: // a slow operation is logged while it waits
+		return true
 	case engine.AssetPublished:
 		return s.in.Command != ci.Publish
 	}
 	return false
 }
 
-func (s *step) logBucket(bucket string) {
-	log := s.log.Info()
-	if s.onlyPlans() {
-		log = s.log.Debug()
-	}
-	log.Msg("looking for state in bucket " + bucket)
+// repeatsNestedFailure records a resource's failure, and reports whether the resource is a nested
+// stack in which a failure was already logged.
+func (s *step) repeatsNestedFailure(ev engine.Event) bool {
+	stack := ci.StackID{Name: ev.Stack, Region: ev.Region, Account: ev.Account}
+	s.failedStacks.Store(stack, true)
+	stack.Name = stackname.Child(ev.Stack, ev.LogicalID)
+	_, logged := s.failedStacks.LoadAndDelete(stack)
+	return logged
 }
 
 func (s *step) logLine(ev engine.Event, line string) string {
 	if path := s.plannedPath(ev); path != "" {
-		return report.Line(path + s.stackQualifier(ev) + " (" + ev.Type + ") " + awserror.Shorten(line))
+		path += s.stackQualifier(ev)
+		if ev.Kind != engine.ResourceSucceeded || s.in.Verbose { // commands on state take the logical ID
+			path += " (" + ev.LogicalID + ", " + ev.Type + ")"
+		}
+		return report.Line(path + " " + awserror.Shorten(line))
 	}
 	subject := ""
 	if ev.Stack != "" {

@@ -58,7 +58,7 @@ func (s *step) finishMigration(r migrationReport, err error) error {
 	if err != nil {
 		summary = err.Error() + "\n"
 		if remedy := engine.Remedy(err); remedy != "" {
-			summary += "what to do: " + remedy + "\n"
+			summary += "Next: " + remedy + "\n"
 		}
 		summary += "\n" + r.text
 	}

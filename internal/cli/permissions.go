@@ -41,7 +41,7 @@ func (s *step) permissions(ctx context.Context) error {
 	}
 	if len(p.Documents) > 1 && !s.in.JSON {
 		s.surface.Warning(ci.Annotation{Title: "Permissions", Message: fmt.Sprintf(
-			"the output is %d JSON documents, which IAM does not accept as one file\nwhat to do: to save each in a file of its own, append: %s", len(p.Documents), splitPolicies)})
+			"the output is %d JSON documents, which IAM does not accept as one file\nNext: to save each in a file of its own, append: %s", len(p.Documents), splitPolicies)})
 	}
 	if p.Caller != "" && err == nil {
 		s.log.Info().Msgf("checked: %s lacks %d of the required permissions", report.Line(p.Caller), len(p.Missing))

@@ -55,9 +55,10 @@ type step struct {
 	logBucketOnce sync.Once
 	// firstRegion maps "account/stack" to the first region logged for that stack. See
 	// [step.stackQualifier].
-	firstRegion sync.Map
-	paths       sync.Map        // the construct path of each planned resource, by progress.Key
-	table       *progress.Table // live progress; nil if not displayed
+	firstRegion  sync.Map
+	failedStacks sync.Map        // by ci.StackID; see [step.repeatsNestedFailure]
+	paths        sync.Map        // the construct path of each planned resource, by progress.Key
+	table        *progress.Table // live progress; nil if not displayed
 }
 
 func newStep(window *signals.Window, surface *ci.Surface) *step {
@@ -287,7 +288,7 @@ func (s *step) check(err error) {
 func (s *step) annotation(title string, err error) ci.Annotation {
 	message := s.secrets.Mask(err.Error())
 	if remedy := s.remedy(err); remedy != "" {
-		message += "\nwhat to do: " + remedy
+		message += "\nNext: " + remedy
 	}
 	return ci.Annotation{Title: title, Message: message, Page: page(err)}
 }

@@ -302,7 +302,7 @@ func (k *walk) finish(args []string) {
 					k.t.Fatal(err)
 				}
 			}
-		case !strings.Contains(output, "what to do: deploy again"):
+		case !strings.Contains(output, "Next: deploy again"):
 			k.t.Fatalf("%s did not succeed", args[0])
 		}
 		k.refused = true

@@ -15,7 +15,7 @@ const outputsFile = "outputs.json"
 
 var stepArgument = regexp.MustCompile(`Step=\w+`)
 
-var errorLine = regexp.MustCompile(`(?m)(?:^error:| ERROR) (.+)|^(.+)\n(?:see https:| *what to do:)`)
+var errorLine = regexp.MustCompile(`(?m)^(?:[\d:]+ )?error: (.+)|^(.+)\n(?:See: https:| *Next:)`)
 
 // cdkd runs a cdkd-action command and returns its output. Cancelling ctx does not kill a running
 // command, because the command must save its state. The command still gets Ctrl-C directly from the

@@ -149,12 +149,12 @@ const location = `[\w~-]+\.\w+`
 
 var (
 	moveAdvice    = regexp.MustCompile(`(?m)^ +"(` + location + `)": "(` + location + `)",?$`)
-	removeAdvice  = regexp.MustCompile(`cannot move (` + location + `) to (?s:.*?)what to do: .*remove (?:the entry|it)|list matches (` + location + `), which the app still|entry for (` + location + `) is ignored`)
+	removeAdvice  = regexp.MustCompile(`cannot move (` + location + `) to (?s:.*?)Next: .*remove (?:the entry|it)|list matches (` + location + `), which the app still|entry for (` + location + `) is ignored`)
 	deleteAdvice  = regexp.MustCompile(`"delete": \[([^\]]*)\]`)
 	forceAdvice   = regexp.MustCompile(`(?m)^Refused: .*?(` + location + `)\b.*(?:loss,|one,|or) list (\S+) in force-stateful-recreation`)
 	commandAdvice = regexp.MustCompile("cdkd-action (import [^`;\n]+)")
 	destroyAdvice = regexp.MustCompile(`state destroy '?([\w-]+)`)
-	warning       = regexp.MustCompile(`(?m)^.*\b(?:WARN|warning)\b.*(?:\n *cdkd-action .*)?`)
+	warning       = regexp.MustCompile(`(?m)^.*\bwarning\b.*(?:\n *cdkd-action .*)?`)
 )
 
 // follow acts on the advice in a diff's output, and reports whether it did anything. It takes only

@@ -167,7 +167,7 @@ func TestPagesShowEachErrorsCurrentMessage(t *testing.T) {
 		guide.CloudFormationFailed: &RetireError{Stack: "Shop", Region: "eu-west-1", CloudFormation: "Shop",
 			Err: &cloudformation.Failed{Stack: "Shop", What: "update", Status: "UPDATE_ROLLBACK_COMPLETE", Reason: "Resource handler returned message: Access denied"}},
 		guide.CloudFormationRefused: &cloudformation.NotRetirableError{Stack: "Shop", Reason: "it has termination protection",
-			Next: "disable it: aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name Shop"},
+			Next: "disable it: `aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name Shop`"},
 		guide.MoveRejected: &move.Error{Entry: move.Entry{From: move.Location("Shop.Orders"), To: move.Location("Data.Purchase")},
 			Reason: "the app does not declare the destination in this account and region", Next: "correct or remove the entry in the mapping file"},
 		guide.MoveIncomplete:     &state.MovingError{Stack: "Shop", Region: "us-east-1", LogicalID: "Orders"},
@@ -188,7 +188,7 @@ func TestPagesShowEachErrorsCurrentMessage(t *testing.T) {
 			if remedy := Remedy(err); remedy != "" {
 				looks += "Next: " + remedy + "\n"
 			}
-			looks += "see " + page.URL("") + "\n"
+			looks += "See: " + page.URL("") + "\n"
 			if *update {
 				if err := guidetest.SetExample(page, looks); err != nil {
 					t.Fatal(err)

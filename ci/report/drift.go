@@ -230,7 +230,7 @@ func DriftText(run *result.DriftRun) string {
 			if i == 0 {
 				b += "\nWhat to do for stack " + oneLine(s.Name) + " in " + oneLine(s.Place()) + ":\n"
 			}
-			b += "  " + oneLine(remedy.Purpose) + ":\n    " + oneLine(remedy.Command) + "\n"
+			b += "  " + oneLine(remedy.Purpose) + ":\n    " + Line(remedy.Command) + "\n"
 		}
 	}
 	return b
@@ -380,7 +380,7 @@ func (p *page) driftRemedies(s *result.DriftedStack) {
 			p.line("**What to do**, with a role that may deploy:")
 		}
 		p.line(prose(remedy.Purpose) + ":")
-		p.line(fence("sh", oneLine(remedy.Command)))
+		p.line(adviceBlocks("", remedy.Command))
 	}
 }
 

@@ -24,7 +24,7 @@ func TestPlanWithoutNoEchoParametersSaysThatTheDeployNeedsThem(t *testing.T) {
 	}
 	opt := TextOptions{Deploy: "cdkd-action deploy --all", SameFlags: []string{"--tags"}}
 	wantParts(t, opt.Text(run), "Next: pass Jobs:Pw and Jobs:Key in the parameters", "\nA deploy needs the NoEcho parameters Jobs:Pw, Jobs:Key.\n",
-		"\nNext: cdkd-action deploy --all\n  with the same --tags and --parameters Jobs:Pw=VALUE and --parameters Jobs:Key=VALUE\n")
+		"\nNext: repeat your command as `deploy --all` (with the same --tags and --parameters Jobs:Pw=VALUE and --parameters Jobs:Key=VALUE)\n")
 	wantParts(t, Markdown(run), "**What to do:** pass Jobs", "A deploy needs the NoEcho parameters `Jobs:Pw`, `Jobs:Key`.")
 
 	run.Stacks[2].Plan.Changes[1].Refused = "its name is taken"
@@ -43,15 +43,18 @@ func TestNoteOnGeneratedOutputsAddsUpToTheTotals(t *testing.T) {
 	}
 }
 
-func TestEndingMentionsARenameOnlyIfItIsRefused(t *testing.T) {
-	const note = "Shop/Orders may only have been renamed or moved; to keep it, record that.\nNext: cdkd-action refactor --write\n"
-	for _, m := range []plan.PossibleMove{possibleMove("Orders", "Sales", false), possibleMove("Orders", "Sales", true), possibleMove("Orders", "Sales Carts", false)} {
+func TestRenameEndsTheReportWithOneCommand(t *testing.T) {
+	guess := possibleMove("Orders", "Sales", true)
+	for flags, m := range map[string]plan.PossibleMove{
+		"": possibleMove("Orders", "Sales", false),
+		" --resource " + guess.From[0].String() + "=" + guess.To[0].String(): guess,
+		" --resource FROM=TO": possibleMove("Orders", "Sales Carts", false),
+	} {
 		run := renamingRun(m)
-		if got := Text(run); strings.Contains(got, "may only") {
-			t.Errorf("nothing is refused, but got:\n%s", got)
-		}
 		run.Stacks[0].Plan.Changes[0].Refused = "deleting its data needs consent"
-		wantParts(t, Text(run), note)
+		if got := Text(run); strings.Count(got, "refactor") != 1 || !strings.HasSuffix(got, "\nNext: cdkd-action refactor --write"+flags+"\n") {
+			t.Errorf("want one command, with %q, at the end of:\n%s", flags, got)
+		}
 	}
 }
 

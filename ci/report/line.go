@@ -6,9 +6,6 @@ import (
 	"github.com/org/cdkd-action/engine/amount"
 )
 
-// Line sanitizes untrusted text for a single log line, removing line breaks and control characters.
-func Line(text string) string { return oneLine(text) }
-
 // Summary says in a few words what a plan would do.
 func Summary(p *plan.Plan) string {
 	n := countsOf(p)

@@ -50,31 +50,6 @@ func Block(text string) string {
 	return page
 }
 
-// wrap breaks long lines at spaces, because GitHub does not wrap code blocks.
-func wrap(text string, width int) string {
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		column, words := 0, 0
-		for i, word := range strings.Split(line, " ") {
-			n := len(strings.TrimSpace(word))
-			switch {
-			case words > 0 && n > 0 && column+1+n > width:
-				b.WriteByte('\n')
-				column = 0
-			case i > 0:
-				b.WriteByte(' ')
-				column++
-			}
-			if n > 0 {
-				words++
-			}
-			b.WriteString(word)
-			column += n
-		}
-	}
-	return b.String()
-}
-
 func longestRun(text string, c rune) int {
 	longest, run := 0, 0
 	for _, r := range text {

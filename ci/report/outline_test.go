@@ -323,7 +323,7 @@ func TestWrappingKeepsCommandsWhole(t *testing.T) {
 	const command = "cdkd-action state destroy Api --stack-region eu-west-1 --state-bucket a-long-name-of-a-bucket"
 	run := everydayRun()
 	for _, s := range run.Stacks {
-		s.Warnings = []string{strings.Repeat("word ", 30) + "run: " + command + "; otherwise " + strings.Repeat("word ", 30)}
+		s.Warnings = []string{strings.Repeat("word ", 30) + "run `" + command + "`; otherwise " + strings.Repeat("word ", 30)}
 	}
 	got := Text(run)
 	if strings.Count(got, command) != 1 {

@@ -16,15 +16,15 @@ func (p *page) message(message, remedy string) {
 		p.line(fence("text", wrap(shorten(awserror.Shorten(Clean(message)), maxValueLength), 100)))
 	}
 	if remedy != "" {
-		p.line("**What to do:** " + prose(remedy))
+		p.line(adviceBlocks("**What to do:** ", remedy))
 	}
 }
 
 // item renders a problem as a list item.
 func (pr problem) item(prefix string) string {
-	text := "- " + prefix + pr.subject + ": " + prose(shorten(pr.message, maxValueLength)) + "\n"
+	text := "- " + prefix + pr.subject + ": " + advised(shorten(pr.message, maxValueLength)) + "\n"
 	if pr.remedy != "" {
-		text += "  - **What to do:** " + prose(pr.remedy) + "\n"
+		text += "  - " + strings.TrimLeft(indented(indented(adviceBlocks("**What to do:** ", pr.remedy))), " ")
 	}
 	return text
 }
@@ -58,11 +58,11 @@ func (p *page) trouble(t trouble) {
 	switch short := message != "" && len(message) <= 120 && !strings.Contains(message, "\n"); {
 	// Put the short message in the heading, because the failures below give the details.
 	case short && len(s.Failures) > 0:
-		p.line(heading + ": " + prose(message))
+		p.line(heading + ": " + advised(message))
 		message = ""
 	case short:
 		p.line(heading)
-		p.line(sentence(prose(message)))
+		p.line(sentence(advised(message)))
 		message = ""
 	default:
 		p.line(heading)
@@ -152,7 +152,7 @@ func (p *page) warnings(o *outline) {
 		if len(o.run.Stacks) > 1 && !named {
 			stacks = o.stackNames(w.stacks) + ": "
 		}
-		b.WriteString("- " + stacks + w.text + "\n")
+		b.WriteString("- " + stacks + advised(w.text) + "\n")
 	}
 	if b.Len() > 0 {
 		p.alert("WARNING", b.String())

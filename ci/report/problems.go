@@ -237,7 +237,7 @@ func pendingStatus(o result.Pending) string {
 
 // A warning is given once, even if several stacks have it.
 type warning struct {
-	text   string // marked up
+	text   string // not marked up
 	stacks []*result.Stack
 }
 
@@ -248,7 +248,7 @@ func (o *outline) findWarnings() {
 			if planned(o.run) && repeatsRefusal(s, w) {
 				continue
 			}
-			text := o.prose(o.scopeOf(s).message(w))
+			text := o.scopeOf(s).message(w)
 			if _, seen := position[text]; !seen {
 				position[text], o.warnings = len(o.warnings), append(o.warnings, warning{text: text})
 			}

@@ -39,55 +39,34 @@ func renameAdviceMarkdown(run *result.Run) string {
 	return p.b.String()
 }
 
-// renameCommand returns the command that records a run's possible moves, or "" if it has none.
-func renameCommand(run *result.Run) string {
-	if len(run.PossibleMoves) == 0 {
-		return ""
-	}
-	return oneLine(cmp.Or(run.Mapping.Command, "cdkd-action refactor --write"))
-}
-
-// refusedRenames says in one sentence which refused resources seem renamed or moved, or returns "".
-func refusedRenames(run *result.Run) string {
-	a := newRenameAdvice(run, textAdvice)
-	var refused []plan.Location
-	for _, in := range a.scopes {
-		for _, c := range in.plan.AllChanges() {
-			at := plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID}
-			isSource := func(m plan.PossibleMove) bool { return slices.Contains(m.From, at) }
-			if c.Refused != "" && slices.ContainsFunc(run.PossibleMoves, isSource) && !slices.Contains(refused, at) {
-				refused = append(refused, at)
-			}
-		}
-	}
-	if refused == nil {
-		return ""
-	}
-	var names []string
-	for _, at := range refused {
-		names = append(names, a.quote(a.name(at)))
-	}
-	return abridged(names) + " may only have been renamed or moved; to keep " + amount.Form(len(names), "it", "them") + ", record that."
+// renameEnding returns the advice on possible moves that ends a text report. Its command comes last.
+func (t *layout) renameEnding() string {
+	a := newRenameAdvice(t.source, textAdvice)
+	a.endsReport, a.width = true, t.Width
+	return strings.Join(a.paragraphs(), "\n") + "\n"
 }
 
 // An adviceStyle lays advice out as text or Markdown.
 type adviceStyle struct {
-	quote  func(string) string
-	bullet string
-	width  int                                // of a sentence's lines
-	block  func(language, text string) string // continues the sentence before it
+	style
+	bullet  string
+	width   int                                // of a sentence's lines
+	block   func(language, text string) string // continues the sentence before it
+	command func(string) string                // likewise
 	// manualEdit wraps the edit that works without the command. It is nil where the reader has the CLI.
 	manualEdit func(string) string
 }
 
 var (
 	textAdvice = adviceStyle{
-		quote: oneLine, bullet: "  ", width: 100,
-		block: func(_, text string) string { return "\n" + indented(Clean(text)) },
+		style: plainStyle, bullet: "  ", width: 100,
+		command: func(text string) string { return "\n  " + text },
+		block:   func(_, text string) string { return "\n" + indented(Clean(text)) },
 	}
 	markdownAdvice = adviceStyle{
-		quote: code, bullet: "- ", width: math.MaxInt,
-		block: func(language, text string) string { return "\n\n" + fence(language, Clean(text)) },
+		style: markdownStyle, bullet: "- ", width: math.MaxInt,
+		command: func(text string) string { return "\n\n" + adviceBlocks("", text) },
+		block:   func(language, text string) string { return "\n\n" + fence(language, Clean(text)) },
 		manualEdit: func(edit string) string {
 			return "<details><summary>Or edit the file by hand</summary>\n\n" + edit + "\n</details>"
 		},
@@ -98,9 +77,10 @@ var (
 // or region, so that they also apply to environments that this run did not plan.
 type renameAdvice struct {
 	adviceStyle
-	run    *result.Run
-	file   string
-	scopes []*scope
+	run        *result.Run
+	file       string
+	scopes     []*scope
+	endsReport bool // the first command is moved to the last line
 
 	certain, guesses, ties []plan.PossibleMove
 	needConsent            []plan.Location
@@ -146,27 +126,37 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 const maxListedMoves = 4
 
 func (a *renameAdvice) paragraphs() []string {
-	all := a.emptyStores()
-	command := a.block("sh", renameCommand(a.run))
+	var all, next []string
+	if planned(a.run) || a.run.Outcome.ExitCode() == 0 { // otherwise the notice would distract from the error
+		all = a.emptyStores()
+	}
+	offer := func(purpose string, flags ...string) {
+		command := cmp.Or(a.run.Mapping.Command, advice.Command("refactor", "--write")) + advice.Words(flags...)
+		command = Line(advice.Offer(command, a.run.Mapping.Withheld))
+		if a.endsReport && next == nil {
+			all, next = append(all, wrap(purpose+".", a.width)), []string{whatToDo + command}
+		} else {
+			all = append(all, purpose+":"+a.command(command))
+		}
+	}
 	if a.certain != nil {
-		all = append(all, a.describe(a.certain, maxListedMoves),
-			"To keep "+amount.Form(len(a.certain), "it", "them")+", record that in "+a.file+". This changes nothing in AWS:"+command)
+		all = append(all, a.describe(a.certain, maxListedMoves))
+		offer("To keep " + amount.Form(len(a.certain), "it", "them") + ", record that in " + a.file + ". This changes nothing in AWS")
 	}
 	var flags []string
 	for _, m := range a.guesses {
 		all = append(all, a.describe([]plan.PossibleMove{m}, 1))
-		flags = append(flags, "--resource"+advice.Words(m.From[0].String()+"="+m.To[0].String()))
+		flags = append(flags, "--resource", m.From[0].String()+"="+m.To[0].String())
 	}
 	for _, m := range a.ties {
 		all = append(all, "These "+a.quote(m.Type)+" resources may have been renamed or moved, but the match is ambiguous:\n"+
 			a.bullet+"from "+a.locations(m.From, plan.Location.String)+"\n"+a.bullet+"to "+a.locations(m.To, plan.Location.String))
 	}
 	if a.ties != nil {
-		flags = append(flags, "--resource FROM=TO")
+		flags = append(flags, "--resource", "FROM=TO")
 	}
 	if flags != nil {
-		all = append(all, "To keep a resource, name its pair. Leave out any pair of different resources:"+
-			a.block("sh", renameCommand(a.run)+" \\\n  "+strings.Join(flags, " \\\n  ")))
+		offer("To keep a resource, name its pair in the command. Leave out any pair of different resources", flags...)
 	}
 	if a.manualEdit != nil && len(a.run.PossibleMoves) > 0 {
 		all = append(all, a.manualEdit(a.entriesByHand()))
@@ -177,7 +167,7 @@ func (a *renameAdvice) paragraphs() []string {
 	if a.needConsent != nil {
 		all = append(all, a.deletion())
 	}
-	return all
+	return append(all, next...)
 }
 
 func (a *renameAdvice) name(l plan.Location) string {

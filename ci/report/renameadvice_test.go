@@ -44,16 +44,14 @@ To keep it, record that in cdkd-moves.json. This changes nothing in AWS:
   cdkd-action refactor --write
 `},
 		"guessed": {possibleMove("Orders", "Sales", true), `Shop/Orders may have been renamed to Shop/Sales. This is a guess.
-To keep a resource, name its pair. Leave out any pair of different resources:
-  cdkd-action refactor --write \
-    --resource Shop.Orders=Shop.Sales
+To keep a resource, name its pair in the command. Leave out any pair of different resources:
+  cdkd-action refactor --write --resource Shop.Orders=Shop.Sales
 `},
 		"tied": {possibleMove("Orders", "Sales Carts", true), `These AWS::DynamoDB::Table resources may have been renamed or moved, but the match is ambiguous:
   from Shop.Orders
   to Shop.Sales, Shop.Carts
-To keep a resource, name its pair. Leave out any pair of different resources:
-  cdkd-action refactor --write \
-    --resource FROM=TO
+To keep a resource, name its pair in the command. Leave out any pair of different resources:
+  cdkd-action refactor --write --resource FROM=TO
 `},
 	} {
 		if diff := cmp.Diff(c.want+deletion, renameAdviceText(renamingRun(c.move))); diff != "" {

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -37,7 +36,10 @@ func Text(run *result.Run) string { return TextOptions{}.Text(run) }
 // Text is like the function [Text].
 func (opt TextOptions) Text(run *result.Run) string {
 	t := opt.layout(run)
-	renames, links := renameAdviceText(run), seeText(pagesOf(run))
+	renames, links := "", seeText(pagesOf(run))
+	if len(run.PossibleMoves) == 0 { // otherwise the advice ends the report
+		renames = renameAdviceText(run)
+	}
 	if len(t.refusals) > 0 {
 		t.paragraph(t.refused() + renames + links)
 		renames, links = "", ""
@@ -52,11 +54,8 @@ func (opt TextOptions) Text(run *result.Run) string {
 	}
 	t.paragraph(t.results())
 	t.paragraph(t.destructive())
-	if len(run.PossibleMoves) == 0 { // only a notice, which must not separate an error from its link
-		t.paragraph(renames)
-		renames = ""
-	}
-	t.paragraph(t.errors() + renames + links)
+	t.paragraph(renames)
+	t.paragraph(t.errors() + links)
 	t.paragraph(t.verdict())
 	if planned(run) { // no progress precedes it
 		return strings.TrimPrefix(t.b.String(), "\n")
@@ -76,7 +75,7 @@ type layout struct {
 func (opt TextOptions) layout(run *result.Run) *layout {
 	opt.Width = cmp.Or(opt.Width, DefaultWidth)
 	t := &layout{outline: outlineOf(run, plainStyle), TextOptions: opt}
-	if remedies := t.remedies(); len(remedies) == 1 && renameCommand(run) == "" {
+	if remedies := t.remedies(); len(remedies) == 1 && len(run.PossibleMoves) == 0 {
 		t.lastRemedy = remedies[0]
 	}
 	return t
@@ -88,36 +87,7 @@ func (t *layout) paragraph(text string) {
 	}
 }
 
-// unbreakable matches the words of a sentence. A command counts as one, so that it can be copied.
-var unbreakable = regexp.MustCompile("\\S*`[^`]*`\\S*|aws [a-z0-9-]+ .*|cdkd(?:-action)? [a-z][^;`]*?(?:[;.,] |$)|\\S+")
-
-// fill wraps text. Its first line starts with first, and the others with rest.
-func (t *layout) fill(first, rest, text string) string {
-	var b strings.Builder
-	for line := range strings.SplitSeq(text, "\n") {
-		if columns(first)+columns(line) <= t.Width {
-			b.WriteString(first + line + "\n")
-			first = rest
-			continue
-		}
-		current, empty := first, true
-		for _, word := range unbreakable.FindAllString(line, -1) {
-			word = strings.TrimSpace(word)
-			switch {
-			case empty:
-				current, empty = current+word, false
-			case columns(current)+1+columns(word) > t.Width:
-				b.WriteString(current + "\n")
-				current = rest + word
-			default:
-				current += " " + word
-			}
-		}
-		b.WriteString(current + "\n")
-		first = rest
-	}
-	return b.String()
-}
+func (t *layout) fill(first, rest, text string) string { return fill(first, rest, text, t.Width) }
 
 func columns(text string) int { return utf8.RuneCountInString(text) }
 
@@ -155,7 +125,7 @@ func (t *layout) likelyProblems() string {
 	for _, list := range t.risks {
 		b.WriteString(list.title + ":\n")
 		for _, r := range list.risks {
-			b.WriteString("  " + r.subject + "\n" + t.say("    ", "", oneLine(r.message)) + t.say("    ", whatToDo, r.remedy))
+			b.WriteString("  " + r.subject + "\n" + t.say("    ", "", Line(r.message)) + t.say("    ", whatToDo, r.remedy))
 		}
 	}
 	return b.String() + t.say("", "Not checked: ", t.unchecked())
@@ -211,7 +181,7 @@ func (t *layout) results() string {
 		if len(w.stacks) > 1 {
 			stacks = t.stackNames(w.stacks)
 		}
-		b.WriteString(t.say("", stacks+": warning: ", w.text))
+		b.WriteString(t.say("", stacks+": warning: ", Line(w.text)))
 	}
 	return b.String()
 }
@@ -273,8 +243,8 @@ func (t *layout) verdict() string {
 	if t.lastRemedy != "" {
 		return text + t.say("", whatToDo, t.lastRemedy)
 	}
-	if note := refusedRenames(t.run); note != "" {
-		text += t.fill("", "  ", note)
+	if len(t.run.PossibleMoves) > 0 {
+		return text + t.renameEnding()
 	}
 	if next := t.next(); next != "" {
 		text += "Next: " + next + "\n"
@@ -283,10 +253,7 @@ func (t *layout) verdict() string {
 }
 
 func (t *layout) next() string {
-	run, rename := t.run, renameCommand(t.source)
-	switch {
-	case rename != "":
-		return oneLine(rename) + t.flagsToAdd(nil)
+	switch run := t.run; {
 	case slices.ContainsFunc(t.refusals, refusal.needsEdit):
 		return "resolve what is refused above, then run the same command again"
 	case len(t.remedies()) > 0:
@@ -296,24 +263,24 @@ func (t *layout) next() string {
 	case failed(run):
 		return "fix the error above, then run the same command again"
 	case planned(run) && run.Changed() && !fromTemplates(run) && t.Deploy != "":
-		return oneLine(t.Deploy) + t.flagsToAdd(t.omitted)
+		return Line(t.deployCommand())
 	}
 	return ""
 }
 
-// flagsToAdd names what the next command lacks. It has its own line, so that the command can be pasted.
-func (t *layout) flagsToAdd(parameters []string) string {
-	var parts []string
+// deployCommand returns the command that applies the plan, or describes it if it needs secret values.
+func (t *layout) deployCommand() string {
+	if t.omitted == nil {
+		return advice.Offer(t.Deploy, t.SameFlags...)
+	}
+	var needs []string
 	if len(t.SameFlags) > 0 {
-		parts = append(parts, "the same "+strings.Join(t.SameFlags, ", "))
+		needs = append(needs, "the same "+strings.Join(t.SameFlags, ", "))
 	}
-	for _, name := range parameters {
-		parts = append(parts, "--parameters "+name+"=VALUE")
+	for _, name := range t.omitted {
+		needs = append(needs, "--parameters "+name+"=VALUE")
 	}
-	if parts == nil {
-		return ""
-	}
-	return "\n  with " + oneLine(strings.Join(parts, " and "))
+	return advice.Describe(advice.Part{Kind: advice.Line, Text: t.Deploy}, needs...)
 }
 
 func messageText(message, remedy, prefix string) string {

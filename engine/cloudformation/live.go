@@ -129,7 +129,7 @@ func (c *Client) obstacles(ctx context.Context, l *Live, deletedFirst func(stack
 		add("with Retain on every resource, "+err.Error(), "reduce the template, for example by setting pathMetadata to false in cdk.json, and run cdk deploy")
 	}
 	if l.Protected {
-		add("it has termination protection", fmt.Sprintf("disable it: aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name %s --region %s", l.Name, c.API.Options().Region))
+		add("it has termination protection", fmt.Sprintf("disable it: `aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name %s --region %s`", l.Name, c.API.Options().Region))
 	}
 	for _, name := range l.Exports {
 		users, err := c.Importers(ctx, name)

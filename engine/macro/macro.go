@@ -192,6 +192,6 @@ func (x *Expander) discard(stack string) {
 	defer cancel()
 	_, err := x.Client.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: &stack})
 	if err != nil {
-		x.Warn(fmt.Sprintf("could not delete the empty macro expansion stack %s: %v; delete it with: aws cloudformation delete-stack --stack-name %s", stack, err, stack))
+		x.Warn(fmt.Sprintf("could not delete the empty macro expansion stack %s: %v; delete it with `aws cloudformation delete-stack --stack-name %s`", stack, err, stack))
 	}
 }

@@ -273,7 +273,7 @@ func Resolve(ctx context.Context, cfg aws.Config, w Wanted, account Account) (Ch
 	}
 	current := Choice{Bucket: names[0], Source: FromDefault}
 	legacy := Choice{Bucket: names[1], Source: FromLegacyDefault, Notice: fmt.Sprintf(
-		"state bucket %s has a legacy name; migrate it to %s with: cdkd-action state migrate --region %s",
+		"state bucket %s has a legacy name; migrate it to %s with `cdkd-action state migrate --region %s`",
 		names[1], names[0], region)}
 	switch {
 	case exists[0] && exists[1]:

@@ -259,8 +259,8 @@ func TestAlreadyExistsErrorGivesTheLikelyCauseAndAnImportCommand(t *testing.T) {
 		}
 	}
 	err := e.Refusal(h, Verdict{})
-	want := "use another name for the stack or the resource; or, only if no other deployment uses the existing one, since this stack may then delete it, import it:\ncdkd-action import Shop --resource Q=" + heldURL + "\n" +
-		"or, in a workflow, with command: import, stacks: Shop, resource: Q=" + heldURL + ", yes: true" + advice.RenameEffect
+	want := "use another name for the stack or the resource; or, only if no other deployment uses the existing one, since this stack may then delete it, import it:\n  cdkd-action import Shop --resource Q=" + heldURL + "\n" +
+		"or, in a workflow, with `command: import, stacks: Shop, resource: Q=" + heldURL + ", yes: true`" + advice.RenameEffect
 	if diff := cmp.Diff(want, err.Remedy()); diff != "" {
 		t.Error(diff)
 	}

@@ -28,6 +28,6 @@ func ImportAdvice(stack, logicalID, physicalID, recorded string) string {
 		flag, input = " --force", ", force: true"
 		fill += fmt.Sprintf("; %s, currently in state, will remain in AWS", printable(recorded))
 	}
-	return fmt.Sprintf("import it:\n%s%s\nor, in a workflow, with command: import, stacks: %s, resource: %s%s, yes: true%s",
+	return fmt.Sprintf("import it:\n  %s%s\nor, in a workflow, with `command: import, stacks: %s, resource: %s%s, yes: true`%s",
 		advice.Command("import", stack, "--resource", logicalID+"="+physicalID), flag, stack, mapping, input, fill)
 }

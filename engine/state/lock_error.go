@@ -95,14 +95,14 @@ func (e *HeldError) Remedy() string {
 		advice = fmt.Sprintf("an earlier attempt of this run did not release the lock; once its runner has stopped, run a step with `command: force-unlock`, `stacks: %s` and `stack-region: %s`, or use the CLI", printable(e.Stack), printable(e.Region))
 	}
 	if c := e.Command(); c != "" {
-		advice += ":\n" + e.ActionCommand() + "\nor, with the cdkd CLI:\n" + c
+		advice += ":\n  " + e.ActionCommand() + "\nor, with the cdkd CLI:\n  " + c
 	}
 	return advice
 }
 
 var (
 	pasteable  = regexp.MustCompile(`^[A-Za-z0-9._~/-]+$`)
-	importable = regexp.MustCompile(`^[A-Za-z0-9]+=[A-Za-z0-9._~/:+@,=-]+$`)
+	importable = regexp.MustCompile(`^[A-Za-z0-9]+=[A-Za-z0-9._~/:+@#,=-]+$`)
 )
 
 // Record returns the S3 URL of the stack's state file.

@@ -328,7 +328,7 @@ func TestOnlyAnExpiredLockCanBeTakenOver(t *testing.T) {
 					}
 				} else {
 					held := as[*HeldError](t, err)
-					if !strings.Contains(held.Error(), tt.says) || !strings.Contains(held.Remedy(), "\ncdkd-action force-unlock Shop") {
+					if !strings.Contains(held.Error(), tt.says) || !strings.Contains(held.Remedy(), "\n  cdkd-action force-unlock Shop") {
 						t.Errorf("got %q, remedy %q, want %q", held, held.Remedy(), tt.says)
 					}
 				}

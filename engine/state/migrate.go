@@ -86,7 +86,7 @@ func (e *MigratingError) Error() string {
 
 // Remedy returns advice for the user.
 func (e *MigratingError) Remedy() string {
-	return "finish it: " + advice.Command("state migrate", "--region", e.Region)
+	return "finish it: " + advice.Code(advice.Command("state migrate", "--region", e.Region))
 }
 
 // migrationKey returns the key of the object whose presence in the new bucket shows that the

@@ -15,7 +15,7 @@ func (e *MovingError) Error() string {
 
 // Remedy returns advice for the user.
 func (e *MovingError) Remedy() string {
-	return "deploy again with the mapping file, or run cdkd-action refactor"
+	return "deploy again with the mapping file, or run `cdkd-action refactor`"
 }
 
 // movedAway reports whether the existing resource h was moved to another logical ID. A moved

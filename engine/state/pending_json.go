@@ -10,7 +10,7 @@ import (
 // ParsePending parses pending.json. It keeps malformed entries, which only the user can resolve.
 func ParsePending(key string, b []byte) (*Pending, error) {
 	const hint = "restore a previous version of the object; or check whether the resources it lists exist, then discard " +
-		"it with: cdkd-action state orphan STACK --pending all"
+		"it with `cdkd-action state orphan STACK --pending all`"
 	o, err := parseObject(key, b)
 	if m, ok := err.(*MalformedError); ok {
 		m.Hint = hint

@@ -40,7 +40,7 @@ func (e *RegisteredError) Remedy() string {
 		command += " --state-prefix " + DefaultPrefix
 	}
 	if command != "" {
-		advice += ":\n" + command
+		advice += ":\n  " + command
 	}
 	return advice
 }

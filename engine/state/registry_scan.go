@@ -133,8 +133,8 @@ func (k *Stack) owns(ctx context.Context) (key string, err error) {
 		return keys[2], nil
 	}
 	if record != nil && errors.Join(errs[:]...) == nil {
-		k.store.warnOnce("empty record "+keys[0], fmt.Sprintf("prefix %q has an empty state file for stack %s in %s; remove it with: cdkd-action state orphan %[2]s "+
-			"--stack-region %[3]s --state-prefix %[1]s\nor, with the cdkd CLI: cdkd state orphan %[2]s --stack-region %[3]s --state-prefix %[1]s", k.prefix, k.Name, k.Region))
+		k.store.warnOnce("empty record "+keys[0], fmt.Sprintf("prefix %q has an empty state file for stack %s in %s; remove it with:\n  cdkd-action state orphan %[2]s "+
+			"--stack-region %[3]s --state-prefix %[1]s\nor, with the cdkd CLI:\n  cdkd state orphan %[2]s --stack-region %[3]s --state-prefix %[1]s", k.prefix, k.Name, k.Region))
 	}
 	return "", mostSevereError(errs[:])
 }

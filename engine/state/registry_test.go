@@ -206,11 +206,11 @@ func TestPrefixConflictErrorSuggestsAShellSafeCommand(t *testing.T) {
 	if e.Error() != text {
 		t.Errorf("wrong message: %s", e)
 	}
-	if want := "cdkd-action state orphan Shop --stack-region eu-west-1 --state-bucket b --state-prefix x"; !strings.HasSuffix(e.Remedy(), "\n"+want) {
+	if want := "cdkd-action state orphan Shop --stack-region eu-west-1 --state-bucket b --state-prefix x"; !strings.HasSuffix(e.Remedy(), "\n  "+want) {
 		t.Errorf("got %s; want the state orphan command last", e.Remedy())
 	}
 	e.Working = true
-	if want := "cdkd-action force-unlock Shop --stack-region eu-west-1 --state-bucket b --state-prefix x"; !strings.HasSuffix(e.Remedy(), "\n"+want) {
+	if want := "cdkd-action force-unlock Shop --stack-region eu-west-1 --state-bucket b --state-prefix x"; !strings.HasSuffix(e.Remedy(), "\n  "+want) {
 		t.Errorf("got %s; want the force-unlock command last", e.Remedy())
 	}
 	e.Prefix = "x;rm -rf"

@@ -1,26 +1,17 @@
 // Package advice builds the commands that errors and reports tell users to run.
 //
-// The code that creates an error calls [Command] with the stacks and resources. The code that
-// reports it calls [Inputs.Complete] to add the run's flags, such as --app. Complete finds the
-// commands in the message's text, and assumes that each ends at punctuation, a backtick or a line
-// break.
+// The code that creates an error calls [Command] with the stacks and resources, and delimits the
+// result: in backticks, alone on a line that is indented by two spaces, or as the whole text. The
+// code that reports the error calls [Inputs.Complete] to add the run's flags, such as --app, and
+// wraps and escapes only what [Split] returns as prose.
 package advice
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 )
 
-const (
-	plainWord  = `(?:[\w./:@+=,-][\w./:@+=,~-]*)?[\w/=-]`
-	quotedWord = `(?:'[^'\n]*'|\\')+`
-)
-
-var (
-	plain   = regexp.MustCompile(`^` + plainWord + `$`)
-	printed = regexp.MustCompile(`\bcdkd(-action)? (state [a-z-]+|[a-z-]+)((?: (?:` + plainWord + `|` + quotedWord + `))*)`)
-)
+var plain = regexp.MustCompile(`^(?:[\w./:@+=,-][\w./:@+=,~-]*)?[\w/=-]$`)
 
 // Command returns a command line, such as Command("state orphan", stack, "--resource", id).
 func Command(name string, args ...string) string { return "cdkd-action " + name + Words(args...) }
@@ -37,79 +28,57 @@ func Words(args ...string) string {
 	return b.String()
 }
 
-// Inputs are the settings of a run that a later command needs, as pairs of flag and value.
-type Inputs struct {
-	App   [][2]string // flags that select the app and how it is read, and --profile
-	Role  string
-	State [][2]string // flags that select the state bucket and prefix
+// Code delimits a command within a sentence.
+func Code(command string) string { return "`" + command + "`" }
 
-	Region string // the region of the stack that the text is about, if any, for AWS CLI commands
-}
+// A Kind says how a part of a message is delimited.
+type Kind int
 
-// The commands to which [Inputs.Complete] adds flags. Only the commands in onApp get the flags that
-// select the app.
-var (
-	onApp   = []string{"deploy", "diff", "destroy", "import", "export", "refactor", "orphan", "scrub"}
-	onState = []string{"rollback", "drift", "events", "force-unlock", "state list", "state show", "state resources", "state orphan", "state destroy"}
-	// These commands read the mapping file.
-	withMapping = []string{"deploy", "diff", "refactor"}
-	// These commands get no --role-arn, because they are suggested when the run's role lacks
-	// permissions.
-	withoutRole = []string{"bootstrap"}
-	// These commands get only --profile.
-	onAccount = []string{"permissions", "gc", "state migrate"}
+// The kinds of part.
+const (
+	Prose Kind = iota
+	Span       // a command or other code in backticks
+	Line       // a command on its own line
 )
 
-// Complete finds the suggested commands in text, and appends the run's flags to each. It skips
-// flags that the command does not accept or already has.
-func (in Inputs) Complete(text string) string {
-	text = in.completeAWS(text)
-	if !strings.Contains(text, "cdkd") {
-		return text
-	}
-	return printed.ReplaceAllStringFunc(text, func(command string) string {
-		m := printed.FindStringSubmatch(command)
-		ours, name, args := m[1] != "", m[2], strings.Fields(m[3])
-		onlyProfile := slices.Contains(onAccount, name)
-		if !onlyProfile && !slices.Contains(slices.Concat(onApp, onState, withoutRole), name) {
-			return command
-		}
-		var flags [][2]string
-		for _, flag := range in.App {
-			// Without the profile, a command would act on a stack of the same name in another account.
-			if flag[0] == "--profile" || ours && needs(name, flag[0]) {
-				flags = append(flags, flag)
-			}
-		}
-		if in.Role != "" && !onlyProfile && !slices.Contains(withoutRole, name) {
-			flags = append(flags, [2]string{"--role-arn", in.Role})
-		}
-		// If the command already names a state bucket, add no state flags, because this run's
-		// prefix may not apply to that bucket.
-		if !onlyProfile && !slices.Contains(args, "--state-bucket") {
-			flags = append(flags, in.State...)
-		}
-		return command + missing(flags, args)
-	})
+// A Part is a piece of a message, without its backticks.
+type Part struct {
+	Kind Kind
+	Text string
 }
 
-// missing formats the flags that are not in args.
-func missing(flags [][2]string, args []string) (text string) {
-	for _, flag := range flags {
-		if !slices.Contains(args, flag[0]) {
-			text += Words(flag[:]...)
-		}
+// String returns the part as it appears in the message.
+func (p Part) String() string {
+	if p.Kind == Span {
+		return Code(p.Text)
 	}
-	return text
+	return p.Text
 }
 
-// needs reports whether a command needs one of the flags that select the app.
-func needs(command, flag string) bool {
-	switch {
-	case flag == "--override-file":
-		return slices.Contains(withMapping, command)
-	case command == "drift": // needs no app, but passes the version on to the deploy that it suggests
-		return flag == "--behavior-version"
+// delimited has a group for a Span, in which a quoted argument may contain backticks, and one for a Line.
+var delimited = regexp.MustCompile("(?m)(?:^|[ (])`((?: '[^'\n]*'(?:\\\\''[^'\n]*')*|[^`\n])+)`" + `|(?:\A|^  )((?:cdkd-action|cdkd|aws) [a-z][a-z0-9-]*(?: .*)?)$`)
+
+// Split divides a message into prose and code.
+func Split(text string) (parts []Part) {
+	if !strings.Contains(text, "`") && !strings.Contains(text, "cdkd") && !strings.Contains(text, "aws ") {
+		return []Part{{Prose, text}}
 	}
-	return slices.Contains(onApp, command)
+	end := 0
+	for _, at := range delimited.FindAllStringSubmatchIndex(text, -1) {
+		if at[2] >= 0 {
+			parts = append(parts, Part{Prose, text[end : at[2]-1]}, Part{Span, text[at[2]:at[3]]})
+		} else {
+			parts = append(parts, Part{Prose, text[end:at[4]]}, Part{Line, text[at[4]:at[5]]})
+		}
+		end = at[1]
+	}
+	return append(parts, Part{Prose, text[end:]})
+}
+
+// Then continues a remedy with a further step, without extending a command on its last line.
+func Then(remedy, step string) string {
+	if strings.Contains(remedy, "\n") {
+		return remedy + "\nthen " + step
+	}
+	return remedy + ", then " + step
 }

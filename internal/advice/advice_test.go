@@ -21,17 +21,53 @@ import (
 )
 
 func TestSuggestedCommandsGetTheFlagsOfTheCurrentRun(t *testing.T) {
-	in := advice.Inputs{App: [][2]string{{"--app", "node it's.js"}}, State: [][2]string{{"--state-prefix", "team"}}}
-	for text, want := range map[string]string{
-		"run " + advice.Command("import", "Prod/*", "A~B") + ". Then deploy": `run cdkd-action import 'Prod/*' A~B --app 'node it'\''s.js' --state-prefix team. Then deploy`,
-		"`cdkd-action state list`, or cdkd rollback A; wait":                 "`cdkd-action state list --state-prefix team`, or cdkd rollback A --state-prefix team; wait",
-		"cdkd-action state orphan A --state-bucket b":                        "cdkd-action state orphan A --state-bucket b",
-		"update cdkd-action if it fails":                                     "update cdkd-action if it fails",
-	} {
+	wantCompleted(t, advice.Inputs{Flags: [][2]string{{"--app", "node it's.js"}, {"--state-prefix", "team"}}}, map[string]string{
+		"run:\n  " + advice.Command("import", "Prod/*", "A~B"):  "run:\n  " + `cdkd-action import 'Prod/*' A~B --app 'node it'\''s.js' --state-prefix team`,
+		"`cdkd-action state list`, or `cdkd rollback A`; wait":  "`cdkd-action state list --state-prefix team`, or `cdkd rollback A --state-prefix team`; wait",
+		"cdkd-action rollback 'a && b' && cdkd-action events A": "cdkd-action rollback 'a && b' --state-prefix team && cdkd-action events A --state-prefix team",
+		"cdkd-action state orphan A --state-bucket b":           "cdkd-action state orphan A --state-bucket b",
+		"the cdkd-action deploy failed":                         "the cdkd-action deploy failed",
+	})
+}
+
+func TestCommandThatNeedsASecretIsOnlyDescribed(t *testing.T) {
+	mask := strings.NewReplacer("hunter2", "***").Replace
+	for _, flag := range [][2]string{{"--context", "a=b"}, {"--parameters", "A=b"}, {"--app", "node app.js hunter2"}, {"--app", "PASSWORD=Xq7Zr41b9 node app.js"}} {
+		same := " (with the same " + flag[0] + ")"
+		wantCompleted(t, advice.Inputs{Flags: [][2]string{flag}, Mask: mask}, map[string]string{
+			"cdkd-action deploy A":                           "repeat your command as `deploy A`" + same,
+			"run `cdkd-action import A --resource B=c`":      "run your command as `import A --resource B=c`" + same,
+			"cdkd-action rollback A && cdkd-action deploy A": "repeat your command as `rollback A` and then as `deploy A`" + same,
+			"cdkd-action rollback A":                         "cdkd-action rollback A",
+			"aws ssm get-parameter --name ***":               "run the AWS CLI as `ssm get-parameter --name ***` (with the hidden value filled in)",
+		})
+	}
+}
+
+func wantCompleted(t *testing.T, in advice.Inputs, cases map[string]string) {
+	t.Helper()
+	for text, want := range cases {
 		if got := in.Complete(in.Complete(text)); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
+}
+
+// The test evaluates each string expression in the source code that has a command inside a sentence.
+func TestCommandsInMessagesAreDelimited(t *testing.T) {
+	end := map[string]token.Pos{}
+	inspectSource(t, func(path string, node ast.Node) {
+		expr, ok := node.(ast.Expr)
+		if !ok || node.Pos() < end[path] || !strings.Contains(sample(expr), "cdkd-action ") {
+			return
+		}
+		end[path] = node.End()
+		for _, part := range advice.Split(strings.TrimPrefix(sample(expr), "X && ")) {
+			if part.Kind == advice.Prose && commandsIn(&ast.BasicLit{Value: strconv.Quote(part.Text)}) != nil {
+				t.Errorf("%s: %s", path, part.Text)
+			}
+		}
+	})
 }
 
 // The test finds every suggested cdkd-action command in the source code. Each must parse after
@@ -40,9 +76,8 @@ func TestCommandsSuggestedInMessagesAreValid(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "") // --profile rejects it
 	t.Setenv("AWS_PROFILE", "")       // --profile sets it
 	in := advice.Inputs{
-		App:   [][2]string{{"--app", "cdk.out"}, {"--working-directory", "infra"}, {"--context", "a=b"}, {"--region", "eu-west-1"}, {"--behavior-version", "3"}, {"--override-file", "moves.json"}, {"--profile", "dev"}},
-		Role:  "arn:aws:iam::111122223333:role/deploy",
-		State: [][2]string{{"--state-bucket", "b"}, {"--state-prefix", "p"}},
+		Flags: [][2]string{{"--app", "cdk.out"}, {"--working-directory", "infra"}, {"--region", "eu-west-1"}, {"--behavior-version", "3"}, {"--override-file", "moves.json"}, {"--profile", "dev"},
+			{"--role-arn", "arn:aws:iam::111122223333:role/deploy"}, {"--state-bucket", "b"}, {"--state-prefix", "p"}},
 	}
 	found := 0
 	inspectSource(t, func(path string, node ast.Node) {
@@ -63,8 +98,8 @@ func TestCommandsSuggestedInMessagesAreValid(t *testing.T) {
 
 // The test finds every suggested AWS CLI command in the source code.
 func TestSuggestedAWSCommandsGetTheProfileAndRegion(t *testing.T) {
-	in := advice.Inputs{App: [][2]string{{"--app", "cdk.out"}, {"--profile", "dev"}}, Region: "eu-west-1"}
-	suggestion := regexp.MustCompile("\\baws [a-z0-9-]+ [a-z][^;`]*")
+	in := advice.Inputs{Flags: [][2]string{{"--app", "cdk.out"}, {"--profile", "dev"}}, Region: "eu-west-1"}
+	suggestion := regexp.MustCompile("\\baws [a-z0-9-]+ [a-z][^\n`]*")
 	found, end := 0, map[string]token.Pos{}
 	inspectSource(t, func(path string, node ast.Node) {
 		expr, ok := node.(ast.Expr)
@@ -78,8 +113,10 @@ func TestSuggestedAWSCommandsGetTheProfileAndRegion(t *testing.T) {
 		if !strings.Contains(command, "--region") && !strings.HasPrefix(command, "aws s3api") {
 			flags = " --region eu-west-1" + flags
 		}
-		name, _, _ := strings.Cut(command, " --")
-		want := strings.Replace(text, name, name+flags, 1)
+		if strings.Contains(command, "--profile") || strings.HasPrefix(command, "aws configure") {
+			flags = ""
+		}
+		want := strings.Replace(text, command, strings.TrimSpace(command)+flags, 1)
 		if got := in.Complete(in.Complete(text)); got != want {
 			t.Errorf("%s:\ngot  %s\nwant %s", path, got, want)
 		}
@@ -115,7 +152,7 @@ func inspectSource(t *testing.T, visit func(path string, node ast.Node)) {
 
 var (
 	mention = regexp.MustCompile(`cdkd-action ([a-z][\w =-]*)`)
-	verb    = regexp.MustCompile(`%(\[\d\])?[sv]`)
+	verb    = regexp.MustCompile(`%(\[\d\])?[svqd]`)
 )
 
 // commandsIn returns the cdkd-action commands that a string literal mentions, or that a call of
@@ -145,11 +182,23 @@ func sample(e ast.Expr) string {
 	case *ast.BinaryExpr:
 		return sample(e.X) + sample(e.Y)
 	case *ast.CallExpr:
-		if types.ExprString(e.Fun) == "append" {
+		switch types.ExprString(e.Fun) {
+		case "append":
 			return samples(e.Args)
-		}
-		if types.ExprString(e.Fun) == "advice.Words" {
+		case "advice.Words":
 			return " " + samples(e.Args)
+		case "advice.Command":
+			return "cdkd-action " + samples(e.Args)
+		case "advice.Code":
+			return advice.Code(samples(e.Args))
+		case "fmt.Sprintf":
+			text := sample(e.Args[0])
+			for _, arg := range e.Args[1:] {
+				if at := verb.FindStringIndex(text); at != nil {
+					text = text[:at[0]] + sample(arg) + text[at[1]:]
+				}
+			}
+			return text
 		}
 	}
 	return "X"

@@ -2,58 +2,73 @@ package cli
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// appFlags returns the flags that a suggested command needs to read the same app and account. In a workflow,
-// suggestions appear in pull request comments, so values that could contain a secret are omitted.
+// appFlags returns the flags that a suggested command needs to read the same app and account.
 func (s *step) appFlags() (flags [][2]string) {
 	add := func(flag, value string, wanted bool) {
 		if wanted && value != "" {
 			flags = append(flags, [2]string{flag, value})
 		}
 	}
-	in, public := s.in, s.surface.InStep()
-	add("--app", in.App, !public || !strings.Contains(in.App, " "))
-	add("--working-directory", in.WorkingDirectory, in.WorkingDirectory != ".")
-	for _, entry := range in.Context {
-		if key, _, _ := strings.Cut(entry, "="); public {
-			entry = key + "=VALUE"
-		}
-		add("--context", entry, true)
+	in, app := s.in, s.in.App
+	if s.surface.InStep() && strings.Contains(app, " ") {
+		app = secret.Masked // a command line may contain a secret, and GitHub does not mask comments
 	}
+	versionIsImplied := in.BehaviorVersion == s.projectVersion() && s.surface.Getenv("CDKD_BEHAVIOR_VERSION") == ""
+	add("--app", app, true)
+	add("--working-directory", in.WorkingDirectory, in.WorkingDirectory != ".")
+	add("--context", secret.Masked, len(in.Context) > 0)
+	add("--parameters", secret.Masked, len(in.Parameters) > 0)
 	add("--override-file", in.OverrideFile, true)
 	add("--region", in.Region, true)
-	add("--behavior-version", strconv.Itoa(in.BehaviorVersion), s.explicit("behavior-version"))
+	add("--behavior-version", strconv.Itoa(in.BehaviorVersion), s.explicit("behavior-version") && !versionIsImplied)
 	add("--profile", os.Getenv("AWS_PROFILE"), s.explicit("profile"))
 	return flags
 }
 
-// stateInputs returns only the flags that select the state bucket and prefix. They complete a
-// suggested command that needs a different IAM role than this run has. An empty account means the
-// caller's account.
-func (s *step) stateInputs(account string) (in advice.Inputs) {
+// omitsRole reports whether advice leaves out a workflow's role, which a person cannot assume. With
+// several accounts the role stays, because nothing else selects the account, except that the role
+// of a drift check may be read-only.
+func (s *step) omitsRole() bool {
+	selectsAccount := len(s.in.RoleARNs) > 1 && s.in.Command != ci.Drift
+	return s.surface.InStep() && !selectsAccount
+}
+
+// adviceInputs returns the run's settings for commands about one account. An empty account means the
+// caller's.
+func (s *step) adviceInputs(account string) advice.Inputs {
+	flags := s.appFlags()
+	if roles := s.in.RoleARNs; len(roles) > 0 && !s.omitsRole() {
+		inAccount := func(role string) bool { return account != "" && strings.Contains(role, ":"+account+":") }
+		flags = append(flags, [2]string{"--role-arn", roles[max(0, slices.IndexFunc(roles, inAccount))]})
+	}
 	if s.in.StateBucket != "" && account == "" {
-		in.State = append(in.State, [2]string{"--state-bucket", s.in.StateBucket})
+		flags = append(flags, [2]string{"--state-bucket", s.in.StateBucket})
 	}
 	if s.in.StatePrefix != state.DefaultPrefix {
-		in.State = append(in.State, [2]string{"--state-prefix", s.in.StatePrefix})
+		flags = append(flags, [2]string{"--state-prefix", s.in.StatePrefix})
 	}
-	return in
+	return advice.Inputs{Flags: flags, Mask: s.secrets.Mask}
 }
 
 // remedy returns the advice for an error that belongs to no stack.
 func (s *step) remedy(err error) string {
-	// Aim adds this run's flags, such as its role, to the commands that the advice suggests. Skip
-	// it if there is no engine yet, or if the run has several accounts and the failing one is
-	// unknown.
-	if s.engine == nil || len(s.in.RoleARNs) > 1 {
+	if s.engine == nil { // the inputs are not resolved yet
 		return engine.Remedy(err)
 	}
-	return s.engine.Aim(engine.Remedy(err))
+	in := s.adviceInputs("")
+	if len(s.in.RoleARNs) > 1 { // the account that failed is unknown
+		in.Flags = s.appFlags()
+	}
+	return in.Complete(s.secrets.Mask(engine.Remedy(err)))
 }

@@ -59,7 +59,9 @@ func (s *step) drift(ctx context.Context) error {
 	run := s.engine.Drift(ctx, opt)
 	for _, st := range run.Stacks {
 		s.nameConstructs(app, st)
-		s.completeRemedies(st)
+		for i, remedy := range st.Remedies {
+			st.Remedies[i].Command = s.adviceInputs(st.Account).Complete(remedy.Command)
+		}
 	}
 	return s.finishDrift(ctx, run)
 }
@@ -70,20 +72,6 @@ func (s *step) nameConstructs(app func() []*assembly.Stack, st *result.DriftedSt
 		if r := &st.Resources[i]; r.Drifted() {
 			r.Path = s.constructPath(app(), state.Ref{Stack: st.Name, Region: st.Region}, r.LogicalID)
 		}
-	}
-}
-
-// completeRemedies adds this run's flags to a stack's commands. It omits the role of a workflow,
-// which a person cannot assume and which may be read-only.
-func (s *step) completeRemedies(st *result.DriftedStack) {
-	in := s.stateInputs(st.Account)
-	in.App = s.appFlags()
-	if !s.surface.InStep() && len(s.in.RoleARNs) > 0 {
-		inAccount := func(role string) bool { return st.Account != "" && strings.Contains(role, ":"+st.Account+":") }
-		in.Role = s.in.RoleARNs[max(0, slices.IndexFunc(s.in.RoleARNs, inAccount))]
-	}
-	for i, remedy := range st.Remedies {
-		st.Remedies[i].Command = in.Complete(remedy.Command)
 	}
 }
 

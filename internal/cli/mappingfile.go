@@ -10,6 +10,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/report"
@@ -67,8 +68,8 @@ func (s *step) mappingAdvice() result.Mapping {
 		return result.Mapping{}
 	}
 	f, _ := s.readMapping() // the command has already read it
-	command, _ := s.recordCommand()
-	return result.Mapping{File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: command}
+	command, same := s.recordCommand()
+	return result.Mapping{File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: command, Withheld: strings.Join(same, ", ")}
 }
 
 // recordCommand returns the command that records this run's possible moves. See [step.followUp].

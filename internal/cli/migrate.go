@@ -57,7 +57,7 @@ func (s *step) finishMigration(r migrationReport, err error) error {
 	summary := r.text
 	if err != nil {
 		summary = err.Error() + "\n"
-		if remedy := engine.Remedy(err); remedy != "" {
+		if remedy := s.remedy(err); remedy != "" {
 			summary += "Next: " + remedy + "\n"
 		}
 		summary += "\n" + r.text

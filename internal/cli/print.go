@@ -16,9 +16,6 @@ func (s *step) printRun(run *result.Run) {
 	if s.onlyPlans() && s.in.Command != ci.Check && !s.surface.InStep() && run.Outcome.ExitCode() == 0 {
 		opt.Deploy, opt.SameFlags = s.deployCommand()
 	}
-	if len(run.PossibleMoves) > 0 {
-		_, opt.SameFlags = s.recordCommand()
-	}
 	s.printColored(opt.Text(run))
 }
 
@@ -50,18 +47,19 @@ func (s *step) deployCommand() (command string, same []string) {
 // followUp returns a command with those flags of this run that it accepts, except the ones in skip.
 // It leaves out the flags in same, whose values may be secret.
 func (s *step) followUp(name ci.Name, args []string, skip ...string) (command string, same []string) {
-	if len(s.in.RoleARNs) > 1 { // Aim would add only the first account's role
+	if len(s.in.RoleARNs) > 1 { // AddFlags would add only the first account's role
 		for _, role := range s.in.RoleARNs {
 			args = append(args, "--role-arn", role)
 		}
 	}
-	command = s.engine.Aim(advice.Command(string(name), args...))
+	command, same = s.adviceInputs("").AddFlags(advice.Command(string(name), args...))
 	if s.surface.InStep() { // the command may appear in a comment
-		return command, nil
+		return command, same
 	}
 	onlyReports := []string{"dry-run", "json", "verbose", "show-values", "plan-file", "progress"}
+	skip = append(skip, "behavior-version") // AddFlags has added it if it is needed
 	for _, in := range ci.Table() {
-		repeated := slices.Contains(strings.Fields(command), "--"+in.Name)
+		repeated := slices.Contains(append(strings.Fields(command), same...), "--"+in.Name)
 		if !in.Of(name) || !s.hasFlag(in.Name) || repeated || slices.Contains(slices.Concat(onlyReports, skip), in.Name) {
 			continue
 		}
@@ -71,7 +69,7 @@ func (s *step) followUp(name ci.Name, args []string, skip ...string) (command st
 			same = append(same, "--"+in.Name)
 		}
 	}
-	return command, same
+	return s.secrets.Mask(command), same
 }
 
 // hasFlag reports whether the command line sets a flag, in any spelling.

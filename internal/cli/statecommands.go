@@ -165,6 +165,6 @@ func (s *step) endIncomplete(err error) error {
 	if !errors.As(err, new(*state.MalformedError)) {
 		return s.refuseAfterOutput(err)
 	}
-	s.surface.Warning(ci.Annotation{Title: "State", Message: err.Error() + "\nNext: " + engine.Remedy(err)})
+	s.surface.Warning(ci.Annotation{Title: "State", Message: err.Error() + "\nNext: " + s.remedy(err)})
 	return nil
 }

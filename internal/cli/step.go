@@ -25,6 +25,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/signals"
 )
 
@@ -259,7 +260,7 @@ func (s *step) exitNow() {
 		defer cancel()
 		held, done := s.engine.ReleaseLocks(ctx)
 		for _, h := range held {
-			s.log.Warn().Msg("interrupted twice: the remaining resources of " + report.Line(h.Stack) + " in " + report.Line(h.Region) + " are listed in " + report.Line(h.Record()) + "; if the lock remains, remove it with: " + h.ActionCommand())
+			s.log.Warn().Msg("interrupted twice: the remaining resources of " + report.Line(h.Stack) + " in " + report.Line(h.Region) + " are listed in " + report.Line(h.Record()) + "; if the lock remains, remove it with " + advice.Code(h.ActionCommand()))
 		}
 		select {
 		case <-done:

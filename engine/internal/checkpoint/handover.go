@@ -33,9 +33,9 @@ func (e *HandoverError) Error() string {
 
 // Remedy returns how to finish or cancel the migration.
 func (e *HandoverError) Remedy() string {
-	importCommand := advice.Command("import", e.Stack, "--migrate-from-cloudformation", "--cfn-stack-name", e.Handover.Stack)
+	importCommand := advice.Code(advice.Command("import", e.Stack, "--migrate-from-cloudformation", "--cfn-stack-name", e.Handover.Stack))
 	if e.Direction == state.ToCloudFormation {
-		return fmt.Sprintf("finish the export: %s; or import the resources back: %s", advice.Command("export", e.Stack, "--cfn-stack-name", e.Handover.Stack), importCommand)
+		return fmt.Sprintf("finish the export: %s; or import the resources back: %s", advice.Code(advice.Command("export", e.Stack, "--cfn-stack-name", e.Handover.Stack)), importCommand)
 	}
 	if !e.Abandonable() {
 		return "finish the import: " + importCommand
@@ -44,7 +44,7 @@ func (e *HandoverError) Remedy() string {
 	if e.Step == state.Retaining {
 		unchanged = "CloudFormation still manages the whole stack"
 	}
-	return fmt.Sprintf("finish the import: %s; or, since %s, cancel it: %s", importCommand, unchanged, advice.Command("state orphan", e.Stack, "--stack-region", e.Region))
+	return fmt.Sprintf("finish the import: %s; or, since %s, cancel it: %s", importCommand, unchanged, advice.Code(advice.Command("state orphan", e.Stack, "--stack-region", e.Region)))
 }
 
 // RefuseHandover returns a *HandoverError if the stack is being migrated.

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -120,9 +121,9 @@ func (l *Loop) deleteState(ctx context.Context, remains func() *state.Remains, d
 func (l *Loop) destroyRemedy(f result.Failure) string {
 	remedy := cmp.Or(f.Remedy, "fix the cause of the failure")
 	if l.stack.Cause() == checkpoint.Rollback {
-		remedy += ", and roll back again"
+		remedy = advice.Then(remedy, "roll back again")
 	} else {
-		remedy += ", and destroy again"
+		remedy = advice.Then(remedy, "destroy again")
 	}
 	orphan := l.prover.OrphanAdvice(f.LogicalID)
 	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") && !strings.Contains(remedy, orphan) {

@@ -43,7 +43,7 @@ func (e *ExportInUseError) Remedy() string {
 	for _, c := range e.Consumers {
 		if slices.Contains(e.renamed, c.Stack) {
 			return fmt.Sprintf("stack %s is empty because its resources moved to another stack. If that move is deployed and will not be reverted, remove its state and outputs, then try again: %s",
-				c.Stack, advice.Command("state destroy", c.Stack, "--stack-region", c.Region))
+				c.Stack, advice.Code(advice.Command("state destroy", c.Stack, "--stack-region", c.Region)))
 		}
 	}
 	if len(e.Gone) == 0 {

@@ -82,7 +82,7 @@ func (s *stack) warnOfReaderOutsideApp(c refgraph.Consumer) {
 	}
 	s.report.Warn("stack %s is deployed but is not in this app, and keeps the old values of outputs that this deploy removes or changes%s. "+
 		"If another app has it, deploy that app next. If you removed it from this app, delete it with its resources: %s",
-		c.Top().Describe(c.Account), outputs, advice.Command("state destroy", c.Top().Name, "--stack-region", c.Region))
+		c.Top().Describe(c.Account), outputs, advice.Code(advice.Command("state destroy", c.Top().Name, "--stack-region", c.Region)))
 }
 
 // hasResources reports whether the referring stack may have resources. It has none if all were

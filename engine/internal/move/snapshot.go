@@ -123,7 +123,7 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 {
 						// The stack's first deploy never finished. Deploying the app as it was before
 						// the move may not help, because that version may not have this stack.
-						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Command("state destroy", stack, "--stack-region", s.App.Region)
+						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Code(advice.Command("state destroy", stack, "--stack-region", s.App.Region))
 					}
 					return &Error{Entry{m.From, m.To}, "an earlier run left unfinished work on " + l.String(), next}
 				}

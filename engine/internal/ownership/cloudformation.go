@@ -32,7 +32,7 @@ func (e *FormedError) Remedy() string {
 // MigrationAdvice returns the command and the workflow inputs that import a
 // CloudFormation stack.
 func MigrationAdvice(stack string) string {
-	return advice.Command("import", stack, "--migrate-from-cloudformation") + "; in a workflow, command: import with migrate-from-cloudformation: true"
+	return advice.Code(advice.Command("import", stack, "--migrate-from-cloudformation")) + "; in a workflow, command: import with migrate-from-cloudformation: true"
 }
 
 // RefuseCloudFormationStack is called while a stack has no resources, and returns a *FormedError if
@@ -101,7 +101,7 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 		}
 		// Suggest one command for all the stacks, because a stack cannot be imported without the
 		// stacks that read its outputs.
-		command := a.Env.Aim(advice.Command("import", append(refused, "--migrate-from-cloudformation")...))
+		command := a.Env.Aim(advice.Code(advice.Command("import", append(refused, "--migrate-from-cloudformation")...)))
 		if !requested {
 			return &run.RemedyError{Err: err, Next: "to leave dependencies to CloudFormation, pass --exclusively; in a workflow, exclusively: true. To migrate them instead: " + command}
 		}

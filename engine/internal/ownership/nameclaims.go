@@ -56,7 +56,7 @@ func (e *NameTakenError) Remedy() string {
 	case e.destination != plan.Location{}:
 		move = fmt.Sprintf("first make sure that stack %s is obsolete or no longer declares it, and is not another environment or copy; then add %q: %q to the mapping file, and run diff for related entries", e.Stack+e.owner.Caution, from, e.destination)
 	default:
-		move = fmt.Sprintf("import it here after you remove it from the state of %s: %s", e.Stack+e.owner.Caution, advice.Command("state orphan", e.Stack, "--stack-region", e.Region, "--resource", e.HolderID))
+		move = fmt.Sprintf("import it here after you remove it from the state of %s: %s", e.Stack+e.owner.Caution, advice.Code(advice.Command("state orphan", e.Stack, "--stack-region", e.Region, "--resource", e.HolderID)))
 	}
 	return "give " + e.LogicalID + " another name; to move the existing resource, " + move + advice.RenameInCopy
 }

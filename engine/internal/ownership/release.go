@@ -54,5 +54,5 @@ func (p *Prover) NoteRetained(logicalID string, row *state.Resource) {
 // OrphanAdvice explains how to remove a resource from state without deleting it.
 func (p *Prover) OrphanAdvice(logicalID string) string {
 	t := p.Stack.Target
-	return "leave it in AWS: " + advice.Command("state orphan", t.Name, "--stack-region", t.Region, "--resource", logicalID, "--yes")
+	return "leave it in AWS: " + advice.Code(advice.Command("state orphan", t.Name, "--stack-region", t.Region, "--resource", logicalID, "--yes"))
 }

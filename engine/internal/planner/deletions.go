@@ -29,7 +29,7 @@ func RefusedDeletion(t *app.Target, in inventory.Instance) *DeletionError {
 		Orphan: advice.Command("state orphan", t.Name, "--stack-region", t.Region, "--resource", in.LogicalID),
 	}
 	if in.Role == inventory.Deposed {
-		e.Orphan = run.DiscardCommand(t.Name, in.LogicalID)
+		e.Orphan = advice.Command("state orphan", t.Name, "--pending", in.LogicalID, "--yes")
 	}
 	return e
 }
@@ -47,7 +47,7 @@ func (e *DeletionError) Remedy() string {
 			"to allow that for each new revision of it, list %s:%s in force-stateful-recreation", e.Location, e.Location.Stack, id)
 	}
 	return fmt.Sprintf(`to keep it, restore it in the app or map it to its new location; to delete it with its data, add %q to "delete" in the mapping file; `+
-		"to leave it in AWS, run: %s", e.Location, e.Orphan)
+		"to leave it in AWS, run `%s`", e.Location, e.Orphan)
 }
 
 // planDeletions decides whether to delete, retain or refuse to delete each resource that was

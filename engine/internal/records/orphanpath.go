@@ -192,7 +192,7 @@ func constructs(targets []*app.Target, paths []string) (*app.Target, []string, e
 		return nil, nil, &run.InputError{
 			What: "the app's resources have no construct path metadata",
 			Next: "synthesize with path metadata (see --no-path-metadata and the context key aws:cdk:enable-path-metadata); " +
-				"or orphan by logical ID: cdkd-action state orphan STACK --resource LOGICAL-ID; available resources: " + strings.Join(pathless, ", "),
+				"or orphan by logical ID: `cdkd-action state orphan STACK --resource LOGICAL-ID`; available resources: " + strings.Join(pathless, ", "),
 			Page: guide.UnknownResource,
 		}
 	case len(missing) > 0:

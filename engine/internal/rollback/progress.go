@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 var (
@@ -183,10 +184,8 @@ func (p *progress) record(op *state.Operation, err error, summary, retry string)
 			ResourceType: op.ResourceType, PhysicalID: op.PhysicalID, Reason: p.owner.stack.Run.Env.Mask(s.Reason)})
 	case stopped: // nothing failed, so the user only needs to run the rollback again
 		remedy = retry
-	case strings.Contains(remedy, "\n"): // the advice ends in a command to paste, so add a new line
-		remedy += "\nthen " + retry
 	default:
-		remedy += ", then " + retry
+		remedy = advice.Then(remedy, retry)
 	}
 	p.owner.report.Skipped(op.LogicalID, op.ResourceType, op.PhysicalID, summary+": "+err.Error(), remedy)
 }

@@ -52,8 +52,11 @@ type Config struct {
 	// called both under the stack's lock and, as for plans and reports, without it.
 	CheckStack func(StackStatus) (warnings []error, refusal error)
 	// AppFlags are flag and value pairs that are added to the commands suggested in messages, if
-	// those commands read the app. --profile is added to the other commands too.
+	// those commands read the app. --profile is added to the other commands too. A command that needs
+	// --context, --parameters or a masked value is described instead of printed.
 	AppFlags [][2]string
+	// OmitRoleInAdvice keeps RoleARN out of suggested commands, because their readers cannot assume it.
+	OmitRoleInAdvice bool
 
 	// Environ is the unfiltered environment for programs that build assets.
 	Environ []string

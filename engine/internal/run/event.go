@@ -91,7 +91,11 @@ func (e *Env) Observe(ev Event) {
 		ev.Time = time.Now()
 	}
 	ev.Account = e.label
-	ev.Text = e.Printable(ev.Region, ev.Text)
+	if ev.Kind == ResourceLog { // not our advice
+		ev.Text = e.Mask(ev.Text)
+	} else {
+		ev.Text = e.Printable(ev.Region, ev.Text)
+	}
 	e.Config.Observe(ev)
 }
 

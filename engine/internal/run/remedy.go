@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -69,16 +70,19 @@ func (*RemedyError) HistoryName() string { return "*engine.keptError" }
 
 // Aim completes the commands that text suggests, by adding the flags for the run's app
 // and for this account's role, state bucket and prefix.
-func (e *Env) Aim(text string) string { return e.aimIn("", text) }
+func (e *Env) Aim(text string) string { return e.Printable("", text) }
 
 // aimIn is like [Env.Aim], and also adds a stack's region to suggested AWS CLI commands.
 func (e *Env) aimIn(region, text string) string {
-	in := advice.Inputs{App: e.Config.AppFlags, Role: e.Config.RoleARN, Region: region}
+	in := advice.Inputs{Flags: slices.Clip(e.Config.AppFlags), Region: region, Mask: e.Mask}
+	if e.Config.RoleARN != "" && !e.Config.OmitRoleInAdvice {
+		in.Flags = append(in.Flags, [2]string{"--role-arn", e.Config.RoleARN})
+	}
 	if e.Config.Bucket.Input != "" {
-		in.State = append(in.State, [2]string{"--state-bucket", e.Config.Bucket.Input})
+		in.Flags = append(in.Flags, [2]string{"--state-bucket", e.Config.Bucket.Input})
 	}
 	if e.Config.Prefix != state.DefaultPrefix {
-		in.State = append(in.State, [2]string{"--state-prefix", e.Config.Prefix})
+		in.Flags = append(in.Flags, [2]string{"--state-prefix", e.Config.Prefix})
 	}
 	return in.Complete(text)
 }
@@ -91,14 +95,14 @@ func (e *Env) Printable(region, text string) string { return e.Mask(e.aimIn(regi
 // suggested commands get no role or state bucket flags, because it is unknown which account failed.
 func (e *Env) RunRemedy(err error) string {
 	if len(e.Config.Others) > 0 {
-		return advice.Inputs{App: e.Config.AppFlags}.Complete(Remedy(err))
+		return advice.Inputs{Flags: e.Config.AppFlags, Mask: e.Mask}.Complete(Remedy(err))
 	}
 	return e.Aim(Remedy(err))
 }
 
 // AimAll adds the run's flags to the suggested commands in a result. See [Env.Aim].
 func (e *Env) AimAll(s *result.Stack) {
-	aim := func(text *string) { *text = e.aimIn(s.Region, *text) }
+	aim := func(text *string) { *text = e.Printable(s.Region, *text) }
 	aim(&s.Remedy)
 	for i := range s.Failures {
 		aim(&s.Failures[i].Remedy)

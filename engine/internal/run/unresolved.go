@@ -12,9 +12,9 @@ import (
 // AllPending selects all pending operations of a stack.
 const AllPending = "all"
 
-// DiscardCommand returns the command that discards a pending operation.
+// DiscardCommand returns the command that discards a pending operation, in backticks.
 func DiscardCommand(stack, logicalID string) string {
-	return advice.Command("state orphan", stack, "--pending", logicalID, "--yes")
+	return advice.Code(advice.Command("state orphan", stack, "--pending", logicalID, "--yes"))
 }
 
 // An UnresolvedError reports that the outcome of an earlier run's pending operation cannot be determined.
@@ -60,7 +60,7 @@ func (e *UnresolvedError) manualRemedy() string {
 	discard := DiscardCommand(e.Stack, cmp.Or(e.LogicalID, AllPending))
 	if e.Disputed != "" {
 		return fmt.Sprintf("check the owner of %s. If it has another owner, rename the resource in the app, which replaces it in every deployed copy, and remove it from state: %s\nIf it belongs to this stack, discard only the pending operation: %s",
-			e.Disputed, advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes"), discard)
+			e.Disputed, advice.Code(advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes")), discard)
 	}
 	if e.Change != "create" {
 		return "delete the resource manually if it exists, then discard the pending operation: " + discard

@@ -115,7 +115,7 @@ func (w *world) complete(s step, stuck check) bool {
 	return w.violation == nil
 }
 
-var advisedUntrack = regexp.MustCompile(`stop tracking it: cdkd-action state orphan '?([\w~]+)'? .*--pending (\w+)`)
+var advisedUntrack = regexp.MustCompile(`stop tracking it: .cdkd-action state orphan '?([\w~]+)'? .*--pending (\w+)`)
 
 // remedy does what a user would do to fix a failure, such as adding --recreate to the next attempt.
 // It returns false if it knows no fix.

@@ -25,7 +25,7 @@ func (e *GoneError) Unwrap() error { return e.Err }
 
 // Remedy says how to resolve the error.
 func (e *GoneError) Remedy() string {
-	return "remove it from state, then deploy to recreate it: " + advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes")
+	return "remove it from state, then deploy to recreate it: " + advice.Code(advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes"))
 }
 
 // A deletionDetector wraps a provider so that the update of a deleted resource fails at once. "Not

@@ -33,7 +33,7 @@ var deleteRemedies = []struct {
 	remedy string
 }{
 	{[]string{"BucketNotEmpty"}, "empty the bucket, including all object versions (Empty in the S3 console)"},
-	{[]string{"RepositoryNotEmptyException"}, "delete its images, or force-delete the repository (aws ecr delete-repository --force)"},
+	{[]string{"RepositoryNotEmptyException"}, "delete its images, or force-delete the repository (`aws ecr delete-repository --force --repository-name NAME`)"},
 	{[]string{"HostedZoneNotEmpty"}, "delete all records in the zone except NS and SOA"},
 	{[]string{"DependencyViolation", "DeleteConflict", "DeleteConflictException", "ResourceInUse", "ResourceInUseException", "ResourceInUseFault", "InUseException"},
 		"remove the dependent resource outside this stack"},

@@ -48,7 +48,7 @@ func (x *exporter) checkStack() {
 	if s := x.existing; s != nil && (s.Status == "ROLLBACK_COMPLETE" || strings.HasSuffix(s.Status, "_FAILED")) {
 		remedy := "repair or delete that stack, or choose another name with cfn-stack-name"
 		if undo := undoCommand(x.root()); undo != "" {
-			remedy = "cancel the export, then start it again: " + undo
+			remedy = "cancel the export, then start it again: " + advice.Code(undo)
 		}
 		x.obstacle(remedy, "CloudFormation stack %s is %s", s.Name, s.Status)
 	}
@@ -173,5 +173,5 @@ func (x *exporter) checkIdentical(ctx context.Context, logicalID string) error {
 	if err != nil || len(drifts.AgainstTemplate(x.before.Record.Resources, row, live).Properties()) == 0 {
 		return err
 	}
-	return &run.InputError{What: "it differs from the template, so CloudFormation would not adopt it", Next: "declare the current values and deploy, or revert the stack's drift: " + advice.Command("drift", x.out.Stack, "--revert", "--declared-only")}
+	return &run.InputError{What: "it differs from the template, so CloudFormation would not adopt it", Next: "declare the current values and deploy, or revert the stack's drift: " + advice.Code(advice.Command("drift", x.out.Stack, "--revert", "--declared-only"))}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An ExportOutcome is the result of exporting one resource.
@@ -87,5 +88,5 @@ func (e *ExportError) Remedy() string {
 	if e.Undo == "" {
 		return remedy
 	}
-	return remedy + ". Deploys are blocked meanwhile, and cdk deploy must not run. To cancel the export: " + e.Undo
+	return remedy + ". Deploys are blocked meanwhile, and cdk deploy must not run. To cancel the export: " + advice.Code(e.Undo)
 }

@@ -132,7 +132,7 @@ func TestExportThatFailedOnInlinePolicyCanBeResumedOrCancelled(t *testing.T) {
 	for _, status := range []string{"UPDATE_ROLLBACK_FAILED", "UPDATE_ROLLBACK_COMPLETE"} {
 		f.AWS.AddFault(sandbox.Fault{Action: "PutRolePolicy", Count: 1, Status: 403, Code: "AccessDenied"})
 		_, err := f.Export(includeAll)
-		wantError(t, err, "To cancel the export: cdkd-action import Formed --migrate-from-cloudformation")
+		wantError(t, err, "To cancel the export: `cdkd-action import Formed --migrate-from-cloudformation")
 		cdkDeploy(f, inlinePolicyTemplate(10))
 		if k, _ := f.AWS.CloudFormation.Stack("us-east-1", "Formed"); !strings.Contains(k.Reason, "already exists on the role") {
 			t.Fatalf("the update is %s: %s", k.Status, k.Reason)

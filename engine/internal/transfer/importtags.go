@@ -97,7 +97,7 @@ func byTags(ctx context.Context, env *run.Env, t *app.Target, tags Tagged) (map[
 	if len(found) == 0 {
 		none := &run.InputError{
 			What: fmt.Sprintf("no tagged resource in %s matches stack %s", t.Region, t.Name),
-			Next: fmt.Sprintf("list the tagged resources: aws resourcegroupstaggingapi get-resources --tag-filters%s --region %s; the tag %s must contain a logical ID or construct path", asArguments(filters), t.Region, by),
+			Next: fmt.Sprintf("list the tagged resources: `aws resourcegroupstaggingapi get-resources --tag-filters%s --region %s`; the tag %s must contain a logical ID or construct path", asArguments(filters), t.Region, by),
 			Page: guide.UnknownResource,
 		}
 		if others > 0 {

@@ -106,14 +106,14 @@ func wantAllCommandsRefused(f *enginetest.Migration, remedy string) {
 // CloudFormation stack's name.
 func TestIncompleteImportBlocksOtherCommands(t *testing.T) {
 	t.Parallel()
-	const finish = "cdkd-action import Formed --migrate-from-cloudformation --cfn-stack-name Legacy"
+	const finish = "`cdkd-action import Formed --migrate-from-cloudformation --cfn-stack-name Legacy`"
 	for _, c := range []struct {
 		name, action string
 		nth          int
 		step, remedy string
 	}{
 		{"its state is saved", "GetTemplate", templateReadAfterSave, "retaining",
-			"finish the import: " + finish + "; or, since CloudFormation still manages the whole stack, cancel it: cdkd-action state orphan Formed --stack-region us-east-1"},
+			"finish the import: " + finish + "; or, since CloudFormation still manages the whole stack, cancel it: `cdkd-action state orphan Formed --stack-region us-east-1`"},
 		{"a nested stack is already deleted", "DeleteStack", 2, "retiring", "finish the import: " + finish},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -213,8 +213,8 @@ func TestResumedImportDoesNotDeleteNewStackOfSameName(t *testing.T) {
 // Other commands fail until the export finishes or its resources are imported back.
 func TestIncompleteExportBlocksOtherCommands(t *testing.T) {
 	t.Parallel()
-	const remedy = "finish the export: cdkd-action export Formed --cfn-stack-name Legacy; or import the resources back: " +
-		"cdkd-action import Formed --migrate-from-cloudformation --cfn-stack-name Legacy"
+	const remedy = "finish the export: `cdkd-action export Formed --cfn-stack-name Legacy`; or import the resources back: " +
+		"`cdkd-action import Formed --migrate-from-cloudformation --cfn-stack-name Legacy`"
 	for _, c := range []struct {
 		name, action string
 		nth          int

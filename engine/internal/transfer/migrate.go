@@ -284,7 +284,7 @@ func (m *migration) checkWithoutStack(ctx context.Context, several bool) error {
 	}
 	switch {
 	case record == nil && m.begun != nil:
-		missing.Next = "the stack has no state either: find out who deleted it; to start over: " + advice.Command("state orphan", m.out.Stack, "--stack-region", m.out.Region)
+		missing.Next = "the stack has no state either: find out who deleted it; to start over: " + advice.Code(advice.Command("state orphan", m.out.Stack, "--stack-region", m.out.Region))
 		return missing
 	case record == nil && several:
 		missing.Next = exclusion(m.declared)

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 func scalingClient(s *provider.Session) *autoscaling.Client {
@@ -109,7 +110,7 @@ var groupInService = &provider.Waiter{
 		return fmt.Sprintf("%d of %d", capacity, desired), detail, nil
 	},
 	Command: func(r *provider.Request) string {
-		return "aws autoscaling describe-scaling-activities --auto-scaling-group-name " + r.PhysicalID + " --region " + r.Stack.Region
+		return "aws autoscaling describe-scaling-activities --auto-scaling-group-name" + advice.Words(r.PhysicalID) + " --region " + r.Stack.Region
 	},
 }
 

@@ -172,8 +172,8 @@ func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (ou
 		if next != nil {
 			out.Attributes = versionAttributes(r, updated.VersionId)
 			if r.Rollback && r.Properties.Has("GenerateSecretString") {
-				out.Partial = "its value was regenerated; to find the previous version, run: aws secretsmanager list-secret-version-ids " +
-					"--include-deprecated --secret-id " + r.PhysicalID
+				out.Partial = "its value was regenerated; to find the previous version, run `aws secretsmanager list-secret-version-ids " +
+					"--include-deprecated --secret-id " + r.PhysicalID + "`"
 			}
 		}
 	}

@@ -115,7 +115,7 @@ func warnOfResentValue(d provider.Diff) (warning string, err error) {
 	}
 	return "changing " + strings.Join(settings, ", ") + " also writes the app's Value, as in CloudFormation. " +
 		"If the value was set outside the app, set it again afterwards, even after a rollback, and then deploy the stacks that read it. " +
-		"To find it, run: aws ssm get-parameter-history --name " + cmp.Or(text(d.Old, "Name"), "NAME"), nil
+		"To find it, run `aws ssm get-parameter-history --name " + cmp.Or(text(d.Old, "Name"), "NAME") + "`", nil
 }
 
 var associationInput = provider.Shape[ssm.CreateAssociationInput](func(v any) any {

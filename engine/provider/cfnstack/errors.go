@@ -35,7 +35,7 @@ func (e *FailedError) Remedy() string {
 	case needsReplacement(e):
 		return "the change requires replacement: change the construct ID, or list the resource in recreate; both delete it and its data unless it is retained"
 	case e.Status == string(types.StackStatusUpdateRollbackFailed):
-		return "fix the cause, then run: aws cloudformation continue-update-rollback --stack-name " + e.Stack
+		return "fix the cause, then run `aws cloudformation continue-update-rollback --stack-name " + e.Stack + "`"
 	}
 	return ""
 }

@@ -117,6 +117,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"object":              object,
 	"delete-objects":      deleteObjects,
 	"every-command":       everyCommand,
+	"repeat-as":           repeatAs,
 	"run-advice":          runAdvice,
 	"put":                 put,
 	"push":                push,

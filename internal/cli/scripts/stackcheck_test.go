@@ -10,6 +10,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // changingArguments lists, for each command, arguments with which it changes or plans to change the
@@ -83,11 +84,21 @@ func deleteObjects(ts *testscript.TestScript, _ bool, args []string) {
 // run-advice START [ARG…] finds a suggested command that begins with START in the previous
 // command's output, and runs it with the extra arguments.
 func runAdvice(ts *testscript.TestScript, neg bool, args []string) {
-	command := regexp.MustCompile("(?m)(" + args[0] + ".*?)(`|\\. |$)").FindStringSubmatch(printed(ts))
+	command := regexp.MustCompile("(?m)(" + args[0] + ".*?)(`|$)").FindStringSubmatch(printed(ts))
 	if command == nil {
 		ts.Fatalf("no command starts with %q", args[0])
 	}
 	runShell(ts, neg, command[1]+" "+strings.Join(args[1:], " "))
+}
+
+// repeat-as START ARG… is like run-advice for a command that is only described, because it needs ARGs
+// that may be secret.
+func repeatAs(ts *testscript.TestScript, neg bool, args []string) {
+	command := regexp.MustCompile("\\bas\\s+`(" + args[0] + ".*?)`").FindStringSubmatch(printed(ts))
+	if command == nil {
+		ts.Fatalf("no described command starts with %q", args[0])
+	}
+	runShell(ts, neg, "cdkd-action "+command[1]+advice.Words(args[1:]...))
 }
 
 func runShell(ts *testscript.TestScript, neg bool, line string) {

@@ -262,7 +262,7 @@ func TestDestroyKeepsStateWhileOutcomeOfCreateIsUnknown(t *testing.T) {
 			if !kept {
 				return
 			}
-			if want := "cdkd-action state orphan Shop --pending X --yes"; !strings.HasSuffix(s.Unaddressed[0].Remedy, want) {
+			if want := "`cdkd-action state orphan Shop --pending X --yes`"; !strings.HasSuffix(s.Unaddressed[0].Remedy, want) {
 				t.Errorf("remedy %q, want %q", s.Unaddressed[0].Remedy, want)
 			}
 			if _, err := e.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Shop"}, Pending: []string{"X"}}); err != nil {
@@ -321,7 +321,7 @@ func TestErrorExplainsHowToDiscardACorruptPendingOperation(t *testing.T) {
 	if got := e.Error(); !strings.HasPrefix(got, "an earlier run left a pending operation on an unknown resource: its entry") {
 		t.Errorf("got %v; want a message about an unknown resource", got)
 	}
-	if got := e.Remedy(); !strings.HasSuffix(got, "cdkd-action state orphan Shop --pending all --yes") {
+	if got := e.Remedy(); !strings.HasSuffix(got, "`cdkd-action state orphan Shop --pending all --yes`") {
 		t.Errorf("got %v; want advice about --pending all", got)
 	}
 }

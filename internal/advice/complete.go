@@ -1,0 +1,152 @@
+package advice
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/secret"
+)
+
+// Inputs are the settings of a run that a later command may need.
+type Inputs struct {
+	Flags  [][2]string         // pairs of flag and value
+	Region string              // the region of the stack that the text is about, if any, for AWS CLI commands
+	Mask   func(string) string // hides the run's secrets; may be nil
+}
+
+var (
+	planning  = []string{"deploy", "diff", "refactor"}
+	resolving = slices.Concat(planning, []string{"import", "export", "scrub"})
+	onApp     = slices.Concat(resolving, []string{"destroy", "orphan"})
+	onStacks  = slices.Concat(onApp, []string{"drift", "rollback", "events", "force-unlock", "state show", "state resources", "state orphan", "state destroy"})
+	onState   = slices.Concat(onStacks, []string{"state list", "bootstrap"})
+)
+
+// neededBy lists the commands that get each flag. Other flags describe the app, and go to onApp.
+var neededBy = map[string][]string{
+	"--override-file":     planning,
+	"--parameters":        resolving,
+	"--behavior-version":  slices.Concat(onApp, []string{"drift"}),         // drift passes it on to the deploy that it suggests
+	"--working-directory": onStacks,                                        // cdk.json may name the state bucket
+	"--role-arn":          slices.Concat(onStacks, []string{"state list"}), // bootstrap is suggested when the role lacks permissions
+	"--state-bucket":      onState,
+	"--state-prefix":      onState,
+	"--profile":           slices.Concat(onState, []string{"permissions", "gc", "state migrate"}),
+}
+
+// flagsFor chooses the flags that a command needs, given its words. Without them it would read
+// another app, or act on a resource of the same name in another account.
+func (in Inputs) flagsFor(words []string) (flags [][2]string) {
+	program, name := words[0], words[1]
+	if name == "state" && len(words) > 2 {
+		name += " " + words[2]
+	}
+	// The state bucket and the SSO portal may be in another region than the stack.
+	if program == "aws" && in.Region != "" && !slices.Contains([]string{"s3api", "sso", "login", "configure"}, name) {
+		flags = append(flags, [2]string{"--region", in.Region})
+	}
+	for _, flag := range in.Flags {
+		commands, listed := neededBy[flag[0]]
+		if !listed {
+			commands = onApp
+		}
+		needed := slices.Contains(commands, name)
+		switch {
+		case program == "aws":
+			needed = flag[0] == "--profile" && name != "configure"
+		case flag[0] == "--state-prefix" && slices.Contains(words, "--state-bucket"):
+			needed = false // this run's prefix may not apply to that bucket
+		case program == "cdkd":
+			needed = needed && slices.Contains([]string{"--profile", "--role-arn", "--state-bucket", "--state-prefix"}, flag[0])
+		}
+		if needed {
+			flags = append(flags, flag)
+		}
+	}
+	return slices.DeleteFunc(flags, func(flag [2]string) bool { return slices.Contains(words, flag[0]) })
+}
+
+var word = regexp.MustCompile(`(?:'[^']*'|\\.|\S)+`)
+
+// AddFlags appends the run's flags to a command, or to each of several that are joined by &&. It only
+// names the flags whose values may be secret. Pass both results to [Offer].
+func (in Inputs) AddFlags(command string) (completed string, withheld []string) {
+	words := word.FindAllString(command, -1)
+	if i := slices.Index(words, "&&"); i >= 0 {
+		completed, withheld = in.AddFlags(strings.Join(words[i+1:], " "))
+		completed, words = " && "+completed, words[:i]
+	}
+	if len(words) < 2 {
+		return command, nil
+	}
+	command = strings.Join(words, " ")
+	for _, flag := range in.flagsFor(words) {
+		if in.printable(flag) {
+			command += Words(flag[:]...)
+		} else if !slices.Contains(withheld, flag[0]) {
+			withheld = append(withheld, flag[0])
+		}
+	}
+	return command + completed, withheld
+}
+
+func (in Inputs) printable(flag [2]string) bool {
+	if flag[0] == "--context" || flag[0] == "--parameters" || strings.Contains(flag[1], "\n") {
+		return false
+	}
+	return !hasSecret(flag[1]) && (in.Mask == nil || in.Mask(flag[1]) == flag[1])
+}
+
+// hasSecret reports whether masking has altered text, or will when it is printed.
+func hasSecret(text string) bool {
+	return strings.Contains(secret.Discreet(text), secret.Hidden) || strings.Contains(text, secret.Masked) || strings.Contains(text, "{{resolve:")
+}
+
+var knownProgram = regexp.MustCompile(`^(?:cdkd-action|cdkd|aws) `)
+
+// Complete adds the run's flags to the delimited commands in text. See [Offer].
+func (in Inputs) Complete(text string) string {
+	var b strings.Builder
+	for _, part := range Split(text) {
+		if part.Kind == Prose || !knownProgram.MatchString(part.Text) {
+			b.WriteString(part.String())
+			continue
+		}
+		command, withheld := in.AddFlags(part.Text)
+		b.WriteString(offer(Part{part.Kind, command}, withheld))
+	}
+	return b.String()
+}
+
+// Offer returns a command for a line of its own. If the command lacks withheld flags or has a masked
+// argument, pasting it would do something else, so Offer returns a sentence that describes it.
+func Offer(command string, withheld ...string) string { return offer(Part{Line, command}, withheld) }
+
+func offer(command Part, withheld []string) string {
+	var needs []string
+	if flags := strings.Join(withheld, ", "); flags != "" {
+		needs = append(needs, "the same "+flags)
+	}
+	if hasSecret(command.Text) {
+		needs = append(needs, "the hidden value filled in")
+	}
+	if needs == nil {
+		return command.String()
+	}
+	return Describe(command, needs...)
+}
+
+// Describe tells the user how to write a command that needs more than can be printed.
+func Describe(command Part, needs ...string) string {
+	name, arguments, _ := strings.Cut(command.Text, " ")
+	arguments = Code(strings.ReplaceAll(arguments, " && "+name+" ", "` and then as `"))
+	verb, subject := "repeat ", "your command as "
+	if name == "aws" {
+		verb, subject = "run ", "the AWS CLI as "
+	}
+	if command.Kind == Span { // the sentence has its own verb
+		verb = ""
+	}
+	return verb + subject + arguments + " (with " + strings.Join(needs, " and ") + ")"
+}

@@ -62,7 +62,7 @@ func (s *Surface) AnnotateErrors(run *result.Run) {
 	fail(report.Title(run), run.Message, run.Remedy, Annotation{Page: run.Page})
 	for _, st := range run.Stacks {
 		fail(st.Name+" in "+st.Place(), st.Message, st.Remedy, Annotation{Page: st.Page})
-		for _, f := range st.Failures {
+		for _, f := range st.RootFailures() {
 			fail(fmt.Sprintf("%s: %s of %s %s", st.Name, f.Action, cmp.Or(report.ConstructName(f.Path), f.LogicalID), f.Verb()), f.Type+": "+f.Message, f.Remedy, Annotation{File: f.File, Line: f.Line, Page: f.Page})
 		}
 	}

@@ -21,13 +21,14 @@ func TestPlanWithoutNoEchoParametersSaysThatTheDeployNeedsThem(t *testing.T) {
 	run := everydayRun()
 	for _, c := range run.Stacks[2].Plan.Changes[:2] {
 		c.Refused = "it depends on the omitted NoEcho parameters Pw and Key, whose previous value is not stored"
+		run.Stacks[2].Refusals = append(run.Stacks[2].Refusals, result.Refusal{Location: plan.Location{Stack: "Jobs", LogicalID: c.LogicalID}, Omitted: []string{"Pw", "Key"}})
 	}
 	opt := TextOptions{Deploy: "cdkd-action deploy --all", SameFlags: []string{"--tags"}}
 	wantParts(t, opt.Text(run), "Next: pass Jobs:Pw and Jobs:Key in the parameters", "\nA deploy needs the NoEcho parameters Jobs:Pw, Jobs:Key.\n",
 		"\nNext: repeat your command as `deploy --all` (with the same --tags and --parameters Jobs:Pw=VALUE and --parameters Jobs:Key=VALUE)\n")
 	wantParts(t, Markdown(run), "**What to do:** pass Jobs", "A deploy needs the NoEcho parameters `Jobs:Pw`, `Jobs:Key`.")
 
-	run.Stacks[2].Plan.Changes[1].Refused = "its name is taken"
+	run.Stacks[2].Refusals[1].Omitted = nil
 	wantParts(t, opt.Text(run), "A deploy needs the NoEcho", "Next: resolve what is refused above")
 }
 
@@ -70,13 +71,17 @@ func TestRefusedDestructiveChangeHasOneAlert(t *testing.T) {
 
 func TestExportsInUseAreARefusalUnlessResourcesWereDeployed(t *testing.T) {
 	const inUse = "stack Shop in eu-west-1 cannot remove or change exports that are in use: export a would be removed"
-	for _, c := range []struct{ command, message, want string }{
-		{"diff", inUse, "A deploy of Shop would be refused"},
-		{"deploy", inUse, "Deploy of Shop was refused"},
-		{"deploy", inUse + "; this was detected after its resources were deployed", "Deploy of Shop failed"},
+	for _, c := range []struct {
+		command string
+		stop    result.Stop
+		want    string
+	}{
+		{"diff", result.StopExports, "A deploy of Shop would be refused"},
+		{"deploy", result.StopExports, "Deploy of Shop was refused"},
+		{"deploy", "", "Deploy of Shop failed"},
 	} {
 		run := &result.Run{Command: c.command}
-		run.Add(&result.Stack{Name: "Shop", Outcome: result.Failed, Message: c.message, Changed: c.command == "diff"})
+		run.Add(&result.Stack{Name: "Shop", Outcome: result.Failed, Message: inUse, Stop: c.stop, Changed: c.command == "diff"})
 		if got := Title(run); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
@@ -102,6 +107,16 @@ func TestUnfinishedDestroyCountsRetainedResources(t *testing.T) {
 		run.Add(&result.Stack{Name: "Web", Outcome: outcome})
 		if got := Text(run); strings.Count(got, "1 retained") != 1 {
 			t.Errorf("%s: want the retained resource counted once in:\n%s", outcome, got)
+		}
+	}
+}
+
+func TestCancelledFirstDeployDoesNotExplainRenaming(t *testing.T) {
+	for outcome, want := range map[result.Outcome]bool{result.Success: true, result.Cancelled: false} {
+		run := &result.Run{Command: "deploy"}
+		run.Add(&result.Stack{Name: "Shop", Outcome: outcome, Plan: &plan.Plan{Stack: "Shop", EmptyStores: []plan.Location{{Stack: "Shop", LogicalID: "Orders"}}}})
+		if got := Text(run); strings.Contains(got, "start empty") != want {
+			t.Errorf("%s: got:\n%s", outcome, got)
 		}
 	}
 }

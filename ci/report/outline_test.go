@@ -37,6 +37,7 @@ func randomRun(r *rand.Rand) *result.Run {
 				c.Refused = fmt.Sprintf("cause%dx", n)
 				s.Message += ", " + name + "." + c.LogicalID
 				s.Remedy += fmt.Sprintf("%s.%s: remedy%dx\n", name, c.LogicalID, n)
+				s.Refusals = append(s.Refusals, result.Refusal{Location: plan.Location{Stack: name, LogicalID: c.LogicalID}, Remedy: fmt.Sprintf("remedy%dx", n)})
 			}
 			if c.Action == plan.Create && len(s.Risks) < 4 && r.IntN(3) == 0 {
 				s.Risks = append(s.Risks, result.Risk{Kind: result.LikelyToFail, Stack: name, LogicalID: c.LogicalID, Path: c.Path, Type: c.Type, Message: fmt.Sprintf("risk%dx", n), Remedy: fmt.Sprintf("advice%dx", n)})
@@ -56,7 +57,7 @@ func randomRun(r *rand.Rand) *result.Run {
 		s := &result.Stack{Name: fmt.Sprint("Stack", i), Region: "eu-west-1", Outcome: result.Success}
 		s.Plan = randomPlan(s, s.Name)
 		if s.Changed = s.Plan.Changed(); s.Message != "" {
-			s.Outcome, s.Message = result.Failed, refusalPrefix+s.Message[2:]
+			s.Outcome, s.Stop = result.Failed, result.StopRefusals
 		}
 		run.Add(s)
 	}
@@ -275,10 +276,11 @@ func TestRefusalComesFirstAndOnce(t *testing.T) {
 	jobs, cause := run.Stacks[2], "its name is taken"
 	jobs.Plan.Changes[1].Refused = cause
 	jobs.Outcome, run.Outcome = result.Failed, result.Failed
-	jobs.Message, jobs.Remedy = refusalPrefix+"Jobs.Pager3330101C", "Jobs.Pager3330101C: choose another name"
+	jobs.Stop, jobs.Message, jobs.Remedy = result.StopRefusals, "any wording", "Jobs.Pager3330101C: choose another name"
 	jobs.Warnings = []string{"Pager3330101C (AWS::SNS::Topic) requires replacement, which would fail the deploy: " + cause}
+	jobs.Refusals = []result.Refusal{{Location: plan.Location{Stack: "Jobs", LogicalID: "Pager3330101C"}, Remedy: "choose another name", Warning: jobs.Warnings[0]}}
 	got := Text(run)
-	if want := "Refused: replace Jobs/Pager (Jobs.Pager3330101C, AWS::SNS::Topic): " + cause + "\n  Next: choose another name\n"; !strings.HasPrefix(got, want) {
+	if want := "Refused: replace Jobs/Pager (Jobs.Pager3330101C, AWS::SNS::Topic): " + cause + "\n  Destructive: "; !strings.HasPrefix(got, want) {
 		t.Errorf("want the text to start with %q:\n%s", want, got)
 	}
 	for _, got := range []string{got, Markdown(run)} {

@@ -58,13 +58,12 @@ func body(run *result.Run) string {
 	p.block(o.access.markdown())
 	p.warnings(o)
 	if !planned(run) {
-		p.kept(o)
-		p.unawaited(o)
+		p.remainders(o)
 	}
 	p.appWarnings(run.AppWarnings)
 	p.moves(o)
 	p.listings(o)
-	p.outputs()
+	p.outputs(o)
 	return p.b.String()
 }
 
@@ -155,35 +154,24 @@ func (p *page) verdict(o *outline) {
 	}
 }
 
-// kept lists the resources that successful stacks retained in AWS, usually because of a
-// DeletionPolicy. They still cost money and are no longer managed.
-func (p *page) kept(o *outline) {
-	var rows [][]string
-	for _, in := range o.scopes {
-		for _, c := range in.plan.Changes {
-			if in.stack.Outcome == result.Success && c.Action == plan.Retain {
-				rows = append(rows, []string{code(in.plan.Stack + p.run.Apart(in.stack)), code(in.name(c.LogicalID)), code(c.Type), code(c.PhysicalID)})
-			}
-		}
+// remainders lists the resources that were retained in AWS, and those that may not be ready yet.
+func (p *page) remainders(o *outline) {
+	var retained, unawaited []remainder
+	for _, a := range o.aftermaths() {
+		retained, unawaited = append(retained, a.retained...), append(unawaited, a.unawaited...)
 	}
-	if len(rows) > 0 {
-		p.folded("<b>Retained by DeletionPolicy:</b> "+amount.Of(len(rows), "resource"), len(rows) <= maxExpandedLines, func() {
-			p.line(table([]string{"Stack", "Resource", "Type", "Physical ID"}, rows))
-		})
-	}
+	p.remainderTable("<b>Retained by DeletionPolicy:</b> ", "Physical ID", retained)
+	p.remainderTable("<b>Not waited for</b>, possibly not ready yet: ", "Status command", unawaited)
 }
 
-// unawaited lists the resources that may not be ready yet, with commands to check them.
-func (p *page) unawaited(o *outline) {
+func (p *page) remainderTable(title, detail string, all []remainder) {
 	var rows [][]string
-	for _, s := range p.run.Stacks {
-		for _, u := range s.Unawaited {
-			rows = append(rows, []string{code(u.Stack), code(o.scopeOf(s).nameBelow(u.LogicalID)), code(u.Type), code(u.Command)})
-		}
+	for _, r := range all {
+		rows = append(rows, []string{code(r.stack), code(r.name), code(r.typ), code(r.detail)})
 	}
 	if len(rows) > 0 {
-		p.folded("<b>Not waited for</b>, possibly not ready yet: "+amount.Of(len(rows), "resource"), len(rows) <= maxExpandedLines, func() {
-			p.line(table([]string{"Stack", "Resource", "Type", "Status command"}, rows))
+		p.folded(title+amount.Of(len(rows), "resource"), len(rows) <= maxExpandedLines, func() {
+			p.line(table([]string{"Stack", "Resource", "Type", detail}, rows))
 		})
 	}
 }
@@ -206,23 +194,20 @@ func label(a plan.Action) string {
 }
 
 // outputs writes the stack outputs. A short list is expanded if the run made changes.
-func (p *page) outputs() {
+func (p *page) outputs(o *outline) {
 	if planned(p.run) {
 		return
 	}
 	var rows [][]string
 	made := 0
-	for _, s := range p.run.Stacks {
-		for name, v := range s.Outputs.All() {
-			if madeByCDK(name) {
-				made++
-				continue
-			}
+	for _, a := range o.aftermaths() {
+		made += a.generated
+		for _, output := range a.outputs {
 			stack := ""
 			if len(p.run.Stacks) > 1 {
-				stack = code(s.Name + p.run.Apart(s))
+				stack = code(a.stack.Name + p.run.Apart(a.stack))
 			}
-			rows = append(rows, []string{stack, code(name), code(shorten(outputValue(v), maxCellLength))})
+			rows = append(rows, []string{stack, code(output[0]), code(shorten(output[1], maxCellLength))})
 		}
 	}
 	if len(rows) == 0 {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -37,8 +36,8 @@ func (p *page) refusals(o *outline) {
 	b.WriteString("**Refused**\n")
 	for _, r := range o.refusals {
 		b.WriteString(r.item(labelsOf[r.change.Action] + " "))
-		if i := slices.IndexFunc(o.dangers, func(d danger) bool { return d.change == r.change }); i >= 0 {
-			b.WriteString(strings.TrimSuffix("  - **Destructive**: "+o.harm(o.dangers[i]), ": ") + "\n")
+		if harm := o.refusedHarm(r); harm != "" {
+			b.WriteString("  - " + harm + "\n")
 		}
 	}
 	p.alert("CAUTION", b.String())
@@ -134,11 +133,11 @@ func (p *page) risks(o *outline) {
 // destructive writes an alert that lists the changes that can lose data or interrupt service.
 // The alert of the refusals has those that are refused.
 func (p *page) destructive(o *outline) {
-	dangers := slices.DeleteFunc(slices.Clone(o.dangers), func(d danger) bool { return d.change.Refused != "" })
+	dangers := o.allowedDangers()
 	if len(dangers) > 0 {
 		p.alert("CAUTION", alertItems(len(dangers), "lists below", func(i int) string {
 			d := dangers[i]
-			return strings.TrimSuffix("- **"+labelsOf[d.change.Action]+"** "+o.subject(d.in, d.change)+": "+o.why(d), ": ") + "\n"
+			return strings.TrimSuffix("- **"+labelsOf[d.change.Action]+"** "+o.subject(d.in, d.change)+": "+o.harm(d), ": ") + "\n"
 		}))
 	}
 }

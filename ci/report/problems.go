@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,7 +19,8 @@ type problem struct {
 // A refusal is a planned change that a deploy would refuse. Its message is the cause.
 type refusal struct {
 	problem
-	change *plan.Change
+	change  *plan.Change
+	omitted []string // the NoEcho parameters that it lacks, as Stack:Name
 }
 
 // A failure is an operation that failed or was refused.
@@ -47,54 +47,57 @@ type trouble struct {
 	pending         []leftover // the message says how far the operation got
 }
 
-// refusalPrefix starts the error of a stack whose plan has refused changes. The stack's remedy then
-// has a line for each, which starts with its location.
-const refusalPrefix = "a deploy would refuse to change "
+func predictsRefusal(s *result.Stack) bool { return s.Stop == result.StopRefusals }
 
-func predictsRefusal(s *result.Stack) bool { return strings.HasPrefix(s.Message, refusalPrefix) }
-
-// refusesExports reports whether a stack was stopped before any change, because its plan affects
-// exports that are in use.
-func refusesExports(s *result.Stack) bool {
-	return strings.Contains(s.Message, " cannot remove or change exports that are in use: ") && !strings.Contains(s.Message, "; this was detected after")
-}
+func refusesExports(s *result.Stack) bool { return s.Stop == result.StopExports }
 
 func (o *outline) findRefusals() {
 	for _, in := range o.scopes {
 		for _, c := range in.plan.AllChanges() {
-			if c.Refused == "" {
-				continue
+			if c.Refused != "" {
+				o.refusals = append(o.refusals, o.refusal(in, c))
 			}
-			r := refusal{problem{subject: o.subject(in, c), message: in.reason(c.Refused)}, c}
-			if !o.seemsRenamed(in, c) {
-				r.remedy = remedyFor(in.stack, plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID})
-				r.subject = o.withLocation(in, c)
-			}
-			if names := omittedParameters(in.stack, c); names != nil {
-				r.remedy = "pass " + strings.Join(names, " and ") + " in the parameters of the deploy, with the deployed value or explicitly with the Default"
-				o.omitted = distinct(append(o.omitted, names...))
-			}
-			o.refusals = append(o.refusals, r)
 		}
 	}
 }
 
-// omittedNoEcho matches the one cause of a refusal that does not fail a diff: the deploy may be given
-// a secret that the job that plans lacks.
-var omittedNoEcho = regexp.MustCompile(`^it depends on the omitted NoEcho parameters? (.+?), whose`)
-
-// omittedParameters returns the NoEcho parameters for whose lack c is refused, as Stack:Name.
-func omittedParameters(s *result.Stack, c *plan.Change) (names []string) {
-	if m := omittedNoEcho.FindStringSubmatch(c.Refused); m != nil {
-		for name := range strings.SplitSeq(m[1], " and ") {
-			names = append(names, s.Name+":"+name)
+func (o *outline) refusal(in *scope, c *plan.Change) refusal {
+	r := refusal{problem: problem{subject: o.subject(in, c), message: in.reason(c.Refused)}, change: c}
+	if o.seemsRenamed(in, c) {
+		return r
+	}
+	facts := refusalAt(in.stack, in.plan.Stack, c.LogicalID)
+	r.subject, r.remedy = o.withLocation(in, c), facts.Remedy
+	for _, risk := range in.stack.Risks {
+		if explains(risk, facts) {
+			r.subject, r.message = r.subject+o.sourceLine(risk), in.message(risk.Message)
 		}
 	}
-	return names
+	for _, name := range facts.Omitted {
+		r.omitted = append(r.omitted, in.stack.Name+":"+name)
+	}
+	if r.omitted != nil {
+		r.remedy = "pass " + strings.Join(r.omitted, " and ") + " in the parameters of the deploy, with the deployed value or explicitly with the Default"
+		o.omitted = distinct(append(o.omitted, r.omitted...))
+	}
+	return r
+}
+
+// refusalAt returns the refusal of a resource in s or one of its nested stacks, or the zero value.
+func refusalAt(s *result.Stack, stack, logicalID string) result.Refusal {
+	if i := slices.IndexFunc(s.Refusals, func(r result.Refusal) bool { return r.Stack == stack && r.LogicalID == logicalID }); i >= 0 {
+		return s.Refusals[i]
+	}
+	return result.Refusal{}
+}
+
+// explains reports whether a risk is the cause of a refusal, with which it is then printed.
+func explains(risk result.Risk, r result.Refusal) bool {
+	return risk.Stack == r.Stack && risk.LogicalID == r.LogicalID && risk.Remedy == r.Remedy
 }
 
 // needsEdit reports whether a change is refused for more than an omitted parameter.
-func (r refusal) needsEdit() bool { return !omittedNoEcho.MatchString(r.change.Refused) }
+func (r refusal) needsEdit() bool { return r.omitted == nil }
 
 // withLocation names a refused resource with its location, which the remedy may ask for.
 func (o *outline) withLocation(in *scope, c *plan.Change) string {
@@ -112,34 +115,10 @@ func (o *outline) seemsRenamed(in *scope, c *plan.Change) bool {
 	return c.Needs == plan.ConsentToDelete && slices.ContainsFunc(o.run.PossibleMoves, func(m plan.PossibleMove) bool { return slices.Contains(m.From, at) })
 }
 
-func remedyFor(s *result.Stack, at plan.Location) string {
-	_, rest, _ := strings.Cut("\n"+s.Remedy, "\n"+at.String()+": ")
-	for name := range strings.SplitSeq(strings.TrimPrefix(s.Message, refusalPrefix), ", ") {
-		rest, _, _ = strings.Cut(rest, "\n"+name+": ")
-	}
-	return rest
-}
-
-// listsRefusals reports whether the refusals say all that a stack's error says.
-func (o *outline) listsRefusals(s *result.Stack) bool {
-	if !planned(o.run) || !predictsRefusal(s) {
-		return false
-	}
-	listed := map[string]bool{}
-	eachPlan(s.Plan, func(p *plan.Plan) {
-		for _, c := range p.AllChanges() {
-			if c.Refused != "" {
-				listed[plan.Location{Stack: p.Stack, LogicalID: c.LogicalID}.String()] = true
-			}
-		}
-	})
-	return !slices.ContainsFunc(strings.Split(strings.TrimPrefix(s.Message, refusalPrefix), ", "), func(name string) bool { return !listed[name] })
-}
-
 func (o *outline) findTroubles() {
 	for i, s := range o.run.Stacks {
 		in, t := o.scopeOf(s), trouble{stack: s}
-		if !o.listsRefusals(s) && !onlySkipped(s) {
+		if !predictsRefusal(s) && !onlySkipped(s) {
 			t.message, t.remedy = in.message(s.Message), s.Remedy
 		}
 		unlessGiven := func(remedy string) string {
@@ -171,7 +150,7 @@ func (o *outline) findTroubles() {
 
 // onlySkipped reports whether a stack's message only says why it was not started. The notes have it.
 func onlySkipped(s *result.Stack) bool {
-	return s.NotStarted && s.Remedy == "" && strings.HasPrefix(s.Message, "not started: ")
+	return s.NotStarted && s.Remedy == "" && s.Message != ""
 }
 
 // failure describes a failed operation. in is nil if the stack has no plan. source is that plan before
@@ -245,7 +224,7 @@ func (o *outline) findWarnings() {
 	position := map[string]int{}
 	for _, s := range o.run.Stacks {
 		for _, w := range s.Warnings {
-			if planned(o.run) && repeatsRefusal(s, w) {
+			if planned(o.run) && slices.ContainsFunc(s.Refusals, func(r result.Refusal) bool { return r.Warning == w }) {
 				continue
 			}
 			text := o.scopeOf(s).message(w)
@@ -256,15 +235,6 @@ func (o *outline) findWarnings() {
 			same.stacks = append(same.stacks, s)
 		}
 	}
-}
-
-func repeatsRefusal(s *result.Stack, warning string) (repeats bool) {
-	eachPlan(s.Plan, func(p *plan.Plan) {
-		repeats = repeats || slices.ContainsFunc(p.AllChanges(), func(c *plan.Change) bool {
-			return c.Refused != "" && strings.HasSuffix(warning, c.Refused) && strings.Contains(warning, c.LogicalID+" (")
-		})
-	})
-	return repeats
 }
 
 // remedies returns the distinct remedies of the run's errors.

@@ -41,6 +41,10 @@ func (w view) run(run *result.Run) *result.Run {
 	out.Stacks = make([]*result.Stack, len(run.Stacks))
 	for i, s := range run.Stacks {
 		c := *s
+		if !w.verbatim { // JSON lists every failure
+			c.Failures = s.RootFailures()
+			c.Counts.Failed = max(0, c.Counts.Failed-len(s.Failures)+len(c.Failures))
+		}
 		c.Plan = w.plan(s.Plan)
 		c.Outputs = value.NewObject()
 		for name, v := range s.Outputs.All() {

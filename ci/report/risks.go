@@ -26,7 +26,7 @@ func (o *outline) findRisks() {
 		list := riskList{title: kind.title}
 		for _, s := range o.run.Stacks {
 			for _, r := range s.Risks {
-				if r.Kind == kind.RiskKind {
+				if r.Kind == kind.RiskKind && !explains(r, refusalAt(s, r.Stack, r.LogicalID)) {
 					list.risks = append(list.risks, o.risk(s, r))
 				}
 			}
@@ -48,13 +48,18 @@ func (o *outline) risk(s *result.Stack, r result.Risk) problem {
 	if !alone && !inName {
 		p.subject += " in " + o.quote(r.Stack+apart)
 	}
-	if r.File != "" {
-		p.subject += " at " + o.quote(strings.TrimSuffix(fmt.Sprintf("%s:%d", r.File, r.Line), ":0"))
-	}
-	if !strings.Contains(s.Remedy, r.Remedy) { // otherwise the stack's error gives this advice
+	p.subject += o.sourceLine(r)
+	if r.Remedy != s.Remedy { // otherwise the stack's error gives this advice
 		p.remedy = r.Remedy
 	}
 	return p
+}
+
+func (o *outline) sourceLine(r result.Risk) string {
+	if r.File == "" {
+		return ""
+	}
+	return " at " + o.quote(strings.TrimSuffix(fmt.Sprintf("%s:%d", r.File, r.Line), ":0"))
 }
 
 // unchecked lists, without duplicates, the checks that could not run for some stack.
@@ -99,12 +104,17 @@ func (d danger) rank() int {
 	return rank
 }
 
-// why explains a danger, and says whether it is refused.
-func (o *outline) why(d danger) string {
-	if d.change.Refused == "" {
-		return o.harm(d)
+// allowedDangers returns the dangers that are not refused. Each other one is printed with its refusal.
+func (o *outline) allowedDangers() []danger {
+	return slices.DeleteFunc(slices.Clone(o.dangers), func(d danger) bool { return d.change.Refused != "" })
+}
+
+// refusedHarm says that a refused change is destructive, and why, or returns "".
+func (o *outline) refusedHarm(r refusal) string {
+	if i := slices.IndexFunc(o.dangers, func(d danger) bool { return d.change == r.change }); i >= 0 {
+		return strings.TrimSuffix(o.strong("Destructive")+": "+o.harm(o.dangers[i]), ": ")
 	}
-	return strings.TrimPrefix(o.harm(d)+"; "+o.strong("refused"), "; ")
+	return ""
 }
 
 // harm explains a danger, with the values that cause it.

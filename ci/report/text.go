@@ -115,7 +115,8 @@ func (t *layout) advise(indent, remedy string) string {
 
 func (t *layout) refused() (text string) {
 	for _, r := range t.refusals {
-		text += t.say("", "Refused: "+labelsOf[r.change.Action]+" "+r.subject+": ", r.message) + t.say("  ", whatToDo, r.remedy)
+		text += t.say("", "Refused: "+labelsOf[r.change.Action]+" "+r.subject+": ", r.message)
+		text += t.say("  ", "", t.refusedHarm(r)) + t.say("  ", whatToDo, r.remedy)
 	}
 	return text
 }
@@ -133,17 +134,18 @@ func (t *layout) likelyProblems() string {
 
 // destructive lists the dangers. Those with the same action and reason share an entry.
 func (t *layout) destructive() string {
-	if len(t.dangers) == 0 {
+	dangers := t.allowedDangers()
+	if len(dangers) == 0 {
 		return ""
 	}
 	var b strings.Builder
 	b.WriteString("Destructive changes:\n")
-	shown := t.dangers[:min(len(t.dangers), maxDangers)]
+	shown := dangers[:min(len(dangers), maxDangers)]
 	for len(shown) > 0 {
-		first, why := shown[0], t.why(shown[0])
+		first, why := shown[0], t.harm(shown[0])
 		var names []string
 		shown = slices.DeleteFunc(slices.Clone(shown), func(d danger) bool {
-			same := d.change.Action == first.change.Action && t.why(d) == why
+			same := d.change.Action == first.change.Action && t.harm(d) == why
 			if same {
 				names = append(names, t.quote(d.in.name(d.change.LogicalID))+t.place(d.in, d.change))
 			}
@@ -154,7 +156,7 @@ func (t *layout) destructive() string {
 		}
 		b.WriteString(t.fill("  ", "    ", strings.TrimSuffix(labelsOf[first.change.Action]+" "+strings.Join(names, ", ")+": "+why, ": ")))
 	}
-	if more := len(t.dangers) - maxDangers; more > 0 {
+	if more := len(dangers) - maxDangers; more > 0 {
 		fmt.Fprintf(&b, "  and %d more, in the lists above\n", more)
 	}
 	return b.String()
@@ -162,18 +164,21 @@ func (t *layout) destructive() string {
 
 func stackPlace(s *result.Stack) string { return oneLine(s.Name) + " in " + oneLine(s.Place()) }
 
-// results writes the outputs, the resources that may not be ready, and the warnings.
+// results writes the outputs, the resources that were retained or may not be ready, and the warnings.
 func (t *layout) results() string {
 	var b strings.Builder
-	for _, s := range t.run.Stacks {
-		if names := slices.DeleteFunc(slices.Clone(s.Outputs.Keys()), madeByCDK); len(names) > 0 {
-			fmt.Fprintf(&b, "%s: outputs\n", stackPlace(s))
-			for _, n := range names {
-				fmt.Fprintf(&b, "  %s = %s\n", oneLine(n), oneLine(shorten(outputValue(s.Outputs.Value(n)), maxValueLength)))
-			}
+	for _, a := range t.aftermaths() {
+		if a.outputs != nil {
+			fmt.Fprintf(&b, "%s: outputs\n", stackPlace(a.stack))
 		}
-		for _, u := range s.Unawaited {
-			fmt.Fprintf(&b, "%s: not waited for: %s (%s); see: %s\n", stackPlace(s), oneLine(t.scopeOf(s).nameBelow(u.LogicalID)), oneLine(u.Type), oneLine(u.Command))
+		for _, output := range a.outputs {
+			fmt.Fprintf(&b, "  %s = %s\n", oneLine(output[0]), oneLine(shorten(output[1], maxValueLength)))
+		}
+		for _, r := range a.retained {
+			fmt.Fprintf(&b, "%s: retained in AWS: %s (%s) %s\n", stackPlace(a.stack), oneLine(r.name), oneLine(r.typ), oneLine(r.detail))
+		}
+		for _, r := range a.unawaited {
+			fmt.Fprintf(&b, "%s: not waited for: %s (%s); check it with:\n  %s\n", stackPlace(a.stack), oneLine(r.name), oneLine(r.typ), Line(r.detail))
 		}
 	}
 	for _, w := range t.warnings {

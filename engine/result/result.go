@@ -173,6 +173,10 @@ type Stack struct {
 	Risks       []Risk   // problems that a diff or dry run predicts for the deploy
 	Unchecked   []string // the checks for Risks that could not be made, each with its reason
 
+	Stop           Stop      // "" for any other ending
+	Refusals       []Refusal // of a diff or dry run, including those in nested stacks
+	AffectsExports bool      // the plan changes exports that are in use, and the options allow that
+
 	// Deployments is the stack's deployment history as it was before this run.
 	Deployments state.Deployments
 
@@ -238,6 +242,14 @@ func (f Failure) Verb() string {
 		return "refused"
 	}
 	return "failed"
+}
+
+// RootFailures returns s.Failures without the nested stacks that failed because of a resource in them.
+func (s *Stack) RootFailures() []Failure {
+	return slices.DeleteFunc(slices.Clone(s.Failures), func(parent Failure) bool {
+		inside := func(f Failure) bool { return strings.HasPrefix(f.LogicalID, parent.LogicalID+"/") }
+		return !parent.Refused && slices.ContainsFunc(s.Failures, inside)
+	})
 }
 
 // FailuresBesideLeft returns the entries of s.Failures that are not also in s.Unaddressed. A

@@ -174,8 +174,7 @@ func (s *step) writtenText(diff *result.Run, added, replaced []mappingEntry) str
 // exportsAdvice says how to deploy a plan that affects imported exports, as a move does because the CDK
 // names them after logical IDs. It returns "" for any other plan.
 func exportsAdvice(diff *result.Run) string {
-	affectsExports := func(warning string) bool { return strings.Contains(warning, "exports in use are affected: ") }
-	if !slices.ContainsFunc(diff.Stacks, func(s *result.Stack) bool { return slices.ContainsFunc(s.Warnings, affectsExports) }) {
+	if !slices.ContainsFunc(diff.Stacks, func(s *result.Stack) bool { return s.AffectsExports }) {
 		return ""
 	}
 	return "\nIt also changes exports that other stacks import, so deploy those stacks in the same run,\n" +

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
@@ -275,6 +276,7 @@ func (g exportGuard) refuse(inUse *ExportInUseError) error {
 	if !cp.Run.Options.GiveUpExports {
 		return inUse
 	}
+	cp.Report.Top().Edit(func(s *result.Stack) { s.AffectsExports = true })
 	text := "exports in use are affected: "
 	if slices.ContainsFunc(inUse.Consumers, func(c state.Consumer) bool { return !g.deployedLater(c) }) {
 		text += inUse.describeConflicts() + "; deploy the importing stacks next. Set exports-in-use: refuse to fail such deploys"

@@ -149,3 +149,14 @@ func (g *gate) complete(ctx context.Context, movesPending bool, res *result.Run)
 	}
 	advise(ctx, g.stacks, g.proposals, movesPending, res)
 }
+
+// stopOf returns the check that refused a stack's plan with err, or "".
+func stopOf(err error) result.Stop {
+	if inUse, ok := errors.AsType[*ExportInUseError](err); ok && !inUse.Late {
+		return result.StopExports
+	}
+	if run.Is[planner.PredictedRefusal](err) {
+		return result.StopRefusals
+	}
+	return ""
+}

@@ -151,6 +151,7 @@ func (s *stack) outcome(err error) *result.Stack {
 	switch {
 	case err != nil:
 		s.env.FailStack(res, err)
+		res.Stop = stopOf(err)
 		s.report.AdviseAfterExpiry()
 		s.adviseRefactorBeforeImport(res.Failures)
 	case len(res.Unaddressed) > 0:

@@ -2,9 +2,14 @@ package planner
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
 )
 
 // PredictRefusal returns an error that lists the refused changes and how to resolve each, or nil if
@@ -28,9 +33,56 @@ func (p *Plan) PredictRefusal() error {
 	if first == nil {
 		return nil
 	}
-	return &run.InputError{
+	p.reportRefusals() // checks that span stacks may have added some
+	return PredictedRefusal{&run.InputError{
 		What: "a deploy would refuse to change " + strings.Join(names, ", "),
 		Next: strings.Join(remedies, "\n"),
 		Page: p.stack.Run.Env.Page(first),
+	}}
+}
+
+// A PredictedRefusal is the error of [Plan.PredictRefusal].
+type PredictedRefusal struct{ *run.InputError }
+
+func (e PredictedRefusal) Unwrap() error { return e.InputError }
+
+// WarnOfRefusals warns, in a dry run, of the changes that would fail a deploy.
+func (p *Plan) WarnOfRefusals() {
+	for _, owner := range p.Tree() {
+		for _, c := range owner.refused() {
+			if warning := owner.refusalWarning(c); warning != "" {
+				owner.stack.Report.Warn("%s", warning)
+			}
+		}
 	}
+	p.reportRefusals()
+}
+
+// refusalWarning returns "" for a create whose name is taken, because package precheck reports that.
+func (p *Plan) refusalWarning(c *plan.Change) string {
+	err := p.refusals[c.LogicalID]
+	if c.Refused == "" || run.Is[*ownership.ExistsError](err) {
+		return ""
+	}
+	return fmt.Sprintf("%s (%s) %s, which would fail the deploy: %s", c.LogicalID, c.Type, refusedAction(c, err), c.Refused)
+}
+
+// reportRefusals sets the refusals of the stack's result.
+func (p *Plan) reportRefusals() {
+	printable := func(text string) string { return p.stack.Run.Env.Printable(p.target.Region, text) }
+	var all []result.Refusal
+	for _, owner := range p.Tree() {
+		for _, c := range owner.refused() {
+			err := owner.refusals[c.LogicalID]
+			r := result.Refusal{
+				Location: plan.Location{Stack: owner.target.Name, LogicalID: c.LogicalID},
+				Remedy:   printable(run.Remedy(err)), Warning: printable(owner.refusalWarning(c)),
+			}
+			if omitted, ok := errors.AsType[*NotGivenError](err); ok {
+				r.Omitted = omitted.Parameters
+			}
+			all = append(all, r)
+		}
+	}
+	p.stack.Report.Edit(func(s *result.Stack) { s.Refusals = all })
 }

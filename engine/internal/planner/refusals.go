@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/ownership"
-	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -105,19 +103,6 @@ func (p *Plan) refused() (changes []*plan.Change) {
 		}
 	}
 	return changes
-}
-
-// WarnOfRefusals warns, in a dry run, of the changes that would fail a deploy. It skips creates
-// whose name is already taken, because package precheck reports those.
-func (p *Plan) WarnOfRefusals() {
-	for _, c := range p.refused() {
-		if c.Refused != "" && !run.Is[*ownership.ExistsError](p.refusals[c.LogicalID]) {
-			p.stack.Report.Warn("%s (%s) %s, which would fail the deploy: %s", c.LogicalID, c.Type, refusedAction(c, p.refusals[c.LogicalID]), c.Refused)
-		}
-	}
-	for _, nested := range p.nested {
-		nested.WarnOfRefusals()
-	}
 }
 
 func refusedAction(c *plan.Change, err error) string {

@@ -1,0 +1,22 @@
+package result
+
+import "github.com/org/cdkd-action/engine/plan"
+
+// A Stop says that a stack failed because a check refused its plan, before anything changed.
+type Stop string
+
+// The checks that stop a stack.
+const (
+	StopRefusals Stop = "refusals" // the stack's Message and Remedy only repeat its Refusals
+	StopExports  Stop = "exports"  // the plan affects exports that are in use
+)
+
+// A Refusal has the advice for a planned change that a deploy would refuse. The change has the cause.
+type Refusal struct {
+	plan.Location
+	Remedy string
+	// Omitted lists the NoEcho parameters that the change needs. Such a refusal does not fail a diff,
+	// because the deploy may be given them.
+	Omitted []string
+	Warning string // the entry of the stack's Warnings that says the same, if there is one
+}

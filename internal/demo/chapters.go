@@ -17,6 +17,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
+const deployOrders = "deploy ShopOrders --exclusively --app "
+
 func (s *show) plan(ctx context.Context) error {
 	s.title("Review a change")
 	if err := s.prepare(ctx, "deploy --all --app cdk.out"); err != nil {
@@ -42,7 +44,7 @@ func (s *show) plan(ctx context.Context) error {
 func (s *show) rollBack(ctx context.Context) error {
 	s.title("A failed deploy is rolled back")
 	s.say("That change is deployed. The next one adds a queue with a setting that SQS rejects.")
-	if _, err := s.run(ctx, 1, "deploy --all --app cdk.out.broken"); err != nil {
+	if _, err := s.run(ctx, 1, deployOrders+"cdk.out.broken"); err != nil {
 		return err
 	}
 	if err := s.prepare(ctx, "diff --app cdk.out.changed --fail"); err != nil {
@@ -78,7 +80,7 @@ func (s *show) rename(ctx context.Context) error {
 	if advised == nil {
 		return errors.New("the plan did not detect the rename")
 	}
-	for _, command := range []string{advised[1], "deploy --all --app cdk.out.renamed"} {
+	for _, command := range []string{advised[1], deployOrders + "cdk.out.renamed"} {
 		if _, err := s.run(ctx, 0, command); err != nil {
 			return err
 		}
@@ -114,7 +116,7 @@ func (s *show) renameQueue() error {
 }
 
 func (s *show) cancel(ctx context.Context) error {
-	const deploy = "deploy --all --app cdk.out.renamed"
+	const deploy = deployOrders + "cdk.out.renamed"
 	s.title("A cancelled deploy resumes")
 	if err := errors.Join(s.prepare(ctx, "destroy ShopOrders --app cdk.out.renamed --yes"), os.Remove(s.path("cdkd-moves.json"))); err != nil {
 		return err

@@ -96,7 +96,6 @@ func (p *process) wait(exit int) (output string, _ error) {
 	code := p.cmd.ProcessState.ExitCode()
 	if p.shown || code != exit {
 		p.s.indented(strings.TrimSpace(p.output.String()), outputMargin)
-		fmt.Fprintln(p.s.out)
 	}
 	if code != exit {
 		return "", fmt.Errorf("%s exited with %d instead of %d", p.cmd.Args[1], code, exit)

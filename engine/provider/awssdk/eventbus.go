@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -14,8 +15,16 @@ import (
 var (
 	createBusInput = provider.Bind[eventbridge.CreateEventBusInput](provider.Skip("Policy"))
 	updateBusInput = provider.Bind[eventbridge.UpdateEventBusInput](provider.ID("Name"), provider.Skip("Policy"),
-		defaults("AWS::Events::EventBus"))
+		defaults("AWS::Events::EventBus"), provider.Finish(completeLogConfig))
 )
+
+// completeLogConfig adds the default of an omitted member, because UpdateEventBus requires both.
+func completeLogConfig(_ *provider.Request, in *eventbridge.UpdateEventBusInput) error {
+	if c := in.LogConfig; c != nil {
+		c.Level, c.IncludeDetail = cmp.Or(c.Level, types.LevelOff), cmp.Or(c.IncludeDetail, types.IncludeDetailNone)
+	}
+	return nil
+}
 
 // An event bus is identified by its name. Its rules are separate resources and must be deleted
 // first.

@@ -154,3 +154,14 @@ func TestKMSOperationsTolerateHarmlessKeyStateErrors(t *testing.T) {
 			responses: responses{"ScheduleKeyDeletion": {"!KMSInvalidStateException"}, "DescribeKey": {`{"KeyMetadata": {"KeyState": "PendingReplicaDeletion"}}`}}},
 	})
 }
+
+func TestUpdateSendsWhatAWSRequiresWithAChangedSetting(t *testing.T) {
+	const plain = `{"DefinitionString": "{}"}`
+	const encrypted = `{"DefinitionString": "{}", "EncryptionConfiguration": {"Type": "CUSTOMER_MANAGED_KMS_KEY", "KmsKeyId": "k"}}`
+	runAPICases(t, map[string]apiCase{
+		"a key is added":   {typ: "StepFunctions::StateMachine", old: plain, new: encrypted, calls: "UpdateStateMachine", sent: []string{`"definition":"{}"`, `"kmsKeyId":"k"`}},
+		"a key is removed": {typ: "StepFunctions::StateMachine", old: encrypted, new: plain, calls: "UpdateStateMachine", sent: []string{`"definition":"{}"`, "AWS_OWNED_KEY"}},
+		"only a log level": {typ: "Events::EventBus", old: `{}`, new: `{"LogConfig": {"Level": "INFO"}}`, calls: "UpdateEventBus", sent: []string{`"Level":"INFO"`, `"IncludeDetail":"NONE"`}},
+		"only log detail":  {typ: "Events::EventBus", old: `{}`, new: `{"LogConfig": {"IncludeDetail": "FULL"}}`, calls: "UpdateEventBus", sent: []string{`"Level":"OFF"`, `"IncludeDetail":"FULL"`}},
+	})
+}

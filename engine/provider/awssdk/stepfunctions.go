@@ -93,7 +93,8 @@ func updateMachine(ctx context.Context, r *provider.Request, d provider.Diff) (p
 	if err != nil {
 		return provider.Updated{}, err
 	}
-	if d.Changed(definitionProperties...) {
+	// AWS rejects an encryption configuration without a definition.
+	if d.Changed(definitionProperties...) || in.EncryptionConfiguration != nil {
 		if in.Definition, err = definition(ctx, r); err != nil {
 			return provider.Updated{}, err
 		}

@@ -26,7 +26,7 @@ import (
 // CloudFormation's template size limits in bytes: inline, and from S3.
 const (
 	maxInlineBytes   = 51200
-	maxTemplateBytes = 1048576
+	maxTemplateBytes = 1_000_000
 )
 
 const (

@@ -168,7 +168,7 @@ func TestFailedExpansionGivesAdviceAndDeletesTemporaryStack(t *testing.T) {
 		{"a macro is left", fakeCloudFormation{statuses: []string{"CREATE_COMPLETE"}, processed: sam}, sam, "the expanded template still uses AWS::Serverless-2016-10-31", "fix the error", 1},
 		{"the result is not a template", fakeCloudFormation{statuses: []string{"CREATE_COMPLETE"}, processed: "Resources: {}"}, sam, "expanded template: template sam.json: not JSON", "fix the error", 1},
 		{"Resources is not an object", fakeCloudFormation{statuses: []string{"CREATE_COMPLETE"}, processed: `{"Resources": []}`}, sam, "Resources: expected an object", "fix the error", 1},
-		{"the template is too large", fakeCloudFormation{}, `{"Transform": "M", "Description": "` + strings.Repeat("x", 1<<20) + `"}`, "CloudFormation limit is 1048576", "fix the error", 0},
+		{"the template is too large", fakeCloudFormation{}, `{"Transform": "M", "Description": "` + strings.Repeat("x", 1_000_000) + `"}`, "CloudFormation limit is 1000000", "fix the error", 0},
 		{"access is denied", fakeCloudFormation{denied: "CreateChangeSet"}, sam, "AccessDenied", "allow cloudformation:CreateChangeSet", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -214,12 +214,16 @@ func (r *Router) route(w Want, newer []string) (Decision, error) {
 }
 
 // snapshotWarning says what becomes of a type's final snapshot. Cloud Control cannot pass a policy to a
-// handler, and that of a DB instance then takes a snapshot whenever it can:
+// handler, and that of an RDS instance or cluster then takes a snapshot whenever it can:
 // https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds/pull/550
 func snapshotWarning(typeName string) string {
-	if typeName == "AWS::RDS::DBInstance" {
-		return "unless it is a replica or cluster member, Cloud Control takes a final snapshot whatever its policy, which is billed until you delete it; " +
-			"with a Snapshot policy, deleting or replacing it will need skip-final-snapshot"
+	const taken = "Cloud Control takes a final snapshot whatever its policy, which is billed until you delete it; " +
+		"with a Snapshot policy, deleting or replacing it will need skip-final-snapshot"
+	switch typeName {
+	case "AWS::RDS::DBInstance":
+		return "unless it is a replica or cluster member, " + taken
+	case "AWS::RDS::DBCluster":
+		return taken
 	}
 	return "Cloud Control takes no final snapshot; with a Snapshot policy, deleting or replacing it will need a manual one and skip-final-snapshot"
 }

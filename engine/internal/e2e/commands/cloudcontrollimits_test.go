@@ -56,14 +56,16 @@ func TestPoliciesAllowTheRegistryBeforeTheAppNeedsIt(t *testing.T) {
 	}
 }
 
-func TestDBInstanceOnCloudControlWarnsOfTheSnapshotThatItsHandlerTakes(t *testing.T) {
+func TestDatabaseOnCloudControlWarnsOfTheSnapshotThatItsHandlerTakes(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStack(t, `{"Resources": {`+enginetest.DBInstance+`}}`)
-	run := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{
-		Selection: engine.Selection{Assembly: s.Dir}, Router: provider.RouterOptions{ViaCloudControl: []string{"DB"}},
-	}))
-	if got := messagesOf(run); !strings.Contains(got, "takes a final snapshot whatever its policy") {
-		t.Errorf("got %s", got)
+	for _, database := range []string{enginetest.DBInstance, `"DB": {"Type": "AWS::RDS::DBCluster", "Properties": {"Engine": "aurora-postgresql"}}`} {
+		s := enginetest.StartStack(t, `{"Resources": {`+database+`}}`)
+		run := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{
+			Selection: engine.Selection{Assembly: s.Dir}, Router: provider.RouterOptions{ViaCloudControl: []string{"DB"}},
+		}))
+		if got := messagesOf(run); !strings.Contains(got, "takes a final snapshot whatever its policy") {
+			t.Errorf("got %s", got)
+		}
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -107,7 +106,7 @@ func GC(ctx context.Context, env *run.Env, opt GCOptions) (c Collected, err erro
 	}
 	assets := assetStore{
 		storage: *c.Storage, account: account, before: time.Now().Add(-opt.OlderThan),
-		s3: s3.NewFromConfig(env.ConfigOf(c.Storage.Region)), ecr: ecr.NewFromConfig(env.ConfigOf(c.Storage.Region)),
+		s3: env.S3(c.Storage.Region), ecr: ecr.NewFromConfig(env.ConfigOf(c.Storage.Region)),
 	}
 	old, recent, err := assets.listOld(ctx)
 	if err != nil || missing {

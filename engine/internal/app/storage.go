@@ -83,7 +83,7 @@ func checkStorage(ctx context.Context, env *run.Env, a state.AssetStorage, accou
 	var wg routine.Group
 	var bucketErr, repositoryErr error
 	wg.Go(func() {
-		_, err := s3.NewFromConfig(env.ConfigOf(a.Region)).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &a.AssetBucket, ExpectedBucketOwner: &account})
+		_, err := env.S3(a.Region).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &a.AssetBucket, ExpectedBucketOwner: &account})
 		switch status := HTTPStatus(err); {
 		case status == http.StatusNotFound:
 			bucketErr = &StorageError{a.Region, fmt.Sprintf("bucket %s does not exist (ASSET_STORAGE_MISSING)", a.AssetBucket), remedy, nil}

@@ -176,3 +176,16 @@ func requireLoaded(t *testing.T, all []*packages.Package, err error) {
 		}
 	}
 }
+
+// A client with the SDK's defaults cannot reach a custom endpoint that has a host name.
+func TestLayersShareOneS3Client(t *testing.T) {
+	all, err := loadLayers()
+	requireLoaded(t, all, err)
+	for _, p := range all {
+		for id, object := range p.TypesInfo.Uses {
+			if id.Name == "NewFromConfig" && object.Pkg().Name() == "s3" {
+				t.Errorf("%s: use run.Env.S3", p.Fset.Position(id.Pos()))
+			}
+		}
+	}
+}

@@ -149,7 +149,7 @@ func (x *exporter) checkTemplateBucket(ctx context.Context, logicalID string) er
 	if err != nil {
 		return err
 	}
-	_, err = provider.Client(x.stack.Run.Env.Session(x.stack.Target.Region), s3.NewFromConfig).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &bucket})
+	_, err = x.stack.Run.Env.S3(x.stack.Target.Region).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &bucket})
 	if app.HTTPStatus(err) == http.StatusNotFound {
 		x.obstacle("create it with cdk bootstrap", "bucket %s, for the template of nested stack %s, does not exist", bucket, logicalID)
 	}
@@ -176,7 +176,7 @@ func (x *exporter) publishTemplate(ctx context.Context, logicalID string) error 
 	if err != nil {
 		return err
 	}
-	_, err = provider.Client(x.stack.Run.Env.Session(x.stack.Target.Region), s3.NewFromConfig).PutObject(ctx, &s3.PutObjectInput{
+	_, err = x.stack.Run.Env.S3(x.stack.Target.Region).PutObject(ctx, &s3.PutObjectInput{
 		Bucket: &bucket, Key: &key, Body: strings.NewReader(string(body)), ContentType: new("application/json"), IfNoneMatch: new("*"),
 	})
 	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorCode() == "PreconditionFailed" {

@@ -24,7 +24,10 @@ import (
 )
 
 // destinations lists asset buckets and repositories, each as region/name.
-type destinations struct{ buckets, repositories []string }
+type destinations struct {
+	buckets, repositories []string
+	err                   error // why a deploy could not choose the destinations, or nil
+}
 
 // assetDestinations returns the buckets and repositories to which the account's stacks publish
 // assets. Each stack of another account gets a finding.
@@ -46,7 +49,10 @@ func (d doctor) assetDestinations(ctx context.Context, asm *assembly.Assembly, a
 			continue
 		}
 		env := asset.Environment{Stack: s.Name, AccountID: account, Region: app.NewTarget(s, d.env.Region(), nil).Region}
-		manifest := app.RedirectedManifest(ctx, d.env, s.Assets, env)
+		manifest, err := app.RedirectedManifest(ctx, d.env, s.Assets, env)
+		if err != nil && !run.Is[*state.NoBucketError](err) { // checkBucket reports a missing state bucket
+			need.err = err
+		}
 		files, err := asset.Files(manifest, env)
 		if err == nil {
 			var images []*asset.Image
@@ -75,6 +81,9 @@ func (d doctor) checkStorage(ctx context.Context, need *destinations) []result.F
 	const subject = "asset storage"
 	var found []result.Finding
 	missing, hasApp := result.Fail, need != nil
+	if hasApp && need.err != nil {
+		return []result.Finding{d.failed(subject, need.err)}
+	}
 	if need == nil {
 		var err error
 		if need, err = d.bootstrappedStorage(ctx); err != nil && !run.Is[*state.NoBucketError](err) { // checkBucket reports a missing state bucket

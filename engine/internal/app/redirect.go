@@ -163,19 +163,19 @@ func redirectedNested(r *asset.Redirection, below map[string]*assembly.Nested, t
 }
 
 // RedirectedManifest returns the asset manifest m with the bucket and repository that a deploy
-// would publish to, or m itself if they cannot be determined.
-func RedirectedManifest(ctx context.Context, env *run.Env, m *assembly.AssetManifest, stack asset.Environment) *assembly.AssetManifest {
+// would publish to, or m itself if the state bucket cannot be opened.
+func RedirectedManifest(ctx context.Context, env *run.Env, m *assembly.AssetManifest, stack asset.Environment) (*assembly.AssetManifest, error) {
 	r := asset.Redirect(m, stack)
 	if r == nil || env.Config.CDKStorage {
-		return m
+		return m, nil
 	}
 	store, err := env.Store(ctx)
 	if err != nil {
-		return m
+		return m, nil
 	}
-	a, err := store.AssetStorage(ctx, stack.Region)
+	a, err := readStorageMarker(ctx, store, stack.Region)
 	if a == nil || err != nil {
-		return m
+		return m, err
 	}
-	return r.Manifest(m, asset.Storage{Bucket: a.AssetBucket, Repository: a.ContainerRepo})
+	return r.Manifest(m, asset.Storage{Bucket: a.AssetBucket, Repository: a.ContainerRepo}), nil
 }

@@ -120,11 +120,7 @@ func (a *AccountStacks) findStorage(ctx context.Context, account, region string,
 		return prefetched.(*state.AssetStorage), nil
 	}
 	env, store := a.Env, a.Store
-	marker, err := store.AssetStorage(ctx, region)
-	if denied, ok := errors.AsType[*state.AccessError](err); ok {
-		return nil, &StorageError{region, "could not determine whether it exists",
-			"allow s3:GetObject on cdkd-bootstrap/* of the state bucket, or set use-cdk-bootstrap-assets to true", denied}
-	}
+	marker, err := readStorageMarker(ctx, store, region)
 	if marker != nil || err != nil || !create {
 		return marker, err
 	}
@@ -135,6 +131,15 @@ func (a *AccountStacks) findStorage(ctx context.Context, account, region string,
 	}
 	env.Observe(run.Event{Kind: run.Notice, Region: region, Text: fmt.Sprintf("created asset storage in %s: bucket %s, repository %s", region, created.AssetBucket, created.ContainerRepo)})
 	return &created, nil
+}
+
+func readStorageMarker(ctx context.Context, store *state.Store, region string) (*state.AssetStorage, error) {
+	marker, err := store.AssetStorage(ctx, region)
+	if denied, ok := errors.AsType[*state.AccessError](err); ok {
+		return nil, &StorageError{region, "could not determine whether it exists",
+			"allow s3:GetObject on cdkd-bootstrap/* of the state bucket, or set use-cdk-bootstrap-assets to true", denied}
+	}
+	return marker, err
 }
 
 var (

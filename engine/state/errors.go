@@ -23,7 +23,7 @@ func (e *VersionError) Error() string {
 
 // Remedy returns advice for the user.
 func (e *VersionError) Remedy() string {
-	return "upgrade cdkd-action: a newer release wrote this object"
+	return "if a newer cdkd-action wrote this object, upgrade; if the cdkd CLI wrote it, keep using that CLI for its stacks, and give cdkd-action a separate state bucket"
 }
 
 // CodeMalformed is the error code for a malformed state file.

@@ -46,7 +46,9 @@ func (e *UsedError) Error() string {
 }
 
 // Remedy returns the advice for the user.
-func (e *UsedError) Remedy() string { return "destroy those stacks first" }
+func (e *UsedError) Remedy() string {
+	return "to keep those stacks, move them to CloudFormation with the export command and then deploy them with the cdk CLI; otherwise, destroy them first"
+}
 
 // Dismantle deletes the region's asset storage, then the marker object that names that storage,
 // then the state bucket if requested. Unless opt.Force is set, storage shared with another state

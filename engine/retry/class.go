@@ -143,7 +143,7 @@ func (c Classifier) byText(l link) Class {
 		return class
 	}
 	switch {
-	case containsAny(text, malformedPatterns), c.ownDenial(l.message):
+	case containsAny(text, malformedPatterns), missingAWSPolicy.MatchString(text), c.ownDenial(l.message):
 		return Final
 	case slices.ContainsFunc(cooldownPatterns, has):
 		return Cooldown
@@ -196,6 +196,11 @@ func (c Classifier) ownDenial(message string) bool {
 		}
 	}
 	return true
+}
+
+// MissingAWSPolicy reports whether a request named an AWS managed policy that does not exist.
+func MissingAWSPolicy(err error) bool {
+	return slices.ContainsFunc(chain(err), func(l link) bool { return missingAWSPolicy.MatchString(l.message) })
 }
 
 // NameTaken reports whether AWS rejected a create because the name is in use.

@@ -25,6 +25,8 @@ func TestErrorsAreClassifiedByCodeStatusAndMessage(t *testing.T) {
 		{"an unpropagated role for a state machine's managed rule", Classifier{}, awsError("AccessDeniedException", "'r' is not authorized to create managed-rule.", 400), Propagation},
 		{"does not exist: on create", Classifier{}, awsError("InvalidParameterValue", "The role does not exist", 400), Transient},
 		{"does not exist: not code in S3", Classifier{}, awsError("InvalidParameterValueException", "Error occurred while GetObject. S3 Error Code: NoSuchKey. S3 Error Message: The specified key does not exist.", 400), Final},
+		{"does not exist: not an AWS managed policy", Classifier{NewRole: func() bool { return true }}, awsError("NoSuchEntity", "Policy arn:aws-cn:iam::aws:policy/service-role/Typo does not exist or is not attachable.", 404), Final},
+		{"does not exist: the account's policy", Classifier{}, awsError("NoSuchEntity", "Policy arn:aws:iam::123456789012:policy/New does not exist or is not attachable.", 404), Transient},
 		{"does not exist: not on delete", Classifier{Deleting: true}, awsError("InvalidParameterValue", "The role does not exist", 400), Final},
 		{"trust policy, of the function of a custom resource too", Classifier{}, awsError("InvalidParameterValueException", "The role defined for the function cannot be assumed by Lambda.", 400), Propagation},
 		{"log destination", Classifier{}, awsError("AccessDeniedException", "The state machine IAM Role is not authorized to access the Log Destination", 400), Propagation},

@@ -64,6 +64,10 @@ var transientPatterns = []string{
 // resource that this run created, which may not be visible yet.
 var notFoundPatterns = []string{"NotFound", "NoSuch", "NonExistent", "Nonexistent", "DoesNotExist", "not found", "doesn't exist"}
 
+// missingAWSPolicy matches IAM's error for an AWS managed policy that does not exist. Unlike an
+// account's own policies, these have no propagation to wait for.
+var missingAWSPolicy = regexp.MustCompile(`:iam::aws:policy/\S+ (does not exist|was not found)`)
+
 // inUseCodes matches the error codes with which a service rejects a delete because it still sees a
 // dependent resource.
 var inUseCodes = regexp.MustCompile(`InUse|^(Resource)?Conflict|^(Invalid|Incorrect)\w*State`)

@@ -57,7 +57,8 @@ func (c Call) Conflicted(err error) bool { return c.waitFor(err) == conflictWait
 // UntilVisible repeats a call on a new resource, for up to a minute, while it fails with an error
 // that notFound matches.
 func UntilVisible(ctx context.Context, notFound func(error) bool, step func(context.Context) error) error {
-	return repeat(ctx, visibilityWait.when(notFound), step)
+	mayAppear := func(err error) bool { return notFound(err) && !MissingAWSPolicy(err) }
+	return repeat(ctx, visibilityWait.when(mayAppear), step)
 }
 
 // WhileBlocked repeats a delete while the resource is busy, or in use by

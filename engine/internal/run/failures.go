@@ -56,6 +56,9 @@ func (r *Reporter) rejectionRemedy(c *plan.Change, err error) string {
 	if c.Gone() || r.env.Page(err) != guide.AWSRefused {
 		return ""
 	}
+	if retry.MissingAWSPolicy(err) {
+		return "correct the name of the AWS managed policy; it must include the policy's path, such as service-role/"
+	}
 	return "check the properties, then deploy again"
 }
 

@@ -34,6 +34,7 @@ type ExistsError struct {
 	Fresh string
 
 	global bool // the generated name is the same in every region
+	resent bool // an interrupted run may have sent the same create
 	// own is the advice to show if the name probably belongs to a resource that this run replaces
 	// or removes.
 	own   string
@@ -64,6 +65,9 @@ func (e *ExistsError) Remedy() string {
 	}
 	if e.own != "" {
 		return e.own
+	}
+	if e.resent && e.Owner == nil {
+		return "deploy again: an interrupted run may have just created it. If the error recurs, " + e.renameOrImport() + advice.RenameInCopy
 	}
 	return e.renameOrImport() + advice.RenameInCopy
 }
@@ -117,6 +121,7 @@ func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, res
 	e := &ExistsError{
 		Stack: p.Stack.Target.Name, LogicalID: logicalID, Recorded: storedID(p.Stack, logicalID), Err: err,
 		global: name.Generated && naming.Global(typ) && !p.Stack.Run.Options.UniqueNames,
+		resent: p.Stack.Inventory.EarlierCreate(logicalID).Type() == typ,
 	}
 	switch driver := p.Cloud.Router().Driver(typ); {
 	case name.Property == "":

@@ -65,6 +65,10 @@ func reasons(c *plan.Change) (why []string) {
 			why = append(why, replicaLossReasons(c, p)...)
 		}
 	}
+	writesValue := func(p plan.PropertyChange) bool { return catalog.Of(c.Type).WritesValue(p.Path) }
+	if c.TakesBack() && c.Action == plan.Update && slices.ContainsFunc(c.Properties, writesValue) {
+		why = append(why, "a value that was rotated or set outside the app may be overwritten")
+	}
 	return why
 }
 

@@ -15,6 +15,7 @@ func init() {
 			Name:                Name{Property: "Name", Max: 512, Also: "/_"},
 			UncheckedUniqueName: true,
 			ComparesSecretValue: true,
+			ValueProperties:     []string{"SecretString", "GenerateSecretString"},
 			Removals: Removals{
 				"Description":          clearWith(`""`, Unverified),
 				"GenerateSecretString": omitted(Unverified),

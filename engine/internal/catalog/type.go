@@ -238,7 +238,13 @@ type Type struct {
 	// ComparesSecretValue is true if a deploy may read the secret's value to see whether it has
 	// changed.
 	ComparesSecretValue bool
+	// ValueProperties lists the properties whose update writes the value of a secret or parameter.
+	// That value is often changed outside the app.
+	ValueProperties []string
 }
+
+// WritesValue reports whether a top-level property is one of the type's ValueProperties.
+func (t *Type) WritesValue(property string) bool { return slices.Contains(t.ValueProperties, property) }
 
 // IsCredential reports whether a top-level property is one of the type's Credentials.
 func (t *Type) IsCredential(property string) bool { return slices.Contains(t.Credentials, property) }

@@ -28,6 +28,7 @@ type currentValues struct {
 	properties *value.Object
 	unread     []string // declared properties that must be sent, because their values in AWS are unknown
 	resent     []string // declared properties that must be sent, although their values may look unchanged
+	masked     []string // masked values of a secret or parameter, which the update compares as it does NoEcho values
 	warnings   []string
 	hidden     []string // properties whose values in AWS may be secrets that were set by hand
 	err        error    // why the resource could not be read, or nil
@@ -54,14 +55,26 @@ func (p *Plan) readCurrent(ctx context.Context, row *state.Resource, own *owners
 		current.warnings = append(current.warnings, "it keeps its "+strings.Join(names, " and ")+", which the app does not declare and which can expire data; change that in AWS if it is not intended")
 	}
 	fixed, exact := restype.FixedProperties(router, typ, declared), staterow.IsExact(own.Last)
+	isWithheld := func(name string) bool {
+		old := last.Value(name)
+		omitted := old == nil || old == state.Masked && !exact // as older releases stored a possible secret
+		return own.Last.Properties == nil || last.Has(name) && omitted
+	}
+	writesValue := catalog.Of(typ).WritesValue
+	policies := principalPolicies(staterow.New(typ, "", desired))
 	for name, v := range desired.All() {
 		// A repeated name can hide a new identity, and a mask can hide a new value.
-		if mayDiffer := slices.Contains(usesNew, name) || exact && staterow.Masked(v); mayDiffer && !fixed.Has(name) {
+		mayDiffer := slices.Contains(usesNew, name) || exact && staterow.Masked(v)
+		switch {
+		case writesValue(name) && !isWithheld(name): // plain text has no identity
+			if mayDiffer && staterow.Masked(v) {
+				current.masked = append(current.masked, name)
+			}
+		case mayDiffer && !fixed.Has(name), slices.Contains(policies, name):
 			current.resent = append(current.resent, name)
 		}
 	}
-	current.resent = run.AppendUnique(current.resent, principalPolicies(staterow.New(typ, "", desired))...)
-	want.Uncertain = current.resent
+	want.Uncertain, want.Supplied = current.resent, current.masked
 	fromEntry, compareErr := p.compareRow(staterow.New(typ, row.PhysicalID, last), want, plan.Route{})
 	if compareErr != nil {
 		return currentValues{}, compareErr
@@ -69,8 +82,7 @@ func (p *Plan) readCurrent(ctx context.Context, row *state.Resource, own *owners
 	for name := range declared.All() {
 		old, wanted := last.Value(name), desired.Value(name)
 		changed := slices.ContainsFunc(fromEntry.Properties, func(c plan.PropertyChange) bool { return c.Path == name })
-		omitted := old == nil || old == state.Masked && !exact // as older releases stored a possible secret
-		withheld := own.Last.Properties == nil || last.Has(name) && omitted
+		withheld := isWithheld(name)
 		unreadable := err != nil && !own.Held.Properties.Has(name)
 		// A secret in AWS must reach neither the plan nor state. Nor must text that a rollback would
 		// resolve as a dynamic reference.
@@ -106,7 +118,9 @@ func (p *Plan) readCurrent(ctx context.Context, row *state.Resource, own *owners
 		}
 		if onlyInAWS := old != nil && !value.Equal(old, wanted) && !value.Equal(old, last.Value(name)); onlyInAWS && mayBeSecret(typ, []string{name}, old) {
 			current.hidden = append(current.hidden, name)
-			current.warnings = append(current.warnings, "its current "+name+" differs from the app's and is overwritten")
+			if mayStay := writesValue(name) && plan.Unresolved(wanted); !mayStay {
+				current.warnings = append(current.warnings, "its current "+name+" differs from the app's and is overwritten")
+			}
 		}
 		staterow.SetOrDelete(current.properties, name, old)
 	}

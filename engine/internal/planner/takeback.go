@@ -272,11 +272,15 @@ func (p *Plan) findExisting(ctx context.Context, create *plan.Change, properties
 		return nil, err
 	}
 	row.Properties = current.properties
+	// The hash of the last password that was sent stays in the bucket while its resource exists.
+	row.PasswordHashed = p.target.Features.ComparePasswords && slices.ContainsFunc(catalog.Of(create.Type).Credentials, func(name string) bool {
+		return staterow.IsExact(last) && staterow.Masked(last.Properties.Value(name)) && value.Equal(last.Properties.Value(name), properties.Value(name))
+	})
 	e := &Existing{Own: own, Row: row, current: current, Change: new(*create)}
 	if e.Decision, err = p.RouteRestored(create, row); err != nil {
 		return nil, err
 	}
-	want.Uncertain, want.Secret = slices.Concat(current.unread, current.resent), current.hidden
+	want.Uncertain, want.Supplied, want.Secret = slices.Concat(current.unread, current.resent), current.masked, current.hidden
 	update, err := p.compareRow(row, want, e.Decision.Route)
 	if err != nil {
 		return nil, err

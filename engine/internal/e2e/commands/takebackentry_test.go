@@ -287,15 +287,18 @@ func TestValueThatMayHaveChangedIsSent(t *testing.T) {
 				t.Errorf("the secret has %s", s.secretValue(s.name))
 			}
 		})
-		for name, c := range map[string]struct{ policy, want string }{"Recreated": {"Delete", "target"}, "Retained": {"Retain", "by hand"}} {
+		for name, c := range map[string]struct {
+			policy string
+			sent   bool
+		}{"Recreated": {"Delete", true}, "Retained": {"Retain", false}} {
 			t.Run("a reference under the same name/"+name+route, func(t *testing.T) {
 				s := account.stack(t, name+route)
 				app := fmt.Sprintf(`"G": {"Type": "AWS::Logs::LogGroup", "DeletionPolicy": %q, "Properties": {"LogGroupName": "target%s"}}, `, c.policy, s.name) +
-					retainedP("SSM::Parameter", fmt.Sprintf(`"Name": %q, "Type": "String", "Value": {"Ref": "G"}`, s.name))
+					retainedP("SNS::Topic", fmt.Sprintf(`"TopicName": %q, "DisplayName": {"Ref": "G"}`, s.name))
 				s.leaveBy(route, app)
-				s.setParameter(s.name, "by hand")
-				if s.want(s.deploy(app), result.Success); !strings.HasPrefix(s.parameter(s.name), c.want) {
-					t.Errorf("the value is %s, want %s", s.parameter(s.name), c.want)
+				s.writes = nil
+				if s.want(s.deploy(app), result.Success); strings.Contains(fmt.Sprint(s.writes), "SetTopicAttributes") != c.sent {
+					t.Errorf("sent %v", s.writes)
 				}
 			})
 		}

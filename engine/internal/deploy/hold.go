@@ -79,7 +79,8 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("find stacks that use stack %s in %s: %w", self.Name, self.Region, err)
 	}
-	if consumers == nil {
+	takers := d.takers(leaving)
+	if consumers == nil && takers == nil {
 		return nil
 	}
 	var h hold
@@ -109,6 +110,9 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 			continue
 		}
 		h.consumers, used, kept = append(h.consumers, c.Stack), run.AppendUnique(used, uses...), run.AppendUnique(kept, needs...)
+	}
+	if takers != nil {
+		h.consumers, h.awaited, kept = run.AppendUnique(h.consumers, takers...), run.AppendUnique(h.awaited, takers...), leaving
 	}
 	kept = d.withoutConflicts(kept, used, h.consumers)
 	if h.deletes, h.whole = deletesAmong(kept), h.awaited != nil && len(kept) == len(leaving); len(h.deletes) == 0 {

@@ -192,14 +192,14 @@ func (p *Plan) planExisting(c *plan.Change, e *Existing) {
 }
 
 // mayBeDeletedFirst reports whether the stack that gives up a resource is deployed by this run, and
-// does not wait for the stack that takes it.
+// does not postpone the delete for the stack that takes it.
 func (p *Plan) mayBeDeletedFirst(e *Existing) bool {
 	stacks, self := p.options.Stacks, p.stack.Top().Target
 	if stacks == nil || plan.Keeps(e.Last.DeletionPolicy) || e.From.TopStack() == self.Name {
 		return false
 	}
 	return slices.ContainsFunc(stacks.Targets, func(t *app.Target) bool {
-		return t.Name == e.From.TopStack() && t.Region == self.Region && !slices.Contains(stacks.Prerequisites(t), self.Key())
+		return t.Name == e.From.TopStack() && t.Region == self.Region && !slices.Contains(stacks.Prerequisites(t), self.Key()) && !stacks.FollowsOnlyByName(self, t)
 	})
 }
 

@@ -249,3 +249,35 @@ func TestNestedStacksThatAreLinkedByNameDeployAtFirstAttempt(t *testing.T) {
 	v.Deploy(withTopic("third"))
 	a.wantOrder("PutParameter /copy", "DeleteTopic new")
 }
+
+func TestNamedResourceIsHandedOverToAReader(t *testing.T) {
+	enginetest.ConsentToDataLoss(t)
+	const topic = `"Moved": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "moved"}}, `
+	for name, c := range map[string]struct {
+		moved       string
+		readerFails bool
+	}{
+		"topic":                  {moved: topic},
+		"computed name":          {moved: strings.Replace(topic, `"moved"`, `{"Fn::Sub": "moved-${AWS::Region}"}`, 1)},
+		"queue":                  {moved: `"Moved": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "moved"}}, `},
+		"the reader fails first": {moved: topic, readerFails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			reader, writer := linkedReader("/shop/topic"), linkedWriter("old")
+			a := startLinkedApp(t, reader, c.moved+`"Dropped": {"Type": "AWS::SNS::Topic"}, `+writer)
+			a.deploy(result.Success, result.Success)
+			a.write(c.moved+reader, writer)
+			if c.readerFails {
+				a.write(c.moved+enginetest.FailingResource("Moved")[1:]+", "+reader, writer)
+				a.cloud.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "BOOM", Count: 1, Status: 400, Code: "ValidationException"})
+				a.deploy(result.Failed, result.Partial)
+			}
+			run := a.deploy(result.Success, result.Success)
+			deleted := append(enginetest.NamesOf(a.cloud.Log(), "DeleteTopic"), enginetest.NamesOf(a.cloud.Log(), "DeleteQueue")...)
+			if len(deleted) != 1 || !strings.Contains(deleted[0], "Dropped") || run.Stacks[0].Warnings != nil {
+				t.Errorf("deleted %v, with the warnings %q; want only the dropped topic deleted", deleted, run.Stacks[0].Warnings)
+			}
+			a.deploy(result.NoChange, result.NoChange)
+		})
+	}
+}

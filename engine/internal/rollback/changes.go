@@ -105,6 +105,7 @@ func (g *goal) try(ctx context.Context, a *attempt) bool {
 	g.restored.set(id, op.Previous)
 	if g.sameRun() || !alreadyUndone {
 		g.countUndone(op)
+		g.warnOfNewHandler(op)
 		if op.OldDeletedFirst || g.inv.WasRecreated(id) {
 			g.warnOfLostData(op)
 		}

@@ -3,6 +3,7 @@ package synth
 import (
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -55,6 +56,32 @@ func Environment(environ []string, opt EnvironmentOptions) []string {
 		env = append(env, "AWS_EC2_METADATA_DISABLED=true", "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull, "AWS_CONFIG_FILE="+os.DevNull)
 	}
 	return env
+}
+
+// environment returns the environment of the app and its build command.
+func (s *synthesis) environment() []string {
+	env := Environment(s.Environ, s.Environment)
+	for i, v := range env {
+		if strings.HasPrefix(v, "PATH=") {
+			env[i] = strings.Join(append([]string{v}, projectPrograms(s.Dir)...), string(filepath.ListSeparator))
+		}
+	}
+	return env
+}
+
+// projectPrograms returns the directories that npx adds to PATH: node_modules/.bin in dir and in each
+// of its parents. They need not exist, because a build command may install them.
+func projectPrograms(dir string) (all []string) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil
+	}
+	for child := ""; dir != child; child, dir = dir, filepath.Dir(dir) {
+		if !strings.ContainsRune(dir, filepath.ListSeparator) {
+			all = append(all, filepath.Join(dir, "node_modules", ".bin"))
+		}
+	}
+	return all
 }
 
 func named(name string, patterns []string) bool {

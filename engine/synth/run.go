@@ -39,7 +39,7 @@ func (s *synthesis) run(ctx context.Context) ([]assembly.Missing, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write the context of the app: %w", err)
 	}
-	env := Environment(s.Environ, s.Environment)
+	env := s.environment()
 	command, err := rewrite(s.Command, func() (string, error) { return child.LookPath("node", s.Dir, env) })
 	if err != nil {
 		return nil, err

@@ -100,7 +100,7 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 	}
 	if s.Build != "" {
 		s.inform("cdk.json build command: " + s.Build)
-		if err := s.execute(ctx, s.Build, s.Build, Environment(s.Environ, s.Environment)); err != nil {
+		if err := s.execute(ctx, s.Build, s.Build, s.environment()); err != nil {
 			return nil, fmt.Errorf("cdk.json build command: %w", err)
 		}
 	}

@@ -69,7 +69,7 @@ func (o *outline) noteGainers(principals []string, limit int, what string) {
 // incomplete reports whether a stack may have changes that its plan does not show.
 func incomplete(s *result.Stack) (untold bool) {
 	eachPlan(s.Plan, func(p *plan.Plan) {
-		untold = untold || slices.ContainsFunc(p.Changes, func(c *plan.Change) bool { return c.Untold })
+		untold = untold || p.Undecided != nil || slices.ContainsFunc(p.Changes, func(c *plan.Change) bool { return c.Untold })
 	})
 	failed := s.Message != "" && !predictsRefusal(s)
 	return untold || failed || s.Plan == nil

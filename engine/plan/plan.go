@@ -90,6 +90,9 @@ type Plan struct {
 	// EmptyStores lists the data stores, such as tables, that start out empty in the first deploy
 	// of a top-level stack. It includes those in nested stacks.
 	EmptyStores []Location
+	// Undecided lists the logical IDs of the resources whose conditions are unknown until other stacks
+	// are deployed. Changes neither creates nor deletes them, but the deploy may.
+	Undecided []string `json:",omitempty"`
 	// FromTemplates marks a comparison of two unevaluated templates, made without state or AWS.
 	// Such a plan cannot be approved.
 	FromTemplates bool

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -11,8 +12,9 @@ import (
 // filterByCondition filters resources and outputs by their conditions.
 func (s *Scope) filterByCondition(e *evaluation, faults *Faults) {
 	s.resources = map[string]*Resource{}
+	deployed := cmp.Or(s.deployed, &Deployed{})
 	for _, r := range s.t.Resources {
-		if r.Type == MetadataType || r.Condition != "" && !s.conditions[r.Condition].value {
+		if r.Type == MetadataType || !s.includes(r.LogicalID, r.Condition, deployed.Resources) {
 			continue
 		}
 		if r.deletionPolicy != nil || r.updateReplacePolicy != nil {
@@ -27,7 +29,7 @@ func (s *Scope) filterByCondition(e *evaluation, faults *Faults) {
 		s.kept = append(s.kept, r)
 	}
 	for _, o := range s.t.Outputs {
-		if o.Condition == "" || s.conditions[o.Condition].value {
+		if s.includes(o.Name, o.Condition, deployed.Outputs) {
 			s.outputs = append(s.outputs, o)
 		}
 	}
@@ -49,7 +51,7 @@ func (s *Scope) withPolicies(e *evaluation, r *Resource, faults *Faults) *Resour
 		}
 		at := resourcePlace(r.LogicalID).at(p.name)
 		v, err := e.value(p.written, at)
-		if s.offline && errors.Is(err, ErrUnknown) {
+		if s.provisional() && errors.Is(err, ErrUnknown) {
 			continue
 		}
 		if err != nil {
@@ -96,9 +98,9 @@ func (s *Scope) checkNames(has func(resourceType, attribute string) bool) []Faul
 				}
 			case declared.Type == MetadataType:
 				faults.add(n.at.String(), "%s is CDK metadata, which is never deployed", n.id)
-			// The target may be excluded by its condition. Offline, that is not an error, because a
+			// The target may be excluded by its condition. That is not an error while a
 			// condition that cannot be evaluated yet may exclude this reference too.
-			case s.offline:
+			case s.provisional():
 			default:
 				faults.add(n.at.String(), "refers to %s, which is excluded by its condition %s", n.id, declared.Condition)
 			}

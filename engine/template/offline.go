@@ -74,11 +74,6 @@ func (s *Scope) previewAll(ctx context.Context, faults *Faults) {
 	}
 }
 
-// undecided reports whether a condition cannot be evaluated offline.
-func (s *Scope) undecided(condition string) bool {
-	return s.offline && s.conditions[condition].err != nil
-}
-
 // An unknownWorld is a World in which every value is unknown.
 type unknownWorld struct{}
 

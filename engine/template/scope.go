@@ -22,6 +22,8 @@ type Scope struct {
 	warn    func(error) // set by Tolerant; if not nil, evaluation errors become warnings
 	offline bool        // validation without AWS, in which conditions may remain unevaluated
 
+	deployed *Deployed // set by Undecided; may be nil
+
 	amend func(resourceType string, properties *value.Object) *value.Object // set by Amend; may be nil
 
 	parameters map[string]*parameter
@@ -40,13 +42,14 @@ type Scope struct {
 type Option func(*binding)
 
 type binding struct {
-	secrets *secret.Set
-	warn    func(error)
-	unknown []string
-	noEcho  []string
-	offline bool
-	amend   func(resourceType string, properties *value.Object) *value.Object
-	has     func(resourceType, attribute string) bool
+	secrets  *secret.Set
+	warn     func(error)
+	unknown  []string
+	noEcho   []string
+	offline  bool
+	deployed *Deployed
+	amend    func(resourceType string, properties *value.Object) *value.Object
+	has      func(resourceType, attribute string) bool
 }
 
 // Secrets adds every secret that evaluation encounters to set.
@@ -102,7 +105,7 @@ func (t *Template) Bind(ctx context.Context, env Environment, params map[string]
 	if macros := t.Macros(); len(macros) > 0 {
 		return nil, &MacroError{Template: t.Name, Macros: macros}
 	}
-	s := &Scope{t: t, env: env, world: w, secrets: b.secrets, warn: b.warn, offline: b.offline, amend: b.amend}
+	s := &Scope{t: t, env: env, world: w, secrets: b.secrets, warn: b.warn, offline: b.offline, deployed: b.deployed, amend: b.amend}
 	faults := &Faults{Template: t.Name}
 	if s.bind(ctx, params, b, faults); len(faults.List) > 0 {
 		return nil, faults

@@ -114,6 +114,7 @@ func (pl *Planner) Plan(ctx context.Context, record *state.Record) (*Plan, error
 		return nil, err
 	}
 	p.refuseUnmappedMoves()
+	p.noteUndecided()
 	if pl.stack.Target.Features.RejectHelperScripts {
 		if err := lint.CheckHelperScripts(ctx, p.Desired); err != nil {
 			return nil, err
@@ -225,6 +226,9 @@ func (pl *Planner) bind(ctx context.Context, p *Plan) (err error) {
 	}
 	if pl.options.Tolerant {
 		options = append(options, template.Tolerant(func(err error) { pl.stack.Report.Warn("%v", err) }))
+	}
+	if pl.parent == nil && len(pl.options.Upstream) > 0 {
+		options = append(options, undecidedAsDeployed(p.compared))
 	}
 	if p.Scope, err = p.evaluator.bind(ctx, options...); err != nil {
 		return err

@@ -59,6 +59,23 @@ func TestDeployAndDestroySucceedAfterRandomFailures(t *testing.T) {
 		*walks, runs.Load(), disturbed.Load(), advised.Load(), wrong.Load())
 }
 
+// A killed run's create cannot be looked up if its name is computed from part of another resource's
+// ID, and the app or that resource has since changed. Walk 66 sometimes meets this limit.
+func TestDestroyAsksAboutAKilledCreateWhoseNameIsUnknown(t *testing.T) {
+	tier.Require(t, tier.Full)
+	k := &walk{crashWorld: newCrashLab(t).world(t), has: make([]bool, len(traits))}
+	defer func() { t.Log(&k.log) }()
+	empty := listResources(t, k.aws.Sandbox)
+	k.prepare([][]string{deployCrash})
+	k.writeApp(true)
+	k.disturb(deployWalk, "killed", sandbox.Fault{ID: "disturbed", Action: "CreateTopic", Count: 1, After: true, Hold: true, Drop: true}, syscall.SIGKILL)
+	k.writeApp(false)
+	k.finish(destroyWalk)
+	if left := listResources(t, k.aws.Sandbox); !k.refused || !slices.Equal(left, empty) {
+		t.Errorf("the destroy asked for a manual step: %t; it left %q", k.refused, left)
+	}
+}
+
 // traits are optional edits to the base app. Each changes or adds a resource; null removes it. The
 // prefix Inner/ selects the nested template.
 var traits = []string{
@@ -238,6 +255,11 @@ func (k *walk) step(args []string) {
 	}
 	f.ID, f.Count, f.After = "disturbed", 1, f.Hold && k.dice.IntN(3) > 0
 	f.Changing, f.Nth = true, 2+k.dice.IntN(4+k.dice.IntN(22))
+	k.disturb(args, how, f, signal)
+}
+
+// disturb runs a command with a fault, and sends it the signal, if any, when the fault fires.
+func (k *walk) disturb(args []string, how string, f sandbox.Fault, signal os.Signal) {
 	k.aws.ClearLog()
 	if how != "calmly" {
 		f.Optional = true // the command may send fewer requests
@@ -291,6 +313,8 @@ func (k *walk) finish(args []string) {
 		case strings.Contains(output, "roll back that run") && !irreversible:
 			output, _ = k.runWithoutFaults(rollBack)
 			irreversible = strings.Contains(output, "nothing was rolled back")
+		case args[0] == "destroy" && discardNever.MatchString(output):
+			k.finish(strings.Fields(strings.ReplaceAll(discardNever.FindString(output), "'", "")))
 		case imports != nil:
 			for _, r := range imports {
 				k.runWithoutFaults([]string{"import", r[1], "--resource", r[2], "--app", "walk", "--yes", "--force"})
@@ -343,5 +367,9 @@ func (k *walk) settleLateCreates() {
 
 // advisedDiscard matches the advice for a create whose result cannot be looked up.
 var advisedDiscard = regexp.MustCompile(`state orphan \S+ --pending \S+ --yes`)
+
+// discardNever matches that advice for the only resource whose name the create-token ledger cannot
+// record; see conflictingName. No other resource may need it in a destroy.
+var discardNever = regexp.MustCompile(`state orphan Crash --pending '?Never\S* --yes`)
 
 var ledgerTime = regexp.MustCompile(`("(?:firstSent|failed|abandoned)At":\s*)\d+`)

@@ -56,9 +56,10 @@ type Stack struct {
 	// Unsupported has a message for each of the stack's manifest properties that this tool ignores.
 	Unsupported []string
 
-	missingInStage []string // keys of the lookups that its Stages list as missing
-	legacyAssets   []*value.Object
-	sources        map[string]Source // where the app created each construct, by construct path
+	missingInStage    []string // keys of the lookups that its Stages list as missing
+	failedLookupPaths []string // paths of the constructs whose lookups failed
+	legacyAssets      []*value.Object
+	sources           map[string]Source // where the app created each construct, by construct path
 }
 
 // Nested is the template of a nested stack, which is read from the assembly.

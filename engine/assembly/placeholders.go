@@ -1,6 +1,9 @@
 package assembly
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +15,7 @@ import (
 // [Assembly.MissingInStages], and those whose dummy value one of the stacks contains. An app can pass
 // such a value from one Stage to another as a plain string.
 func (a *Assembly) MissingFor(stacks []*Stack) []Missing {
-	return a.missingWhere(func(m Missing) bool { return a.inStageOf(m, stacks) || slices.ContainsFunc(stacks, m.hasPlaceholderIn) })
+	return a.missingWhere(func(m Missing) bool { return a.inStageOf(m, stacks) || m.PlaceholderIn(stacks) != "" })
 }
 
 // MissingInStages returns the missing lookups that the Stages of the given stacks made. The CDK lists
@@ -61,42 +64,60 @@ var placeholders = map[string]*regexp.Regexp{
 
 func words(pattern string) *regexp.Regexp { return regexp.MustCompile(`\b(` + pattern + `)\b`) }
 
-// hasPlaceholderIn reports whether the lookup's placeholder is in a stack's tags or templates.
-func (m Missing) hasPlaceholderIn(s *Stack) bool {
+// PlaceholderIn describes the first place where the stacks' tags or templates contain the lookup's
+// placeholder. It returns "" if there is none.
+func (m Missing) PlaceholderIn(stacks []*Stack) string {
 	placeholder := placeholders[m.Provider]
 	hasOwnDefault := m.Provider == "ssm" && m.Props.Has("dummyValue") && !strings.HasPrefix(m.Props.String("dummyValue"), dummyParameter)
 	if placeholder == nil || hasOwnDefault {
-		return false
+		return ""
 	}
-	for key, text := range s.Tags {
-		if placeholder.MatchString(key) || placeholder.MatchString(text) {
-			return true
+	for _, s := range stacks {
+		if match, path := s.find(placeholder); match != "" {
+			return fmt.Sprintf("stack %s has %q at %s", s.Name, strings.Trim(match, "/=:,\"'\n"), strings.Join(path, "."))
 		}
 	}
-	return (&Nested{Template: s.Template, Nested: s.Nested}).contains(placeholder)
+	return ""
 }
 
-func (n *Nested) contains(pattern *regexp.Regexp) bool {
-	for _, child := range n.Nested {
-		if child.contains(pattern) {
-			return true
+func (s *Stack) find(pattern *regexp.Regexp) (match string, path []string) {
+	for _, key := range slices.Sorted(maps.Keys(s.Tags)) {
+		if match := cmp.Or(pattern.FindString(key), pattern.FindString(s.Tags[key])); match != "" {
+			return match, []string{"Tags", key}
 		}
 	}
-	return n.Template != nil && containsText(n.Template.Body, pattern)
+	return (&Nested{Template: s.Template, Nested: s.Nested}).find(pattern)
 }
 
-func containsText(v any, pattern *regexp.Regexp) bool {
+func (n *Nested) find(pattern *regexp.Regexp) (match string, path []string) {
+	for _, id := range slices.Sorted(maps.Keys(n.Nested)) {
+		if match, path := n.Nested[id].find(pattern); match != "" {
+			return match, append([]string{id}, path...)
+		}
+	}
+	if n.Template == nil {
+		return "", nil
+	}
+	return findText(n.Template.Body, pattern)
+}
+
+// findText returns the first match in a value, and the names of the members that lead to it.
+func findText(v any, pattern *regexp.Regexp) (match string, path []string) {
 	switch v := v.(type) {
 	case string:
-		return pattern.MatchString(v)
+		return pattern.FindString(v), nil
 	case []any:
-		return slices.ContainsFunc(v, func(element any) bool { return containsText(element, pattern) })
+		for _, element := range v {
+			if match, path := findText(element, pattern); match != "" {
+				return match, path
+			}
+		}
 	case *value.Object:
 		for name, member := range v.All() {
-			if pattern.MatchString(name) || containsText(member, pattern) {
-				return true
+			if match, path := findText([]any{name, member}, pattern); match != "" {
+				return match, append([]string{name}, path...)
 			}
 		}
 	}
-	return false
+	return "", nil
 }

@@ -44,6 +44,13 @@ func TestLookupOfAnotherStageIsMissingOnlyWhereItsPlaceholderIs(t *testing.T) {
 	}
 }
 
+func TestPlaceholderIsLocatedWithoutTheRestOfItsValue(t *testing.T) {
+	a := appWithMissingLookup(t, "hosted-zone", `{}`, "", "hunter2:DUMMY", "")
+	if got, want := a.Missing[0].PlaceholderIn(a.Stacks), `stack Api has "DUMMY" at N.N.Resources.T.Properties.DisplayName.Fn::Join`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 // appWithMissingLookup returns an app whose only stack is in a Stage that did not make the lookup.
 func appWithMissingLookup(t *testing.T, provider, props, inTemplate, inNested, inTags string) *assembly.Assembly {
 	const topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::Join": ["", [%q]]}}}`

@@ -149,6 +149,7 @@ func (r *reader) stack(f *folder, id string, a artifact) *Stack {
 		Tags:                  a.Properties.Tags,
 		Messages:              a.Metadata.messages(),
 		missingInStage:        f.missing,
+		failedLookupPaths:     a.Metadata.failedLookupPaths(),
 		legacyAssets:          a.Metadata.assets(),
 		sources:               a.Metadata.sources(),
 	}
@@ -206,6 +207,7 @@ func (r *reader) metadata(f *folder, s *Stack, path string) {
 		return
 	}
 	s.Messages = append(s.Messages, more.messages()...)
+	s.failedLookupPaths = append(s.failedLookupPaths, more.failedLookupPaths()...)
 	s.legacyAssets = append(s.legacyAssets, more.assets()...)
 	maps.Copy(s.sources, more.sources())
 }

@@ -174,5 +174,5 @@ func (e *LookupError) Remedy() string {
 			return "update the action, or add these keys to cdk.context.json"
 		}
 	}
-	return "check that the resources exist in that account and region, or add these keys to cdk.context.json"
+	return "check that the resources exist in that account and region, or add these keys to cdk.context.json; if another stack creates a resource, first deploy only that stack"
 }

@@ -59,6 +59,9 @@ type Options struct {
 	Config func(account, region string) aws.Config
 	// Others lists the accounts, besides the caller's, that have their own credentials.
 	Others []string
+	// PassFailures hands failed lookups to the app, as the cdk CLI does, so that they stop only the
+	// stacks that need them; see [Result.Failed]. Without it, any failed lookup fails the synthesis.
+	PassFailures bool
 
 	// Environ is the base of the app's environment, usually os.Environ().
 	Environ     []string
@@ -86,6 +89,9 @@ type Result struct {
 	// is empty, the file is unchanged.
 	ContextFile string
 	Saved       []string
+	// Failed holds the failed lookups that were passed to the app, or is nil. The assembly lists them
+	// as missing.
+	Failed *LookupError
 }
 
 // maxRounds limits how often the app is rerun. Real chains of dependent lookups are far shorter.
@@ -114,7 +120,7 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 			return &Result{Dir: opt.Output, ContextFile: s.file.path, Saved: s.saved}, nil
 		}
 		if sameKeys(last, missing) {
-			return nil, &LookupError{Dir: opt.Dir, Answers: last}
+			return s.finishWithFailures(ctx, last)
 		}
 		if round > maxRounds {
 			var endless []lookup.Answer
@@ -129,12 +135,17 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 			return nil, fmt.Errorf("run context lookups: %w", context.Cause(ctx))
 		}
 		found, fromWrongAccount := value.NewObject(), value.NewObject()
-		for _, a := range last {
+		for i, a := range last {
+			of := a.Props.String("account")
+			inWrongAccount := of != "" && s.account != "" && of != s.account && !slices.Contains(opt.Others, of)
 			if a.Err != nil {
-				s.warn(fmt.Sprintf("lookup %s: %v", a.Key, a.Err))
+				if inWrongAccount {
+					last[i].Err = fmt.Errorf("%w (the lookup ran in account %s, because role-arn has no role for %s)", a.Err, s.account, of)
+				}
+				s.warn(fmt.Sprintf("lookup %s: %v", a.Key, last[i].Err))
 				continue
 			}
-			if of := a.Props.String("account"); of != "" && s.account != "" && of != s.account && !slices.Contains(opt.Others, of) {
+			if inWrongAccount {
 				s.warn(fmt.Sprintf("lookup %s is for account %s but ran in %s, so its result is not saved; do not deploy stacks of %[2]s "+
 					"from this assembly, or add a role for that account to role-arn", a.Key, of, s.account))
 				fromWrongAccount.Set(a.Key, a.Value)
@@ -142,8 +153,8 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 			}
 			found.Set(a.Key, a.Value)
 		}
-		if found.Len()+fromWrongAccount.Len() == 0 { // every lookup failed, so rerunning the app would not help
-			return nil, &LookupError{Dir: opt.Dir, Answers: last}
+		if found.Len()+fromWrongAccount.Len() == 0 { // every lookup failed
+			return s.finishWithFailures(ctx, last)
 		}
 		if s.found = merge(s.found, fromWrongAccount); found.Len() > 0 {
 			s.keep(found)

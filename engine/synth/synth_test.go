@@ -427,3 +427,52 @@ func TestContextLookupIsNotSavedWithoutCredentialsForItsAccount(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedLookupIsPassedToTheAppWhichMustMarkAStack(t *testing.T) {
+	const marked = `{"version": "48.0.0", "missing": [{"key": "a"}], "artifacts": {"Site": {"type": "aws:cloudformation:stack",
+		"properties": {"templateFile": "t.json"}, "metadata": {"/Site": [{"type": "aws:cdk:error", "data": "lookup a failed: absent"}]}}}}`
+	for name, test := range map[string]struct {
+		onFailure string
+		continues bool
+	}{
+		"marks a stack":               {`cp marked.json "$CDK_OUTDIR/manifest.json"; echo '{"Resources": {}}' > "$CDK_OUTDIR/t.json"`, true},
+		"marks none":                  {missing("a"), false},
+		"takes the error for a value": {"true" + finished, false},
+		"crashes":                     {"exit 1", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRun(t, `case "$CDK_CONTEXT_JSON" in *'"$providerError":"lookup a failed: found no'*) echo passed; `+test.onFailure+`;; *) `+missing("a")+`;; esac`)
+			r.PassFailures = true
+			r.parameters(t, nil)
+			r.write(t, "marked.json", marked)
+			result, err := synth.Synthesize(t.Context(), r.Options)
+			if continued := err == nil; continued != test.continues {
+				t.Fatalf("got %v", err)
+			} else if continued {
+				err = result.Failed
+			}
+			if !errors.As(err, new(*lookup.NotFoundError)) || r.out.String() != "passed\n" {
+				t.Errorf("got %v and the output %q; want the lookup's error, passed once", err, &r.out)
+			}
+			if _, err := os.Stat(filepath.Join(r.Dir, "cdk.context.json")); err == nil {
+				t.Error("the failure was saved")
+			}
+		})
+	}
+}
+
+func TestAppAndBuildCommandFindTheProjectsProgramsLast(t *testing.T) {
+	r := newRun(t, "own; hoisted; basename /system"+finished)
+	for _, program := range []string{"app/node_modules/.bin/own", "app/node_modules/.bin/basename", "node_modules/.bin/own", "node_modules/.bin/hoisted"} {
+		file := filepath.Join(r.Dir, program)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte("#!/bin/sh\necho "+program), 0o755)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r.Dir, r.Build = filepath.Join(r.Dir, "app"), "own"
+	r.succeed(t)
+	want := []string{"app/node_modules/.bin/own", "app/node_modules/.bin/own", "node_modules/.bin/hoisted", "system"}
+	if diff := cmp.Diff(want, strings.Fields(r.out.String())); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -43,7 +43,7 @@ func (s *step) selected(dir string) engine.Selection {
 	}
 	return engine.Selection{
 		Assembly: dir, Selection: stacks, OmittedParameters: s.omittedParameters(), Features: s.stackFeatures(),
-		Strict: s.in.Strict, IgnoreErrors: s.in.IgnoreErrors,
+		Strict: s.in.Strict, IgnoreErrors: s.in.IgnoreErrors, FailedLookups: s.failedLookups,
 	}
 }
 

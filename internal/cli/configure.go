@@ -206,6 +206,7 @@ func (s *step) assembly(ctx context.Context, state bool) (string, error) {
 		Command: app.Command, Build: s.project.Build, Dir: dir, Output: output,
 		UserContext: s.baseContext(), Context: s.project.OwnContext, Overrides: overrides,
 		NoBindMounts: s.inContainer() && s.surface.Getenv("CDK_DOCKER") == "",
+		PassFailures: !s.runs(ci.Doctor), // doctor checks every stack
 		Region:       s.engine.Region(), Account: s.engine.Account, Config: s.engine.ConfigIn, Others: s.engine.OtherAccounts(),
 		Environ: os.Environ(), Stdout: s.children, Stderr: s.children,
 		Environment: synth.EnvironmentOptions{Keep: s.in.SynthKeepEnv, Remove: s.in.SynthRemoveEnv, NoCredentials: !s.in.SynthCredentials},
@@ -228,6 +229,7 @@ func (s *step) assembly(ctx context.Context, state bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	s.failedLookups = made.Failed
 	if len(made.Saved) > 0 {
 		s.surface.Notice(ci.Annotation{
 			Title:   "Context",

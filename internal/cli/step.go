@@ -44,6 +44,8 @@ type step struct {
 	output      *flock.Flock // lock on the assembly directory, held until the process exits
 	engine      *engine.Engine
 	environment *environment // set for a deploy
+	// failedLookups holds the lookups that failed in the latest synthesis, or is nil.
+	failedLookups *synth.LookupError
 	// shown holds the plans to embed in the pull request comment. A later deploy that requires a
 	// reviewed plan is compared with them.
 	shown         []review.Plan

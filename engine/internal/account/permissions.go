@@ -48,7 +48,7 @@ func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptio
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
 	opt.All = opt.All || len(opt.Patterns) == 0
-	stacks, err := app.Select(env, opt.Selection, nil)
+	stacks, err := app.Select(env, app.BesideFailedLookups(opt.Selection), nil)
 	if err != nil {
 		return nil, err
 	}

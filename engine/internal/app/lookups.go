@@ -2,10 +2,13 @@ package app
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/lookup"
+	"github.com/org/cdkd-action/engine/synth"
 )
 
 // Deploying marks the selection of a command that plans, deploys or records templates. It rejects a
@@ -16,22 +19,69 @@ func Deploying(s Selection) Selection {
 	return s
 }
 
-func checkLookups(env *run.Env, a *assembly.Assembly, selected []*assembly.Stack, deploying bool) error {
-	missingFor := a.MissingInStages
-	if deploying {
-		missingFor = a.MissingFor
+// BesideFailedLookups marks the selection of a command that accepts a stack although another stack's
+// lookup failed in the same Stage. The app may have left resources out because of the dummy value, so
+// the command must change no stack, or respect [Target.FailedLookups].
+func BesideFailedLookups(s Selection) Selection {
+	s.besideFailedLookups = true
+	return s
+}
+
+func checkLookups(env *run.Env, a *assembly.Assembly, selected []*assembly.Stack, s Selection) error {
+	missing := a.MissingInStages(selected)
+	if s.deploying {
+		missing = a.MissingFor(selected)
 	}
-	if missing := missingFor(selected); missing != nil {
-		return &assembly.MissingError{Dir: a.Dir, Missing: missing}
+	missing = slices.DeleteFunc(missing, func(m assembly.Missing) bool { return s.besideFailedLookups && failedElsewhere(a, m, selected) })
+	if len(missing) > 0 {
+		return withPlaceholder(s.lookupError(a, missing), a, missing, selected)
 	}
-	if n := len(a.Missing); deploying && n > 0 {
-		listed := a.Missing[0].Key
+	if n := len(a.Missing); s.deploying && n > 0 {
+		listed, outside := a.Missing[0].Key, "Stages"
 		if n > 1 {
 			listed += fmt.Sprintf(" and %d more", n-1)
 		}
-		env.WarnConfig("the app lacks the results of %s outside the selected Stages: %s; "+
+		if a.MissingInStages(selected) != nil {
+			outside = "stacks"
+		}
+		env.WarnConfig("the app lacks the results of %s outside the selected %s: %s; "+
 			"if the selected stacks depend on %s, synthesize the app with AWS credentials and commit cdk.context.json",
-			amount.Of(n, "lookup"), listed, amount.Form(n, "it", "them"))
+			amount.Of(n, "lookup"), outside, listed, amount.Form(n, "it", "them"))
 	}
 	return nil
+}
+
+// failedElsewhere reports whether a lookup was tried and failed, and no selected stack made it or has
+// its placeholder.
+func failedElsewhere(a *assembly.Assembly, m assembly.Missing, selected []*assembly.Stack) bool {
+	return a.FailedIn(m) != nil && !failedIn(a, m, selected) && m.PlaceholderIn(selected) == ""
+}
+
+func failedIn(a *assembly.Assembly, m assembly.Missing, stacks []*assembly.Stack) bool {
+	return slices.ContainsFunc(a.FailedIn(m), func(s *assembly.Stack) bool { return slices.Contains(stacks, s) })
+}
+
+// lookupError returns the error for missing lookups, with their causes if this run tried them. It
+// returns nil if none is missing.
+func (s Selection) lookupError(a *assembly.Assembly, missing []assembly.Missing) error {
+	switch {
+	case len(missing) == 0:
+		return nil
+	case s.FailedLookups == nil:
+		return &assembly.MissingError{Dir: a.Dir, Missing: missing}
+	}
+	return &synth.LookupError{Dir: s.FailedLookups.Dir, Answers: slices.DeleteFunc(slices.Clone(s.FailedLookups.Answers), func(answer lookup.Answer) bool {
+		return !slices.ContainsFunc(missing, func(m assembly.Missing) bool { return m.Key == answer.Key })
+	})}
+}
+
+// withPlaceholder adds to err where the selected stacks have the dummy value of a lookup that they are
+// not known to have made.
+func withPlaceholder(err error, a *assembly.Assembly, missing []assembly.Missing, selected []*assembly.Stack) error {
+	for _, m := range missing {
+		if place := m.PlaceholderIn(selected); place != "" && !failedIn(a, m, selected) {
+			return fmt.Errorf("%w\n%s, which matches a lookup's dummy value; if the value is your own, change it", err, place)
+		}
+	}
+	return err
 }

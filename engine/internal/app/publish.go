@@ -40,7 +40,7 @@ func NewPublisher(env *run.Env, account string) *asset.Publisher {
 func PublishAssets(ctx context.Context, env *run.Env, s Selection) ([]Published, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
-	sel, err := Select(env, s, nil)
+	sel, err := Select(env, BesideFailedLookups(s), nil)
 	if err != nil {
 		return nil, err
 	}

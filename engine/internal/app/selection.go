@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/stacktags"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/internal/advice"
 )
 
@@ -27,7 +28,11 @@ type Selection struct {
 	OmittedParameters OmittedParameters
 	Features          StackFeatures
 
-	deploying bool // see Deploying
+	// FailedLookups is the [synth.Result.Failed] of the assembly, if known. It only improves errors.
+	FailedLookups *synth.LookupError
+
+	deploying           bool // see Deploying
+	besideFailedLookups bool // see BesideFailedLookups
 }
 
 // StackFeatures turns on optional behaviors that make a deploy act more like CloudFormation. The
@@ -148,7 +153,7 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 	if err != nil {
 		return nil, err
 	}
-	if err := checkLookups(env, a, selected, s.deploying); err != nil {
+	if err := checkLookups(env, a, selected, s); err != nil {
 		return nil, err
 	}
 	if err := CheckStackNames(env, selected, parameters); err != nil {
@@ -179,6 +184,7 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 		}
 		t := NewTarget(stack, env.Region(), parameters)
 		t.Assets, t.Features, t.AppStacks = a.AssetsOf(stack), s.Features, names
+		t.FailedLookups = s.lookupError(a, a.MissingInStages([]*assembly.Stack{stack}))
 		t.Dependency = !slices.Contains(requested, stack)
 		if err := cmp.Or(ValidateStackName(t.Name), t.chooseTags()); err != nil {
 			return nil, err

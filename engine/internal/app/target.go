@@ -32,6 +32,10 @@ type Target struct {
 	Tags      map[string]string
 	Protected bool // termination protection
 
+	// FailedLookups is set on a top-level stack if lookups of other stacks failed in its Stage. Its
+	// plan may then remove and replace nothing.
+	FailedLookups error
+
 	Features     StackFeatures
 	Replacements Replacements
 

@@ -32,7 +32,7 @@ func (r Revision) check(ctx context.Context, stack string, record state.Deployme
 // CheckStacks applies Config.CheckStack to the selected stacks, without planning or changing
 // anything.
 func CheckStacks(ctx context.Context, env *run.Env, selection app.Selection) error {
-	stacks, err := app.Open(ctx, env, selection, nil)
+	stacks, err := app.Open(ctx, env, app.BesideFailedLookups(selection), nil)
 	if err != nil {
 		return err
 	}

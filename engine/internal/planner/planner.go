@@ -115,6 +115,7 @@ func (pl *Planner) Plan(ctx context.Context, record *state.Record) (*Plan, error
 	}
 	p.refuseUnmappedMoves()
 	p.noteUndecided()
+	p.refuseAfterFailedLookup(p.Plan.Changes...)
 	if pl.stack.Target.Features.RejectHelperScripts {
 		if err := lint.CheckHelperScripts(ctx, p.Desired); err != nil {
 			return nil, err

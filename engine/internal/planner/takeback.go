@@ -175,6 +175,7 @@ func (p *Plan) planExisting(c *plan.Change, e *Existing) {
 	} else if staterow.CertainReplacement(c) {
 		p.checkPlannedReplacement(c, e.Row)
 	}
+	p.refuseAfterFailedLookup(c)
 	p.rehearseOne(provider.NewRehearsal(p.target.Region), c, e.Row)
 	if p.isPreliminary() {
 		return

@@ -1,0 +1,26 @@
+package planner
+
+import (
+	"fmt"
+
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
+)
+
+// refuseAfterFailedLookup refuses removals and replacements while a lookup of another stack in the
+// same Stage has failed. The app may have derived them from the lookup's dummy value.
+func (p *Plan) refuseAfterFailedLookup(changes ...*plan.Change) {
+	const reason = "a failed lookup in another stack may have caused this change"
+	failed := p.stack.Top().Target.FailedLookups
+	if failed == nil {
+		return
+	}
+	for _, c := range changes {
+		if c.Gone() || mayReplace(c) {
+			p.Refuse(c, reason, &run.RemedyError{
+				Next: "make the lookup succeed, or add its key to cdk.context.json; until then, this stack can only create and update resources",
+				Err:  fmt.Errorf("%s: %w", reason, failed),
+			})
+		}
+	}
+}

@@ -66,7 +66,7 @@ func reasons(c *plan.Change) (why []string) {
 		}
 	}
 	writesValue := func(p plan.PropertyChange) bool { return catalog.Of(c.Type).WritesValue(p.Path) }
-	if c.TakesBack() && c.Action == plan.Update && slices.ContainsFunc(c.Properties, writesValue) {
+	if c.TakesBack() && c.Action == plan.Update && !c.ValueIntact && slices.ContainsFunc(c.Properties, writesValue) {
 		why = append(why, "a value that was rotated or set outside the app may be overwritten")
 	}
 	return why

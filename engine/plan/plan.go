@@ -159,6 +159,8 @@ type Change struct {
 	// InsteadOf is set if the stack takes back an existing resource, such as one that it retained. It
 	// is the create that this change replaces.
 	InsteadOf *Change `json:"-"`
+	// ValueIntact is set if a parameter that is taken back still has the value that was last deployed.
+	ValueIntact bool `json:"-"`
 	// Recreate is the recreation that the user requested, or "".
 	Recreate Recreation
 	// Pending describes an earlier run's unfinished operation on the resource, or is "".

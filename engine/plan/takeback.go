@@ -9,7 +9,7 @@ import (
 func (c *Change) TakeBack(update *Change) {
 	c.InsteadOf = new(*c)
 	c.Action, c.PhysicalID, c.Route = update.Action, update.PhysicalID, update.Route
-	c.Properties, c.Attributes = update.Properties, update.Attributes
+	c.Properties, c.Attributes, c.ValueIntact = update.Properties, update.Attributes, update.ValueIntact
 }
 
 // TakesBack reports whether the change applies to an existing resource that is not in state under

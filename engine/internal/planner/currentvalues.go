@@ -31,6 +31,7 @@ type currentValues struct {
 	masked     []string // masked values of a secret or parameter, which the update compares as it does NoEcho values
 	warnings   []string
 	hidden     []string // properties whose values in AWS may be secrets that were set by hand
+	intact     bool     // see plan.Change.ValueIntact
 	err        error    // why the resource could not be read, or nil
 }
 
@@ -51,6 +52,9 @@ func (p *Plan) readCurrent(ctx context.Context, row *state.Resource, own *owners
 	r := reading{typ: typ, live: live, complete: driver == nil || row.ProvisionedBy == state.ByCloudControl || awssdk.ReadsAll(driver.Resource())}
 
 	current := currentValues{properties: &value.Object{}}
+	if text := live.String("Value"); typ == restype.SSMParameter && text != "" && !staterow.HasSecret(text) {
+		current.intact = text == last.String("Value")
+	}
 	if names := UndeclaredExpiry(subject, live); names != nil {
 		current.warnings = append(current.warnings, "it keeps its "+strings.Join(names, " and ")+", which the app does not declare and which can expire data; change that in AWS if it is not intended")
 	}

@@ -292,6 +292,7 @@ func (p *Plan) findExisting(ctx context.Context, create *plan.Change, properties
 	if update.Action == plan.NoChange {
 		update.Action = plan.Update // the resource still has to enter state
 	}
+	update.ValueIntact = current.intact
 	e.Change.TakeBack(update)
 	e.Change.Desired = update.Desired
 	if catalog.Of(create.Type).Name.Label && !p.canUpdate(e) {

@@ -21,7 +21,8 @@ const (
 	green    = "arn:aws:elasticloadbalancing:us-east-1:123456789012:targetgroup/green/2"
 	denyHTTP = `{"Effect": "Deny", "Principal": "*", "Action": "s3:*", "Resource": "arn:aws:s3:::logs/*", "Condition": {"Bool": {"aws:SecureTransport": false}}}`
 	public   = `{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::logs/*"}`
-	toBucket = `{"Sid": "AWSLogDeliveryWrite1", "Effect": "Allow", "Principal": {"Service": "delivery.logs.amazonaws.com"}, "Action": "s3:PutObject", "Resource": "arn:aws:s3:::logs/*"}`
+	toBucket = `{"Sid": "AWSLogDeliveryWrite1", "Effect": "Allow", "Principal": {"Service": "delivery.logs.amazonaws.com"}, "Action": "s3:PutObject", "Resource": "arn:aws:s3:::logs/*"` + fromOurs + `}`
+	fromOurs = `, "Condition": {"StringEquals": {"aws:SourceAccount": "123456789012"}}`
 	toGroup  = `{"Sid": "AWSLogDeliveryWrite1", "Effect": "Allow", "Principal": {"Service": "delivery.logs.amazonaws.com"}, "Action": ["logs:CreateLogStream", "logs:PutLogEvents"], "Resource": "*"}`
 	partner  = `{"Sid": "Partner", "Effect": "Allow", "Principal": {"AWS": "111111111111"}, "Action": "events:PutEvents", "Resource": "*"}`
 	inbox    = `{"Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:inbox"}`

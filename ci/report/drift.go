@@ -74,8 +74,8 @@ func driftedWhere(s *result.DriftedStack, keep func(*result.DriftedResource) boo
 	return append(first, rest...)
 }
 
-// driftedPath returns a resource's construct path without the CDK's trailing "/Resource", or "".
-func driftedPath(r *result.DriftedResource) string { return strings.TrimSuffix(r.Path, "/Resource") }
+// driftedName returns a resource's construct path, or else its logical ID.
+func driftedName(r *result.DriftedResource) string { return cmp.Or(ConstructName(r.Path), r.LogicalID) }
 
 // securityChanges returns the security settings of a resource that have drifted.
 func securityChanges(r *result.DriftedResource) (properties []string) {
@@ -91,34 +91,33 @@ func securityChanges(r *result.DriftedResource) (properties []string) {
 func securityDrift(run *result.DriftRun, name func(string) string) (all []string) {
 	for _, s := range run.Stacks {
 		for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return securityChanges(r) != nil }) {
-			where := name(cmp.Or(driftedPath(r), s.Name+"."+r.LogicalID))
+			where := name(cmp.Or(ConstructName(r.Path), s.Name+"."+r.LogicalID))
 			all = append(all, where+": "+name(strings.Join(securityChanges(r), ", ")))
 		}
 	}
 	return all
 }
 
-// excusedCounts says how many of a stack's differences are not drift. It returns "" if there are none.
-func excusedCounts(s *result.DriftedStack) string {
-	counts := map[drift.ExcuseKind]int{}
+// excusedChanges lists the differences that are not drift, by resource and owner. It shows no values.
+func excusedChanges(s *result.DriftedStack, name func(string) string) (all []string) {
 	for _, r := range s.Resources {
+		var reasons []string
+		paths := map[string][]string{}
 		for _, e := range r.Excused {
-			counts[e.Kind]++
+			reason := "ignored"
+			switch e.Kind {
+			case drift.Owned:
+				reason = "changed by " + name(e.Owner)
+			case drift.New:
+				reason = "new in AWS"
+			}
+			reasons, paths[reason] = append(reasons, reason), append(paths[reason], name(e.Path.Dotted()))
+		}
+		for _, reason := range distinct(reasons) {
+			all = append(all, name(driftedName(&r))+": "+strings.Join(distinct(paths[reason]), ", ")+" ("+reason+")")
 		}
 	}
-	var parts []string
-	for _, c := range []struct {
-		kind drift.ExcuseKind
-		text string
-	}{{drift.Owned, "made by other resources or services"}, {drift.New, "in properties that AWS added"}, {drift.Ignored, "ignored"}} {
-		if n := counts[c.kind]; n > 0 {
-			parts = append(parts, amount.Of(n, "change")+" "+c.text)
-		}
-	}
-	if parts == nil {
-		return ""
-	}
-	return "not drift: " + strings.Join(parts, ", ")
+	return all
 }
 
 // driftNotes returns the remarks that follow a resource's differences.
@@ -186,7 +185,7 @@ func differences(w view, r *result.DriftedResource) []shownDifference {
 func showDifference(w view, r *result.DriftedResource, d drift.Difference) shownDifference {
 	s := shownDifference{path: oneLine(d.Path.String()), hidden: d.Hidden, undeclared: d.Undeclared, security: d.Security}
 	if !d.Hidden {
-		red, at := w.redactor(r.LogicalID, r.Type), members(d.Path)
+		red, at := w.resourceRedactor(&plan.Change{LogicalID: r.LogicalID, Type: r.Type, Path: r.Path}), members(d.Path)
 		s.expected = red.at(r.Type, at, d.Expected)
 		s.actual = markChanged(s.expected, d.Expected != nil, red.at(r.Type, at, d.Actual))
 	}
@@ -226,12 +225,7 @@ func DriftText(run *result.DriftRun) string {
 	}
 	b += "\n"
 	for _, s := range run.Stacks {
-		for i, remedy := range s.Remedies {
-			if i == 0 {
-				b += "\nWhat to do for stack " + oneLine(s.Name) + " in " + oneLine(s.Place()) + ":\n"
-			}
-			b += "  " + oneLine(remedy.Purpose) + ":\n    " + Line(remedy.Command) + "\n"
-		}
+		b += driftRemediesText(s)
 	}
 	return b
 }
@@ -255,8 +249,12 @@ func (t *lines) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 	for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return r.Drift != result.InSync }) {
 		t.driftedResource(run, r)
 	}
-	if text := excusedCounts(s); text != "" {
-		t.add("  %s", text)
+	t.driftList("not drift", excusedChanges(s, oneLine))
+}
+
+func (t *lines) driftList(heading string, items []string) {
+	if items != nil {
+		t.add("  %s:\n    %s", heading, strings.Join(items, "\n    "))
 	}
 }
 
@@ -264,7 +262,7 @@ func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource)
 	what := fmt.Sprintf("%s (%s)", oneLine(r.LogicalID), oneLine(r.Type))
 	where := oneLine(r.PhysicalID)
 	if r.Path != "" {
-		where += " at " + oneLine(driftedPath(r))
+		where += " at " + oneLine(ConstructName(r.Path))
 	}
 	switch r.Drift {
 	case result.DriftDeleted:
@@ -336,51 +334,15 @@ func DriftMarkdown(run *result.DriftRun) string {
 			p.line("#### " + code(s.Name) + " in " + code(s.Place()))
 		}
 		p.driftedStack(run, s)
-		p.driftRemedies(s)
+		p.driftRemedies(run, s)
 	}
 	p.see(driftPages(run))
-	return p.b.String()
-}
-
-// DriftIssueTitle returns the title of the issue for a stack's drift.
-func DriftIssueTitle(s *result.DriftedStack) string {
-	return "Drift: " + oneLine(s.Name) + " in " + oneLine(s.Place()) + " has drifted"
-}
-
-// DriftIssue renders the issue body for a drifted stack, or the closing comment if the stack is in
-// sync. It includes next steps and a link to runURL, because the reader did not start the run.
-func DriftIssue(run *result.DriftRun, s *result.DriftedStack, runURL string) string {
-	by := ""
-	if runURL != "" {
-		by = " ([workflow run](" + runURL + "))"
-	}
-	if s.Outcome == result.NoChange || s.Outcome == result.Success {
-		return "Stack " + code(s.Name) + " in " + code(s.Place()) + " is in sync again" + by + ".\n"
-	}
-	p := &page{}
-	one := &result.DriftRun{Mode: run.Mode, DryRun: run.DryRun, ShowValues: run.ShowValues, Outcome: s.Outcome, Stacks: []*result.DriftedStack{s}}
-	p.line(sentence(driftTitle(one, code)) + " in " + code(s.Place()) + by + ".")
-	p.securityDrift(one)
-	p.deployed(s.Deployments)
-	p.driftedStack(one, s)
-	p.driftRemedies(s)
-	p.line("This issue is updated by each run and closed when the stack is in sync.")
 	return p.b.String()
 }
 
 func (p *page) securityDrift(run *result.DriftRun) {
 	if changes := securityDrift(run, code); changes != nil {
 		p.alert("CAUTION", "Security settings changed:\n\n- "+strings.Join(changes, "\n- ")+"\n")
-	}
-}
-
-func (p *page) driftRemedies(s *result.DriftedStack) {
-	for i, remedy := range s.Remedies {
-		if i == 0 {
-			p.line("**What to do**, with a role that may deploy:")
-		}
-		p.line(prose(remedy.Purpose) + ":")
-		p.line(adviceBlocks("", remedy.Command))
 	}
 }
 
@@ -411,7 +373,7 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 	if len(gone) > 0 {
 		var rows [][]string
 		for _, r := range gone {
-			rows = append(rows, []string{cmp.Or(code(driftedPath(r)), code(r.LogicalID)), code(r.Type), code(r.PhysicalID), prose(driftAction(run, r))})
+			rows = append(rows, []string{code(driftedName(r)), code(r.Type), code(r.PhysicalID), prose(driftAction(run, r))})
 		}
 		p.alert("CAUTION", "Deleted outside of a deploy:\n\n"+table([]string{"Resource", "Type", "Physical ID", ""}, rows))
 	}
@@ -421,7 +383,7 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 	for _, r := range found {
 		name := "**" + code(r.LogicalID) + "** ("
 		if r.Path != "" {
-			name = "**" + code(driftedPath(r)) + "** (" + code(r.LogicalID) + ", "
+			name = "**" + code(ConstructName(r.Path)) + "** (" + code(r.LogicalID) + ", "
 		}
 		p.line(name + code(r.Type) + physical(r.PhysicalID) + ")")
 		p.line(fence("diff", driftLines(run, r)))
@@ -429,8 +391,8 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 			p.line(prose(sentence(text)))
 		}
 	}
-	if text := excusedCounts(s); text != "" {
-		p.line(sentence(text) + ".")
+	if excused := excusedChanges(s, code); excused != nil {
+		p.folded("Not drift: "+amount.Of(len(excused), "change"), false, func() { p.line("- " + strings.Join(excused, "\n- ")) })
 	}
 	if len(other) > 0 {
 		p.folded(amount.Of(len(other), "resource")+" not compared", !slices.ContainsFunc(other, func(r *result.DriftedResource) bool { return r.Drift == result.DriftUnsupported }), func() {

@@ -21,15 +21,23 @@ func DriftJSON(run *result.DriftRun) (string, error) {
 		setText(n, "page", s.Page)
 		setTrue(n, "declined", s.Declined)
 		if s.Remedies != nil {
-			n.Set("remedies", list(s.Remedies, func(r result.DriftRemedy) *value.Object {
-				return value.NewObject("purpose", r.Purpose, "command", r.Command)
-			}))
+			n.Set("remedies", list(s.Remedies, remedyNode))
 		}
 		n.Set("resources", list(s.Resources, func(r result.DriftedResource) *value.Object { return driftedNode(run, r) }))
 		return n
 	}))
 	b, err := value.MarshalIndent(shownJSON(o))
 	return string(b) + "\n", err
+}
+
+func remedyNode(r result.DriftRemedy) *value.Object {
+	n := value.NewObject("purpose", r.Purpose, "command", r.Command)
+	if r.Effect != nil && r.Effect.Risks != nil {
+		n.Set("risks", list(r.Effect.Risks, func(risk result.DriftRisk) *value.Object {
+			return value.NewObject("logicalId", risk.LogicalID, "message", risk.Message)
+		}))
+	}
+	return n
 }
 
 func driftedNode(run *result.DriftRun, r result.DriftedResource) *value.Object {

@@ -20,6 +20,8 @@ type Check struct {
 	// asked about each added or missing list element separately. entry is the live list element that
 	// contains the difference, or nil.
 	Owner func(d Difference, entry *value.Object) string
+	// Limit, if set, returns a difference's [Difference.Limit], or nil. entry is as for Owner.
+	Limit func(d Difference, entry *value.Object) any
 }
 
 func (k Check) excuses() bool { return k.Owner != nil || k.Ignore != nil }
@@ -45,6 +47,7 @@ func (k Check) Accept(selected func(Difference) bool) *value.Object {
 func (k Check) Revert(selected func(Difference) bool) (from, to *value.Object) {
 	c := k.comparer()
 	c.undo = func(d Difference, kind ExcuseKind) bool { return kind == "" && selected(d) }
+	c.toLimit = true
 	reverted := c.resource()
 	live := k.unchanged()
 

@@ -77,6 +77,9 @@ type Difference struct {
 	// Undeclared is set if the template leaves the value open, as for a tag key that it lacks.
 	Undeclared bool
 	Security   bool // the property is a security setting
+	// Limit is set for an autoscaled number beyond its limits. It is the nearest one, which a revert
+	// sends in place of Expected.
+	Limit any
 }
 
 // An Excused is a difference that is not drift.
@@ -220,6 +223,8 @@ type comparer struct {
 	check Check
 	// undo selects differences to change back. kind is "" for drift. It may be nil.
 	undo func(d Difference, kind ExcuseKind) bool
+	// toLimit changes a difference back only as far as its [Difference.Limit].
+	toLimit bool
 	// request is set while the result of a revert is put in the template's terms; see [Check.Revert].
 	request *request
 }

@@ -59,10 +59,17 @@ func (p Pattern) matches(typ string, at Path) bool {
 
 // differ reports a difference, and returns the value to keep.
 func (c *comparer) differ(at place, want, is any) any {
-	if c.report(at, c.difference(at, want, is)) {
-		return want
+	d := c.difference(at, want, is)
+	if c.check.Limit != nil {
+		d.Limit = c.check.Limit(d, at.entry)
 	}
-	return is
+	switch {
+	case !c.report(at, d):
+		return is
+	case c.toLimit && d.Limit != nil:
+		return d.Limit
+	}
+	return want
 }
 
 func (c *comparer) difference(at place, want, is any) Difference {

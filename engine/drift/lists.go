@@ -123,19 +123,23 @@ func (c *comparer) excuseElements(item *schema.Property, at place, m *matching) 
 	if !c.check.excuses() {
 		return
 	}
-	m.added = slices.DeleteFunc(m.added, func(j int) bool {
-		excused, undone := c.excuse(at, c.difference(at, nil, []any{m.is[j]}))
-		if undone {
-			m.undo(nil, []int{j})
-		}
-		return excused
-	})
 	m.missing = slices.DeleteFunc(m.missing, func(i int) bool {
 		d := c.difference(at, []any{m.want[i]}, nil)
 		d.Undeclared = c.observed && !c.declaresElement(item, at, m.want[i])
 		excused, undone := c.excuse(at, d)
 		if undone {
 			m.undo([]int{i}, nil)
+		}
+		return excused
+	})
+	m.added = slices.DeleteFunc(m.added, func(j int) bool {
+		// An edited statement can look like one that a service adds.
+		if at.inPolicy && slices.ContainsFunc(m.missing, func(i int) bool { return sameStatement(m.want[i], m.is[j]) }) {
+			return false
+		}
+		excused, undone := c.excuse(at, c.difference(at, nil, []any{m.is[j]}))
+		if undone {
+			m.undo(nil, []int{j})
 		}
 		return excused
 	})

@@ -52,6 +52,13 @@ func (c *comparer) policy(at place, want, is *value.Object, whole bool) *value.O
 	return out
 }
 
+// sameStatement reports whether two canonical statements have the same Sid, or none, and the same principal.
+func sameStatement(a, b any) bool {
+	x, _ := a.(*value.Object)
+	y, _ := b.(*value.Object)
+	return x.Has("Principal") && x.String("Sid") == y.String("Sid") && value.Equal(x.Value("Principal"), y.Value("Principal"))
+}
+
 // canonical normalizes a policy document: single elements become lists, principals get one form,
 // and empty members such as Sid are dropped.
 func canonical(o *value.Object) *value.Object {

@@ -3,6 +3,7 @@ package drift
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -147,7 +148,20 @@ func (c *comparer) memberOf(shape *schema.Property, at place, name string) place
 	if c.restated(next) {
 		next.determined = c.declares(at)
 	}
+	if at.schema == "" {
+		next.determined = next.determined || c.replacesDeclared(name)
+	}
 	return next
+}
+
+// replacesDeclared reports whether a property is an alternative to a declared one that is gone.
+func (c *comparer) replacesDeclared(property string) bool {
+	alternatives := catalog.Of(c.typ.Name).Alternatives
+	return slices.Contains(alternatives, property) && slices.ContainsFunc(alternatives, func(other string) bool {
+		live := c.check.Live.Value(other)
+		gone := live == nil || isBlank(live)
+		return gone && !meansUnset(c.declared.Value(other))
+	})
 }
 
 func set(o *value.Object, name string, v any) {
@@ -178,8 +192,8 @@ func (c *comparer) missing(shape *schema.Property, at place, want any, inSchema 
 	return c.equivalent(want, nil)
 }
 
-// oneSided reports a value that was added or removed. If parts of it are excused, it reports the
-// other parts separately.
+// oneSided reports a value that was added or removed. If parts of it are excused or autoscaled, it
+// reports the parts separately.
 func (c *comparer) oneSided(shape *schema.Property, at place, want, is any) any {
 	present := want
 	if want == nil {
@@ -197,7 +211,8 @@ func (c *comparer) oneSided(shape *schema.Property, at place, want, is any) any 
 	} else {
 		out = try.value(shape, at, want, empty)
 	}
-	if len(try.Excused) == 0 {
+	scaled := slices.ContainsFunc(try.Differences, func(d Difference) bool { return d.Limit != nil })
+	if len(try.Excused) == 0 && !scaled {
 		return c.differ(at, want, is)
 	}
 	c.adopt(try)

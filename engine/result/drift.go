@@ -43,6 +43,8 @@ type DriftRun struct {
 	// Message, Remedy and Page explain a failure that is not specific to a stack.
 	Message, Remedy, Page string
 	ShowValues            []string // as in [Run]
+	// ManualWorkflowURL, if set, is the page of the generated workflow that can run the remedies.
+	ManualWorkflowURL string
 }
 
 // Add appends a stack and updates the run's outcome.
@@ -87,7 +89,31 @@ type DriftedStack struct {
 }
 
 // A DriftRemedy is a command that resolves drift, without flags for the role, the state or the app.
-type DriftRemedy struct{ Purpose, Command string }
+type DriftRemedy struct {
+	Purpose, Command string
+	Effect           *DriftEffect // nil for a command of the AWS CLI
+}
+
+// A DriftEffect says what a [DriftRemedy] does.
+type DriftEffect struct {
+	Action    DriftAction
+	Resources []string // logical IDs
+	Risks     []DriftRisk
+}
+
+// A DriftAction is a way to resolve drift.
+type DriftAction int
+
+// The ways to resolve drift.
+const (
+	RevertDeclared   DriftAction = iota + 1
+	RevertUndeclared             // reverts declared values too
+	AcceptDrift
+	RecreateDeleted
+)
+
+// A DriftRisk is something that the revert of a resource can cost.
+type DriftRisk struct{ LogicalID, Message string }
 
 // Changed reports whether any drift was accepted or reverted, even in part.
 func (s *DriftedStack) Changed() bool {

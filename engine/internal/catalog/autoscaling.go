@@ -53,6 +53,8 @@ func init() {
 			Replacement: Replacement{Never: []string{"LaunchConfigurationName", "LaunchTemplate", "MixedInstancesPolicy", "VPCZoneIdentifier"}},
 			Introduced:  []string{"InstanceLifecyclePolicy"},
 			Restated:    []string{"LaunchTemplate/LaunchTemplateId", "LaunchTemplate/LaunchTemplateName", "MixedInstancesPolicy/LaunchTemplate/LaunchTemplateSpecification/LaunchTemplateId", "MixedInstancesPolicy/LaunchTemplate/LaunchTemplateSpecification/LaunchTemplateName"},
+
+			Alternatives: []string{"LaunchConfigurationName", "LaunchTemplate", "MixedInstancesPolicy"},
 		},
 		"AWS::AutoScaling::LaunchConfiguration": {
 			Revision: true,

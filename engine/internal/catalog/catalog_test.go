@@ -23,7 +23,7 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 		}
 		for _, property := range slices.Concat(
 			[]string{entry.Name.Property, entry.Name.FIFO, entry.Parent, entry.Spread.Key, entry.Retention.Property, entry.Expiry, entry.Replicas, entry.AttributeList.Property, entry.Cluster, entry.Versioning},
-			entry.Spread.Targets, entry.IDScope, entry.SearchProperties, entry.JSONText, entry.Credentials, entry.Harmless,
+			entry.Spread.Targets, entry.IDScope, entry.SearchProperties, entry.JSONText, entry.Credentials, entry.Harmless, entry.Alternatives,
 			entry.Replacement.Always, entry.Replacement.Never, entry.Replacement.NotOnRemoval, slices.Collect(maps.Keys(entry.Replacement.If)),
 			slices.Collect(maps.Keys(entry.CreateDefaults)),
 		) {

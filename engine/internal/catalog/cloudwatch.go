@@ -9,6 +9,8 @@ func init() {
 				"*": cleared(Documented),
 			},
 			Replacement: Replacement{Always: []string{"AlarmName"}},
+
+			Alternatives: []string{"ExtendedStatistic", "Metrics", "Statistic"},
 		},
 		"AWS::CloudWatch::AnomalyDetector": {
 			Slot:   Slot{Subject: []string{"Dimensions", "MetricMathAnomalyDetector", "MetricName", "Namespace", "SingleMetricAnomalyDetector", "Stat"}},

@@ -10,6 +10,8 @@ func init() {
 		},
 		"AWS::DMS::ReplicationInstance": {
 			MayLackHandlers: true,
+
+			Storage: []string{"AllocatedStorage"},
 		},
 		"AWS::DMS::ReplicationSubnetGroup": {
 			MayLackHandlers: true,

@@ -95,6 +95,8 @@ func init() {
 				"*": cleared(Unverified),
 			},
 			Handover: DeleteFirst,
+
+			Alternatives: []string{"CidrBlock", "Ipv6CidrBlock"},
 		},
 		"AWS::EC2::Route": {
 			Parent:    "RouteTableId",
@@ -103,6 +105,11 @@ func init() {
 			Routing:   true,
 			Removals: Removals{
 				"*": cleared(Unverified),
+			},
+
+			Alternatives: []string{
+				"CarrierGatewayId", "CoreNetworkArn", "EgressOnlyInternetGatewayId", "GatewayId", "InstanceId", "LocalGatewayId",
+				"NatGatewayId", "NetworkInterfaceId", "TransitGatewayId", "VpcEndpointId", "VpcPeeringConnectionId",
 			},
 		},
 		"AWS::EC2::RouteTable": {
@@ -215,6 +222,8 @@ func init() {
 			FinalSnapshot:  true,
 			Replacement:    Replacement{Always: []string{"AvailabilityZone", "AvailabilityZoneId", "Encrypted", "KmsKeyId", "OutpostArn", "SnapshotId"}},
 			Unchangeable:   Unchangeable{Always: true, Properties: []string{"AvailabilityZone", "AvailabilityZoneId", "Encrypted", "KmsKeyId", "OutpostArn", "SnapshotId"}},
+
+			Storage: []string{"Size"},
 		},
 	})
 }

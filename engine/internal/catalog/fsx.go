@@ -5,6 +5,8 @@ func init() {
 		"AWS::FSx::FileSystem": {
 			RestoredFrom: []string{"BackupId"},
 			Data:         Durable,
+
+			Storage: []string{"StorageCapacity"},
 		},
 		"AWS::FSx::StorageVirtualMachine": {
 			MayLackHandlers: true,

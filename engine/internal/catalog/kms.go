@@ -1,6 +1,10 @@
 package catalog
 
 func init() {
+	restore := []RestoreStep{
+		{Purpose: "Cancel the scheduled deletion of %s, to keep the data that it encrypts readable", Command: "aws kms cancel-key-deletion --key-id"},
+		{Purpose: "Then enable %s again", Command: "aws kms enable-key --key-id", If: Setting{"Enabled", []string{"true", ""}}},
+	}
 	register(entries{
 		"AWS::KMS::Alias": {
 			Keys:             []Key{{Property: "AliasName", IsName: true}},
@@ -28,9 +32,13 @@ func init() {
 			},
 			Data:      Durable,
 			Retention: Retention{Property: "PendingWindowInDays", Default: 30},
+
+			Restore: restore,
 		},
 		"AWS::KMS::ReplicaKey": {
 			Data: Durable,
+
+			Restore: restore,
 		},
 	})
 }

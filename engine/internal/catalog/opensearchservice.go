@@ -16,6 +16,8 @@ func init() {
 			Permissions: []Permission{
 				{Actions: "es:UpdateDomainConfig"},
 			},
+
+			Storage: []string{"EBSOptions.VolumeSize"},
 		},
 	})
 }

@@ -24,16 +24,21 @@ type Owner struct {
 	// As is the form of that reference, if it is not the host's ID, name or ARN. {Property} stands
 	// for the last part of a value of the host.
 	As string
+	// Same, if set, is a property that the owner and the host must both have with one value.
+	Same string
 	// If is a condition on the owner's properties, or on the host's if Type is "".
 	If Setting
 
 	// Key lists the members that identify an entry. Each equals the owner's property of that name,
 	// or has the form Member=Path.
 	Key []string
-	// From lists the owner's paths that hold the value or its limits. Ref stands for its physical ID.
+	// From lists the owner's paths that hold the value or its limits. Ref stands for its physical ID,
+	// or a part of a composite one.
 	From []string
 	// Grant is what a service's own entry contains, as far as it is fixed.
 	Grant JSON
+	// Requires is a path that such an entry must have, with any value.
+	Requires string
 	// Inline is set if the host can declare the owner's entry itself; see [InlineForm].
 	Inline, HasSettings bool
 }
@@ -51,7 +56,7 @@ const (
 	Raises                    // a higher number
 	Upgrades                  // a newer minor version, or a newer revision of a task definition
 	Shifts                    // traffic between the target groups that the owner names
-	Controls                  // any value
+	Controls                  // any value; only a service may also remove it
 )
 
 // SharesList reports whether the owner adds entries to a list of the host.

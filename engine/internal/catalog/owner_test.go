@@ -37,7 +37,7 @@ func TestOwnersNameOnlyPathsInTheSchemas(t *testing.T) {
 		if (o.Type == "") == (o.Feature == "") {
 			t.Errorf("%s %s needs either a Type or a Feature", o.Host, o.Path)
 		}
-		ofHost, ofOwner := []string{o.Path}, append([]string{o.Names, o.If.Path}, o.From...)
+		ofHost, ofOwner := []string{o.Path}, append([]string{o.Names, o.Same, o.If.Path}, o.From...)
 		for _, m := range placeholder.FindAllStringSubmatch(strings.TrimSuffix(o.As, "{IndexName}"), -1) {
 			ofHost = append(ofHost, m[1])
 		}

@@ -45,6 +45,10 @@ func attachments() []Owner {
 		// There is one logging role per region, and the last Account to be deployed sets it.
 		{Host: "AWS::ApiGateway::Account", Path: "CloudWatchRoleArn", Rule: Sets, Type: "AWS::ApiGateway::Account", From: []string{"CloudWatchRoleArn"}},
 
+		// A deployment that names a stage publishes itself there, also from another stack.
+		{Host: "AWS::ApiGateway::Stage", Path: "DeploymentId", Rule: Sets, Type: "AWS::ApiGateway::Deployment", Names: "RestApiId", As: "{RestApiId}", Same: "StageName", From: ref},
+		{Host: "AWS::ApiGatewayV2::Stage", Path: "DeploymentId", Rule: Sets, Type: "AWS::ApiGatewayV2::Deployment", Names: "ApiId", As: "{ApiId}", Same: "StageName", From: ref},
+
 		// The CDK's own custom resources.
 		{Host: "AWS::Logs::LogGroup", Path: "RetentionInDays", Rule: Sets, Type: "Custom::LogRetention", Names: "LogGroupName", From: []string{"RetentionInDays"}},
 		{Host: "AWS::S3::Bucket", Path: "NotificationConfiguration.LambdaConfigurations", Rule: Attaches, Type: notifications, Names: "BucketName",
@@ -58,12 +62,11 @@ func attachments() []Owner {
 
 		// Statements that services add for themselves.
 		{Host: "AWS::Logs::LogGroup", Path: "ResourcePolicyDocument.Statement", Rule: Grants, Feature: "log delivery",
-			Grant: `{"Principal": {"Service": "delivery.logs.amazonaws.com"}, "Action": ["logs:CreateLogStream", "logs:PutLogEvents"]}`},
-		{Host: "AWS::S3::BucketPolicy", Path: "PolicyDocument.Statement", Rule: Grants, Feature: "log delivery",
-			Grant: `{"Principal": {"Service": "delivery.logs.amazonaws.com"}, "Action": ["s3:GetBucketAcl", "s3:ListBucket", "s3:PutObject"]}`},
+			Grant: `{"Effect": "Allow", "Principal": {"Service": "delivery.logs.amazonaws.com"}, "Action": ["logs:CreateLogStream", "logs:PutLogEvents"]}`},
+		bucketLogDelivery("AWS::S3::BucketPolicy", "PolicyDocument.Statement"),
 		{Host: "AWS::S3::BucketPolicy", Path: "PolicyDocument.Id", Rule: Controls, Feature: "log delivery"},
 		{Host: "AWS::ECR::Repository", Path: "RepositoryPolicyText.Statement", Rule: Grants, Feature: "Lambda's image retrieval",
-			Grant: `{"Sid": "LambdaECRImageRetrievalPolicy", "Principal": {"Service": "lambda.amazonaws.com"}}`},
+			Grant: `{"Sid": "LambdaECRImageRetrievalPolicy", "Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}}`},
 	}
 	for _, kind := range []string{"Role", "User", "Group"} {
 		principal := "AWS::IAM::" + kind
@@ -79,6 +82,14 @@ func attachments() []Owner {
 		Owner{Host: "AWS::SNS::Topic", Path: "Subscription", Rule: Grants, Type: "AWS::Chatbot::SlackChannelConfiguration", Names: "SnsTopicArns", Grant: chatbot},
 		Owner{Host: "AWS::SNS::Topic", Path: "Subscription", Rule: Grants, Type: "AWS::Chatbot::MicrosoftTeamsChannelConfiguration", Names: "SnsTopicArns", Grant: chatbot},
 	)
+}
+
+// https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/AWS-logs-infrastructure-V2-S3.html
+func bucketLogDelivery(host, path string) Owner {
+	return Owner{
+		Host: host, Path: path, Rule: Grants, Feature: "log delivery", Requires: "Condition.StringEquals.aws:SourceAccount",
+		Grant: `{"Effect": "Allow", "Principal": {"Service": "delivery.logs.amazonaws.com"}, "Action": ["s3:GetBucketAcl", "s3:ListBucket", "s3:PutObject"]}`,
+	}
 }
 
 // deployments lists what rollouts of tasks and instances change.

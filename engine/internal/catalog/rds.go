@@ -79,6 +79,8 @@ func init() {
 			Replacement:       Replacement{NotOnRemoval: []string{"GlobalClusterIdentifier"}},
 			Credentials:       []string{"MasterUserPassword"},
 			SnapshotByDefault: true,
+
+			Storage: []string{"AllocatedStorage"},
 		},
 		"AWS::RDS::DBInstance": {
 			RestoredFrom:   []string{"DBSnapshotIdentifier", "DBClusterSnapshotIdentifier", "SourceDBClusterIdentifier", "SourceDBInstanceAutomatedBackupsArn", "SourceDBInstanceIdentifier", "SourceDbiResourceId"},
@@ -177,6 +179,8 @@ func init() {
 			Credentials:       []string{"MasterUserPassword"},
 			SnapshotByDefault: true,
 			Cluster:           "DBClusterIdentifier",
+
+			Storage: []string{"AllocatedStorage", "MaxAllocatedStorage"},
 		},
 		"AWS::RDS::DBProxy": {
 			Replacement: Replacement{Always: []string{"DBProxyName", "EngineFamily", "VpcSubnetIds"}},

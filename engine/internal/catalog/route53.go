@@ -24,6 +24,8 @@ func init() {
 			ZeroIsSet: []string{"Weight"},
 			DNSNames:  []string{"Name", "HostedZoneName", "AliasTarget/DNSName", "ResourceRecords/*"},
 			Handover:  AdoptIdentical,
+
+			Alternatives: []string{"AliasTarget", "ResourceRecords", "TTL"},
 		},
 		"AWS::Route53::RecordSetGroup": {
 			Removals: Removals{

@@ -31,6 +31,8 @@ func init() {
 			ID:          ARNWithRandomEnd,
 
 			HashedProperty: "GenerateSecretString",
+
+			Restore: []RestoreStep{{Purpose: "Cancel the scheduled deletion of %s, to keep its value", Command: "aws secretsmanager restore-secret --secret-id"}},
 		},
 		"AWS::SecretsManager::RotationSchedule": {
 			Parent:   "SecretId",

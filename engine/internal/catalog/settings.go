@@ -3,6 +3,8 @@ package catalog
 import (
 	"regexp"
 	"slices"
+	"strings"
+	"sync"
 )
 
 // A Concern is what a top-level property protects or controls. Services name these properties
@@ -64,4 +66,49 @@ func (c Concern) Grants() bool { return c == Access || c == Subscribers }
 // not declare it.
 func Restorable(typ, property string) bool {
 	return ConcernOf(property) == Access || property == "Description" || slices.Contains(Of(typ).Harmless, property)
+}
+
+// An Impact is how a value affects a running app. As for a [Concern], its dotted path decides.
+type Impact int
+
+// The impacts. The zero value is any other value.
+const (
+	Capacity Impact = iota + 1 // a number; a lower one serves less
+	Hardware                   // a change restarts the resource
+	Traffic                    // decides where requests or events go
+	Release                    // selects the code that runs; an update of it changes no other property
+)
+
+var impacts = sync.OnceValue(func() map[Impact][]string {
+	all := map[Impact][]string{
+		Capacity: {
+			"EphemeralStorage.Size", "Iops", "MaxCapacity", "MaxSize", "MemorySize", "MinCapacity", "MinSize", "NumCacheClusters", "NumberOfNodes",
+			"ClusterConfig.InstanceCount", "ReservedConcurrentExecutions", "ShardCount", "Throughput",
+			"MethodSettings.ThrottlingBurstLimit", "MethodSettings.ThrottlingRateLimit",
+			"ScalingConfig.DesiredSize", "ScalingConfig.MaxSize", "ScalingConfig.MaximumConcurrency", "ScalingConfig.MinSize",
+			"ServerlessV2ScalingConfiguration.MaxCapacity", "ServerlessV2ScalingConfiguration.MinCapacity",
+		},
+		Hardware: {"CacheNodeType", "DBClusterInstanceClass", "DBInstanceClass", "EngineVersion", "HostInstanceType", "InstanceType", "NodeType", "ReplicationInstanceClass"},
+		Traffic: slices.Concat(Of("AWS::EC2::Route").Alternatives, []string{
+			"Actions.ForwardConfig", "Actions.TargetGroupArn", "AliasTarget", "DefaultActions", "DistributionConfig.Origins", "LoadBalancers",
+			"NotificationConfiguration", "ResourceRecords", "RoutingConfig", "Subscription", "Targets", "Weight",
+		}),
+		Release: {"Code", "DefinitionString", "DeploymentId", "FunctionCode", "FunctionVersion", "TaskDefinition"},
+	}
+	for _, o := range scaling() {
+		if o.Rule == Scales {
+			all[Capacity] = append(all[Capacity], o.Path)
+		}
+	}
+	return all
+})
+
+// ImpactOf returns the impact of the value at a dotted path, or of one that contains it.
+func ImpactOf(path string) Impact {
+	for impact, paths := range impacts() {
+		if slices.ContainsFunc(paths, func(parent string) bool { return strings.HasPrefix(path+".", parent+".") }) {
+			return impact
+		}
+	}
+	return 0
 }

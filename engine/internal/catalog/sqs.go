@@ -27,6 +27,8 @@ func init() {
 			Replacement: Replacement{Always: []string{"QueueName", "FifoQueue"}},
 			ID:          QueueURL,
 			Harmless:    []string{"DelaySeconds", "MaximumMessageSize", "ReceiveMessageWaitTimeSeconds", "VisibilityTimeout"},
+
+			Alternatives: []string{"KmsMasterKeyId", "SqsManagedSseEnabled"},
 		},
 		"AWS::SQS::QueuePolicy": {
 			Slot:     Slot{ID: []string{"Queues"}},

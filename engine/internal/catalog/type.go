@@ -130,6 +130,15 @@ type Type struct {
 	// Harmless are properties whose revert loses nothing; see [Restorable].
 	Harmless []string
 
+	// Resolving drift.
+
+	// Alternatives are properties that replace one another, such as the targets of a route.
+	Alternatives []string
+	// Storage has the dotted path of a size that a revert never lowers, followed by its upper limits.
+	Storage []string
+	// Restore lists the steps that recover a resource which is scheduled for deletion.
+	Restore []RestoreStep
+
 	// Finding the resource after a create whose response was never received.
 
 	// IDScope lists the properties that distinguish resources with the same physical ID, such as a
@@ -310,6 +319,13 @@ type Protection struct {
 	// Resends is true if turning the protection off sends all properties again, and so needs the
 	// permissions of an update.
 	Resends bool
+}
+
+// A RestoreStep is an AWS CLI command whose last argument is the resource's physical ID.
+type RestoreStep struct {
+	Purpose string // %s stands for the resource
+	Command string
+	If      Setting
 }
 
 // A Target identifies a related resource by its type, and by the property of this resource that

@@ -28,7 +28,8 @@ func (c *comparison) accept(ctx context.Context) error {
 			row := record.Row(r.result.LogicalID)
 			declared := row.Properties
 			row.Observed = c.recorded.Client.Storable(WithoutAttached(record.Resources, row, r.check.Accept(among(r.selected))), declared)
-			row.Properties = drift.Apply(declared, row.Observed, drift.Comparison{Differences: r.selected}, func(at drift.Path) bool { return drift.Declares(declared, at) })
+			isDeclared := func(at drift.Path) bool { return drift.Declares(declared, at) }
+			row.Properties = r.host.withoutScaled(drift.Apply(declared, row.Observed, drift.Comparison{Differences: r.selected}, isDeclared))
 		}
 		return len(accepted) > 0, nil
 	})
@@ -76,5 +77,6 @@ func WithActualValues(ctx context.Context, client *cloud.Client, logicalID strin
 		return drift.Declares(row.Properties, at) && !fixed.Has(name) &&
 			!staterow.HasSecret(row.Properties.Value(name)) && !staterow.HasSecret(actual.Value(name))
 	})
+	next.Properties = found.host.withoutScaled(next.Properties)
 	return next, nil
 }

@@ -215,6 +215,7 @@ func (c *comparison) compareResource(ctx context.Context, logicalID string, row 
 func (c *comparison) redacted(d drift.Difference) drift.Difference {
 	d.Expected, _ = c.env.Config.Secrets.Redact(d.Expected, nil)
 	d.Actual, _ = c.env.Config.Secrets.Redact(d.Actual, nil)
+	d.Limit, _ = c.env.Config.Secrets.Redact(d.Limit, nil)
 	return d
 }
 

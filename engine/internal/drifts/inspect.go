@@ -44,7 +44,9 @@ func surveyOnce(store *state.Store) func(context.Context) (survey, error) {
 
 // An inspection is the result for one resource. Its values are not redacted.
 type inspection struct {
-	check drift.Check
+	host    host
+	check   drift.Check
+	missing *value.Object // see [host.missingNotifications]
 	drift.Comparison
 	unread error // set if a stack that could not be read may own some of the differences
 }
@@ -56,8 +58,9 @@ func (in inspector) inspect(ctx context.Context, client *cloud.Client, logicalID
 	}
 	stack := client.Stack()
 	h := host{row: row, live: live, rows: stack.Inventory.Rows(), region: stack.Target.Region}
-	i := &inspection{check: drift.Check{Row: row, Live: live, Complete: readsAll(client.Router(), row), Ignore: in.ignore, Owner: h.ownerOf}}
-	i.Comparison = i.check.Compare()
+	i := &inspection{host: h, missing: h.missingNotifications()}
+	i.check = drift.Check{Row: expecting(row, i.missing), Live: live, Complete: readsAll(client.Router(), row), Ignore: in.ignore}
+	i.compare()
 	if !slices.ContainsFunc(i.Differences, i.mayBeOwned) {
 		return i, nil
 	}
@@ -65,10 +68,20 @@ func (in inspector) inspect(ctx context.Context, client *cloud.Client, logicalID
 	if err != nil {
 		return nil, err
 	}
-	h.others = all.stacks
-	i.check.Owner, i.unread = h.ownerOf, all.unread
-	i.Comparison = i.check.Compare()
+	i.host.others, i.unread = all.stacks, all.unread
+	i.compare()
 	return i, nil
+}
+
+func (i *inspection) compare() {
+	i.check.Owner, i.check.Limit = i.host.ownerOf, i.host.nearestLimit
+	i.Comparison = i.check.Compare()
+	for n, d := range i.Differences {
+		// An entry in its place may be another tool's, so only a plain absence counts as declared.
+		if d.Actual == nil && i.lacksNotification(d) {
+			i.Differences[n].Undeclared = false
+		}
+	}
 }
 
 func (i *inspection) mayBeOwned(d drift.Difference) bool {

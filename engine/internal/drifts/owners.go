@@ -61,13 +61,14 @@ func (h host) ownerOf(d drift.Difference, entry *value.Object) string {
 func mayBeOwned(typ string, d drift.Difference) bool {
 	path := d.Path.Dotted()
 	return slices.ContainsFunc(catalog.OwnersOf(typ), func(fact catalog.Owner) bool {
-		overlaps := isAtOrBelow(path, fact.Path) || isAtOrBelow(fact.Path, path)
 		onlyRemoved := fact.SharesList() && d.Actual == nil && !d.Hidden
-		return fact.Type != "" && overlaps && !onlyRemoved
+		return fact.Type != "" && overlap(path, fact.Path) && !onlyRemoved
 	})
 }
 
 func isAtOrBelow(path, parent string) bool { return strings.HasPrefix(path+".", parent+".") }
+
+func overlap(a, b string) bool { return isAtOrBelow(a, b) || isAtOrBelow(b, a) }
 
 // soleElement returns the element of a list that has only one, if the other side of its difference
 // is absent.
@@ -130,6 +131,9 @@ func (h host) isNamedBy(fact catalog.Owner, row *state.Resource, entry *value.Ob
 	if fact.Names == "" {
 		return near
 	}
+	if fact.Same != "" && !hasText(ownValues(row, fact.Same), h.row.Properties.Value(fact.Same)) {
+		return false
+	}
 	as := placeholder.ReplaceAllStringFunc(fact.As, func(match string) string {
 		name := strings.Trim(match, "{}")
 		v := cmp.Or(entry.String(name), text(h.row.Properties.Value(name)), text(h.live.Value(name)), h.row.Attributes.String(name))
@@ -161,8 +165,7 @@ func (h host) explains(fact catalog.Owner, owner *state.Resource, d drift.Differ
 	case catalog.Sets:
 		return hasText(ownValues(owner, fact.From...), d.Actual)
 	case catalog.Scales:
-		limits := numbers(slices.Concat(ownValues(owner, fact.From...), ownValues(h.row, fact.From...)))
-		n := numbers([]any{d.Actual})
+		limits, n := h.limits(fact, owner), numbers([]any{d.Actual})
 		return n != nil && limits != nil && slices.Min(limits) <= n[0] && n[0] <= slices.Max(limits)
 	case catalog.Raises:
 		n := numbers([]any{d.Actual, cmp.Or(text(d.Expected), "0")})
@@ -172,7 +175,9 @@ func (h host) explains(fact catalog.Owner, owner *state.Resource, d drift.Differ
 	case catalog.Shifts:
 		return shiftsBetween(staterow.Strings(owner.Properties), h.live.Value(d.Path.Property()))
 	}
-	return true
+	_, lostEntries := d.Expected.([]any)
+	turnedOff := d.Actual == nil || text(d.Actual) == "false"
+	return fact.Type == "" || lostEntries || !turnedOff
 }
 
 // ownsEntry reports whether an entry of a shared list is the owner's.
@@ -180,7 +185,8 @@ func ownsEntry(fact catalog.Owner, owner *state.Resource, entry any) bool {
 	members, _ := entry.(*value.Object)
 	switch {
 	case fact.Rule == catalog.Grants:
-		return within(entry, fact.Grant.Value())
+		restricted := fact.Requires == "" || valuesAt(members, fact.Requires) != nil
+		return restricted && within(entry, fact.Grant.Value())
 	case fact.Rule == catalog.Registers:
 		id := cmp.Or(members.String("Id"), text(entry))
 		return strings.HasPrefix(id, "i-") || hasText(ownValues(owner, fact.From...), members.Value("Port"))
@@ -248,11 +254,13 @@ func isUpgrade(was, is string) bool {
 	return series(is) != "" && series(was) == series(is) && slices.Compare(parts(was), parts(is)) < 0
 }
 
-// ownValues returns the values that a resource declares at the paths. Ref stands for its physical ID.
+// ownValues returns the values that a resource declares at the paths; see [catalog.Owner.From].
 func ownValues(row *state.Resource, paths ...string) (all []any) {
 	for _, path := range paths {
 		if path == "Ref" {
-			all = append(all, row.PhysicalID)
+			for part := range strings.SplitSeq(row.PhysicalID, "|") {
+				all = append(all, part)
+			}
 		}
 		all = append(all, valuesAt(row.Properties, path)...)
 	}

@@ -1,12 +1,14 @@
 package drifts
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -116,16 +118,37 @@ func (r rebasing) afterSending(name string, visible bool) {
 }
 
 // explicitOnly reports whether a change to a property is drift even if it is first seen after an
-// update. That holds for tags and security settings, except where the update set a related one, as
-// a KMS key turns off a queue's default encryption.
+// update. That holds for all properties after a routine update. After another one it holds for tags
+// and security settings, except where the update set a related one.
 func (r rebasing) explicitOnly(name string) bool {
-	concern := catalog.ConcernOf(name)
-	if concern == catalog.Exposure || concern == catalog.Encryption {
-		return !slices.ContainsFunc(staterow.Merge(r.previous.Properties, r.row.Properties).Keys(), func(other string) bool {
-			return r.sent(other) && catalog.ConcernOf(other) == concern
-		})
+	sent := slices.DeleteFunc(slices.Clone(staterow.Merge(r.previous.Properties, r.row.Properties).Keys()), func(name string) bool { return !r.sent(name) })
+	if r.isRoutine(sent) || name == "Tags" {
+		return true
 	}
-	return name == "Tags" || concern.Security()
+	return catalog.ConcernOf(name).Security() && !slices.ContainsFunc(sent, func(other string) bool { return follows(name, other) })
+}
+
+// isRoutine reports whether an update sent only code and tags, which no default depends on.
+func (r rebasing) isRoutine(sent []string) bool {
+	if cmp.Or(r.previous.ProvisionedBy, state.BySDK) != cmp.Or(r.row.ProvisionedBy, state.BySDK) {
+		return false // the other provider reads other properties
+	}
+	tags := []string{"Tags"}
+	if typ, ok := schema.Lookup(r.row.ResourceType); ok {
+		tags = append(tags, typ.TagProperty)
+	}
+	return !slices.ContainsFunc(sent, func(name string) bool {
+		return !slices.Contains(tags, name) && catalog.ImpactOf(name) != catalog.Release
+	})
+}
+
+// follows reports whether AWS changes a security setting along with another property. A KMS key
+// turns off a queue's default encryption, and an instance lists its groups by ID and by name.
+func follows(setting, other string) bool {
+	if catalog.ConcernOf(setting) == catalog.Encryption {
+		return catalog.ConcernOf(other) == catalog.Encryption
+	}
+	return setting == "SecurityGroups" && other == "SecurityGroupIds"
 }
 
 // distrustAccess gives undeclared access settings the values of a new resource. Without an earlier

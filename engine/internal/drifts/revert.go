@@ -153,7 +153,7 @@ func (c *comparison) revertStep(ctx context.Context, r resolution, row *state.Re
 	c.recorded.Prover.Names.Set(req)
 	drifted := row.Clone()
 	drifted.Observed = client.Storable(r.check.Accept(among(r.selected)), row.Properties)
-	drifted.Properties = drift.Apply(row.Properties, drifted.Observed, drift.Comparison{Differences: r.selected}, nil)
+	drifted.Properties = r.host.withoutScaled(drift.Apply(row.Properties, drifted.Observed, drift.Comparison{Differences: r.selected}, nil))
 	return step.RevertDrift{Request: req, Decision: decision, Row: row, Drifted: drifted}, nil
 }
 

@@ -1,0 +1,78 @@
+package report
+
+import (
+	"strings"
+
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/stackname"
+)
+
+// remedyRisks describes the risks of a remedy, each with its resource.
+func remedyRisks(s *result.DriftedStack, remedy result.DriftRemedy, name, text func(string) string) (all []string) {
+	if remedy.Effect == nil {
+		return nil
+	}
+	names := map[string]string{}
+	for _, r := range s.Resources {
+		names[r.LogicalID] = driftedName(&r)
+	}
+	for _, risk := range remedy.Effect.Risks {
+		all = append(all, "Risk to "+name(names[risk.LogicalID])+": "+text(risk.Message))
+	}
+	return all
+}
+
+func driftRemediesText(s *result.DriftedStack) string {
+	var t lines
+	for i, remedy := range s.Remedies {
+		if i == 0 {
+			t.add("\nWhat to do for stack %s in %s:", oneLine(s.Name), oneLine(s.Place()))
+		}
+		t.add("  %s:", oneLine(remedy.Purpose))
+		for _, risk := range remedyRisks(s, remedy, oneLine, oneLine) {
+			t.add("    ! %s", risk)
+		}
+		t.add("    %s", Line(remedy.Command))
+	}
+	return string(t)
+}
+
+func (p *page) driftRemedies(run *result.DriftRun, s *result.DriftedStack) {
+	if len(s.Remedies) == 0 {
+		return
+	}
+	if run.ManualWorkflowURL == "" {
+		p.line("**What to do**, with a role that may deploy:")
+	} else {
+		p.line("**What to do**, in the [manual workflow](" + run.ManualWorkflowURL + ") or in a terminal with a role that may deploy:")
+	}
+	for _, remedy := range s.Remedies {
+		p.line(prose(remedy.Purpose) + ":")
+		if risks := remedyRisks(s, remedy, code, prose); risks != nil {
+			p.alert("WARNING", "- "+strings.Join(risks, "\n- ")+"\n")
+		}
+		if run.ManualWorkflowURL != "" && remedy.Effect != nil {
+			p.line("- Workflow: " + manualForm(s, remedy.Effect))
+		}
+		p.line(adviceBlocks("", remedy.Command))
+	}
+}
+
+// manualCommands has the options of the generated manual workflow's command field.
+var manualCommands = map[result.DriftAction]string{
+	result.RevertDeclared:   "drift --revert",
+	result.RevertUndeclared: "drift --revert (also undeclared)",
+	result.AcceptDrift:      "drift --accept",
+	result.RecreateDeleted:  "state orphan --resource",
+}
+
+// manualForm says what to enter in the manual workflow. Its drift commands select a top-level stack
+// of the app, with all nested ones.
+func manualForm(s *result.DriftedStack, effect *result.DriftEffect) string {
+	command, top := "command "+code(manualCommands[effect.Action]), code(stackname.Top(s.Name))
+	if effect.Action == result.RecreateDeleted {
+		return command + ", stack " + code(s.Name) + ", resource " + code(strings.Join(effect.Resources, ",")) + "; then command `deploy`, stack " + top
+	}
+	prefix := s.Name + ":"
+	return command + ", stack " + top + ", resource " + code(prefix+strings.Join(effect.Resources, ","+prefix))
+}

@@ -110,13 +110,18 @@ func (a *account) change(logicalID, patch string) {
 	enginetest.Must(a.CloudControl.Put("us-east-1", a.row(logicalID).ResourceType, model))
 }
 
-// drift runs the command on the stack Shop, unless opt selects others, and checks its exit code.
-func (a *account) drift(opt engine.DriftOptions, exitCode int) *result.DriftRun {
-	a.t.Helper()
+// run runs the drift command on the stack Shop, unless opt selects others.
+func (a *account) run(opt engine.DriftOptions) *result.DriftRun {
 	if !opt.Recorded.All && opt.Recorded.Stacks == nil {
 		opt.Recorded.Stacks = []string{"Shop"}
 	}
-	run := engine.New(enginetest.ConfigOn(a.t, a.Sandbox)).Drift(timescale.Faster(a.t.Context(), 100), opt)
+	return engine.New(enginetest.ConfigOn(a.t, a.Sandbox)).Drift(timescale.Faster(a.t.Context(), 100), opt)
+}
+
+// drift is like run, and checks the exit code.
+func (a *account) drift(opt engine.DriftOptions, exitCode int) *result.DriftRun {
+	a.t.Helper()
+	run := a.run(opt)
 	if got := run.Outcome.ExitCode(); got != exitCode {
 		var details []string
 		for _, s := range run.Stacks {

@@ -51,7 +51,7 @@ func live(t *testing.T, stack externaldata.Stack, steps []externaldata.Step) {
 	a := startProduction(t, stack, sandbox.Moto)
 	a.opt.Baselines = true
 	a.createNetwork(t)
-	a.Handle("*", customResourceHandler(t, filepath.Dir(steps[0].Template)))
+	a.Handle("*", customResourceHandler(t, a.Sandbox, filepath.Dir(steps[0].Template)))
 	deploy := func() {
 		run, err := a.deploy(t, noError(a.diff(t))(t).Stacks[0].Plan)
 		if err != nil || run.Outcome.ExitCode() != 0 {
@@ -59,7 +59,7 @@ func live(t *testing.T, stack externaldata.Stack, steps []externaldata.Step) {
 		}
 	}
 	drift := func(mode result.DriftMode, drifted int) *result.DriftRun {
-		run := newEngine(t, a.Sandbox, nil).Drift(t.Context(), engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Mode: mode, Concurrency: 8})
+		run := newEngine(t, a.Sandbox, nil).Drift(t.Context(), engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Mode: mode, Concurrency: 8, Checks: []string{"policies", "code"}})
 		if run.Message != "" || run.Count(result.DriftFound) != drifted {
 			t.Fatalf("want %d drifted resources:\n%s", drifted, report.DriftText(run))
 		}

@@ -174,7 +174,7 @@ func archive(t *testing.T) []byte {
 
 // customResourceHandler returns a custom resource handler that provides every attribute that the
 // assembly references.
-func customResourceHandler(t *testing.T, dir string) sandbox.Handler {
+func customResourceHandler(t *testing.T, s *sandbox.Sandbox, dir string) sandbox.Handler {
 	asked := map[string]map[string]any{}
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".template.json") {
@@ -197,6 +197,9 @@ func customResourceHandler(t *testing.T, dir string) sandbox.Handler {
 	return func(ctx context.Context, event map[string]any) (any, error) {
 		if !sandbox.IsCustomResource(event) {
 			return nil, nil
+		}
+		if err := s.ApplyNotifications(ctx, event); err != nil {
+			return nil, err
 		}
 		id, _ := event["LogicalResourceId"].(string)
 		return nil, sandbox.Respond(ctx, event, map[string]any{"Data": asked[id]})

@@ -105,7 +105,7 @@ func TestProductionStackUpdatesShowTheirDiffAndDeploy(t *testing.T) {
 func replay(t *testing.T, stack externaldata.Stack, tally *tally) {
 	a := startProduction(t, stack, sandbox.Moto)
 	a.createNetwork(t)
-	a.Handle("*", customResourceHandler(t, filepath.Dir(stack.Steps[0].Template)))
+	a.Handle("*", customResourceHandler(t, a.Sandbox, filepath.Dir(stack.Steps[0].Template)))
 	for i, step := range stack.Steps {
 		want := func(command string, run *result.Run, err error, outcome result.Outcome) {
 			if fault := unexpectedOutcome(run, err, outcome); fault != "" {

@@ -197,6 +197,7 @@ var steps = map[string][]step{
 		optional(ask(s3.NewFromConfig, (*s3.Client).GetBucketWebsite, "Bucket=BucketName", "WebsiteConfiguration=.")),
 		inEach("WebsiteConfiguration.RoutingRules", "RedirectRule=Redirect RoutingRuleCondition=Condition"),
 		inEach("WebsiteConfiguration", "IndexDocument=IndexDocument.Suffix ErrorDocument=ErrorDocument.Key"),
+		optional(bucketNotifications),
 	},
 	"AWS::SecretsManager::Secret": {
 		ask(secretsmanager.NewFromConfig, (*secretsmanager.Client).DescribeSecret, "SecretId=Id", "."),

@@ -22,6 +22,9 @@ type Issue struct {
 	Body    string // Markdown
 	// Over closes the issue, if there is one, with Body as the last comment.
 	Over bool
+	// Alerts, if set, are announced in a comment when they are new to an open issue, because GitHub
+	// notifies nobody of an edit. It is a pointer so that issues stay comparable.
+	Alerts *[]report.DriftAlert
 }
 
 // Issues opens, updates or closes issues in the run's repository, and returns the URLs of the open
@@ -152,7 +155,7 @@ func (k *issueSyncer) syncIssue(ctx context.Context, i Issue) (*github.Issue, er
 		}
 		return nil, nil
 	}
-	text := marker + "\n" + report.Fit(i.Body, report.CommentLimit-len(marker)-1, k.opt.Rest)
+	text := k.body(i, i.alerts())
 	if len(found) == 0 {
 		made, err := withRetry(ctx, false, func() (*github.Issue, error) {
 			made, _, err := k.rest.Issues.Create(ctx, k.owner, k.repo, &github.IssueRequest{Title: &i.Title, Body: &text})
@@ -173,21 +176,76 @@ func (k *issueSyncer) syncIssue(ctx context.Context, i Issue) (*github.Issue, er
 			return first, err
 		}
 	}
+	announced, commentErr := k.announce(ctx, first, i.alerts())
+	text = k.body(i, announced)
 	if first.GetBody() == text && first.GetTitle() == i.Title {
-		return first, nil
+		return first, commentErr
 	}
-	return withRetry(ctx, true, func() (*github.Issue, error) {
+	edited, err := withRetry(ctx, true, func() (*github.Issue, error) {
 		edited, _, err := k.rest.Issues.Edit(ctx, k.owner, k.repo, first.GetNumber(), &github.IssueRequest{Title: &i.Title, Body: &text})
 		return edited, err
 	})
+	return edited, cmp.Or(err, commentErr)
+}
+
+const (
+	// alertsMark begins the second line of an issue, which lists the keys of the announced alerts.
+	alertsMark = "<!-- cdkd-action alerts "
+	maxAlerts  = 1000 // their keys take a fifth of the body
+)
+
+func (i Issue) alerts() []report.DriftAlert {
+	if i.Alerts == nil {
+		return nil
+	}
+	return (*i.Alerts)[:min(len(*i.Alerts), maxAlerts)]
+}
+
+func (k *issueSyncer) body(i Issue, announced []report.DriftAlert) string {
+	head := issueMarker(i.Subject) + "\n"
+	var keys []string
+	for _, a := range announced {
+		keys = append(keys, a.Key)
+	}
+	if keys != nil {
+		head += alertsMark + strings.Join(keys, " ") + " -->\n"
+	}
+	return head + report.Fit(i.Body, report.CommentLimit-len(head), k.opt.Rest)
+}
+
+// announce posts one comment with the alerts that an issue does not list yet, and returns those that
+// have been announced. After a failure, the next run therefore tries again.
+func (k *issueSyncer) announce(ctx context.Context, issue *github.Issue, alerts []report.DriftAlert) (announced []report.DriftAlert, err error) {
+	_, rest, _ := strings.Cut(issue.GetBody(), "\n")
+	listed, _, _ := strings.Cut(rest, "\n")
+	var fresh []report.DriftAlert
+	for _, a := range alerts {
+		if strings.HasPrefix(listed, alertsMark) && strings.Contains(listed, " "+a.Key+" ") {
+			announced = append(announced, a)
+		} else {
+			fresh = append(fresh, a)
+		}
+	}
+	if fresh != nil {
+		if err := k.comment(ctx, issue, report.DriftAlertComment(fresh)); err != nil {
+			return announced, err
+		}
+	}
+	return alerts, nil
+}
+
+func (k *issueSyncer) comment(ctx context.Context, issue *github.Issue, text string) error {
+	text = report.Fit(text, report.CommentLimit, k.opt.Rest)
+	_, err := withRetry(ctx, false, func() (*github.IssueComment, error) {
+		made, _, err := k.rest.Issues.CreateComment(ctx, k.owner, k.repo, issue.GetNumber(), &github.IssueComment{Body: &text})
+		return made, err
+	})
+	return err
 }
 
 // close comments on an issue and closes it, even if the comment fails.
 func (k *issueSyncer) close(ctx context.Context, issue *github.Issue, why, reason string) error {
-	_, _ = withRetry(ctx, false, func() (any, error) {
-		_, _, err := k.rest.Issues.CreateComment(ctx, k.owner, k.repo, issue.GetNumber(), &github.IssueComment{Body: &why})
-		return nil, err
-	})
+	_ = k.comment(ctx, issue, why)
 	closed := "closed"
 	_, err := withRetry(ctx, true, func() (any, error) {
 		_, _, err := k.rest.Issues.Edit(ctx, k.owner, k.repo, issue.GetNumber(), &github.IssueRequest{State: &closed, StateReason: &reason})

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
+	"github.com/org/cdkd-action/ci/report"
 )
 
 func (l *fixture) issue(t *testing.T, token string, issues ...Issue) ([]string, error) {
@@ -146,5 +147,56 @@ func TestFailureToOpenAnIssueExplainsTheFix(t *testing.T) {
 	}
 	if body := l.Issues(repo)[0].Body; !strings.Contains(body, "Truncated") || len(body) > 65_000 {
 		t.Errorf("got %d bytes; want a truncated body of at most 65000", len(body))
+	}
+}
+
+func TestNewAlertsGetOneComment(t *testing.T) {
+	l := newFixture(t)
+	port, queue := report.DriftAlert{Key: "aa", Text: "port"}, report.DriftAlert{Key: "bb", Text: "queue"}
+	check := func(comments int, alerts ...report.DriftAlert) error {
+		t.Helper()
+		_, err := l.issue(t, "ghs_write", Issue{Subject: "Shop", Title: "Drift", Body: "body", Alerts: &alerts})
+		if got := l.Comments(repo, 100); len(got) != comments {
+			t.Fatalf("got the comments %v, want %d", got, comments)
+		}
+		return err
+	}
+	// Opening the issue notifies by itself.
+	if err := errors.Join(check(0, port), check(1, port, queue), check(1, port, queue), check(1), check(2, port, queue), check(2)); err != nil {
+		t.Fatal(err)
+	}
+	if body := l.Comments(repo, 100)[0].Body; !strings.Contains(body, "- queue") || strings.Contains(body, "port") {
+		t.Errorf("want only the new alert in %q", body)
+	}
+
+	l.Next(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodPost {
+			w.WriteHeader(http.StatusBadGateway)
+		}
+		return r.Method == http.MethodPost
+	})
+	if check(2, port) == nil || check(3, port) != nil {
+		t.Error("want a failed comment reported, and posted by the next run")
+	}
+}
+
+func TestManualWorkflowIsLinkedOnlyIfItExists(t *testing.T) {
+	l := newFixture(t)
+	l.env["GITHUB_SERVER_URL"] = "https://github.com"
+	l.AddFile(".github/workflows/cdkd-manual.yml")
+	l.AddFile(".github/workflows/cdkd-manual-infra.yml")
+	l.Grant("ghs_issues", githubtest.Actions, githubtest.Permissions{"issues": "write"})
+	const page = "https://github.com/acme/shop/actions/workflows/"
+	for _, tt := range []struct{ running, token, want string }{
+		{"cdkd-drift.yml", "ghs_read", page + "cdkd-manual.yml"},
+		{"nightly.yml", "ghs_read", page + "cdkd-manual.yml"},
+		{"cdkd-drift-infra.yml", "ghs_read", page + "cdkd-manual-infra.yml"},
+		{"cdkd-drift-web.yml", "ghs_read", ""},
+		{"cdkd-drift.yml", "ghs_issues", ""},
+	} {
+		l.env["GITHUB_WORKFLOW_REF"] = repo + "/.github/workflows/" + tt.running + "@refs/heads/main"
+		if got := ManualWorkflowURL(t.Context(), l.getenv, ClientOptions{Token: tt.token}); got != tt.want {
+			t.Errorf("%s with %s: got %q, want %q", tt.running, tt.token, got, tt.want)
+		}
 	}
 }

@@ -55,8 +55,10 @@ func (d *description) findRoute(r *http.Request) (*routers.Route, map[string]str
 	var path string
 	var params map[string]string
 	method, segments := strings.ToLower(r.Method), strings.Split(r.URL.Path, "/")
-	if before, ref, ok := strings.Cut(r.URL.Path, "/matching-refs/"); ok { // the ref parameter may contain slashes (x-multi-segment)
-		segments = append(strings.Split(before, "/"), "matching-refs", ref)
+	for _, name := range []string{"contents", "matching-refs"} { // the next parameter may contain slashes (x-multi-segment)
+		if before, rest, ok := strings.Cut(r.URL.Path, "/"+name+"/"); ok {
+			segments = append(strings.Split(before, "/"), name, rest)
+		}
 	}
 	for template, operations := range d.Paths {
 		// Skip the {base}...{head} path, which Octokit adds as an alias of GitHub's {basehead}.

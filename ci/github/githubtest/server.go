@@ -26,6 +26,7 @@ type Server struct {
 	pulls    map[string][]int   // pull requests by commit
 	states   map[pullKey]string // "open" or "closed" for each pull request
 	history  history
+	files    []string
 	runs     []Run
 	deploys  []*Deployment
 	http     *httptest.Server
@@ -80,6 +81,7 @@ func NewVersion(version string) *Server {
 	mux.HandleFunc("PATCH "+repo+"/issues/{number}", s.authorized(s.editIssue, "issues"))
 	mux.HandleFunc("GET "+repo+"/commits/{sha}/pulls", s.authorized(s.pullsOf, "pull-requests"))
 	mux.HandleFunc("GET "+repo+"/git/matching-refs/{ref...}", s.authorized(s.matchingRefs, "contents"))
+	mux.HandleFunc("GET "+repo+"/contents/{path...}", s.authorized(s.contents, "contents"))
 	mux.HandleFunc("GET "+repo+"/compare/{basehead}", s.authorized(s.compare, "contents"))
 	mux.HandleFunc("GET "+repo+"/pulls/{number}", s.authorized(s.pull, "pull-requests"))
 	mux.HandleFunc("GET "+repo+"/deployments", s.authorized(s.listDeployments, "deployments"))

@@ -36,6 +36,9 @@ func onGitHub(ts *testscript.TestScript, _ bool, args []string) {
 	if slices.Contains(args, "read-only") {
 		token = "ghs_read"
 	}
+	if slices.Contains(args, "manual-workflow") {
+		s.AddFile(".github/workflows/cdkd-manual.yml")
+	}
 	if slices.Contains(args, "fork") {
 		head = "someone/shop"
 	}
@@ -89,7 +92,11 @@ func pull(ts *testscript.TestScript, _ bool, args []string) {
 // issue [REGEXP] asserts that an issue's state, title and body match; "!" negates.
 func issue(ts *testscript.TestScript, neg bool, args []string) {
 	var all []string
-	for _, i := range ts.Value(githubKey{}).(*githubHolder).server.Issues(repository) {
+	server := ts.Value(githubKey{}).(*githubHolder).server
+	for _, i := range server.Issues(repository) {
+		for _, c := range server.Comments(repository, i.Number) {
+			i.Body += "\n" + c.Body
+		}
 		state := "open"
 		if i.Closed {
 			state = "closed"

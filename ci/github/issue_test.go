@@ -169,12 +169,8 @@ func TestNewAlertsGetOneComment(t *testing.T) {
 		t.Errorf("want only the new alert in %q", body)
 	}
 
-	l.Next(func(w http.ResponseWriter, r *http.Request) bool {
-		if r.Method == http.MethodPost {
-			w.WriteHeader(http.StatusBadGateway)
-		}
-		return r.Method == http.MethodPost
-	})
+	l.Next(func(http.ResponseWriter, *http.Request) bool { return false }) // lists the issues
+	l.Next(func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(http.StatusBadGateway); return true })
 	if check(2, port) == nil || check(3, port) != nil {
 		t.Error("want a failed comment reported, and posted by the next run")
 	}

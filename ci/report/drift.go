@@ -120,10 +120,41 @@ func excusedChanges(s *result.DriftedStack, name func(string) string) (all []str
 	return all
 }
 
+// skippedChecks lists the optional checks that could not run, by reason. Many resources are only counted.
+func skippedChecks(s *result.DriftedStack, name, text func(string) string) (all []string) {
+	var order []result.SkippedCheck
+	resources := map[result.SkippedCheck][]string{}
+	for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return r.NotChecked != nil }) {
+		if resources[*r.NotChecked] == nil {
+			order = append(order, *r.NotChecked)
+		}
+		resources[*r.NotChecked] = append(resources[*r.NotChecked], name(driftedName(r)))
+	}
+	for _, skipped := range order {
+		subject := strings.Join(resources[skipped], ", ")
+		if n := len(resources[skipped]); n > maxSkippedNames {
+			subject = amount.Of(n, "resource")
+		}
+		all = append(all, skipped.Check+" of "+subject+": "+text(skipped.Reason))
+	}
+	return all
+}
+
+const maxSkippedNames = 3
+
+func (p *page) skippedChecks(s *result.DriftedStack) {
+	if skipped := skippedChecks(s, code, prose); skipped != nil {
+		p.line("Not checked:\n\n- " + strings.Join(skipped, "\n- "))
+	}
+}
+
 // driftNotes returns the remarks that follow a resource's differences.
 func driftNotes(run *result.DriftRun, r *result.DriftedResource) (notes []string) {
 	if r.Unverified != "" && run.Mode == result.DriftDetect {
 		notes = append(notes, "may not be drift: "+r.Unverified)
+	}
+	if run.Mode == result.DriftDetect {
+		notes = append(notes, r.Advice)
 	}
 	for _, risk := range r.Risks {
 		notes = append(notes, "risk of the revert: "+risk)
@@ -249,6 +280,7 @@ func (t *lines) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 	for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return r.Drift != result.InSync }) {
 		t.driftedResource(run, r)
 	}
+	t.driftList("not checked", skippedChecks(s, oneLine, oneLine))
 	t.driftList("not drift", excusedChanges(s, oneLine))
 }
 
@@ -391,6 +423,7 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 			p.line(prose(sentence(text)))
 		}
 	}
+	p.skippedChecks(s)
 	if excused := excusedChanges(s, code); excused != nil {
 		p.folded("Not drift: "+amount.Of(len(excused), "change"), false, func() { p.line("- " + strings.Join(excused, "\n- ")) })
 	}

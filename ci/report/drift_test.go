@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -39,6 +40,8 @@ func driftRun() *result.DriftRun {
 	}})
 	run.Stacks[0].Resources[2].Path = "ShopOrders/Policy/Resource"
 	run.Stacks[0].Remedies = []result.DriftRemedy{{Purpose: "Revert declared values and restorable settings", Command: "cdkd-action drift ShopOrders --exclusively --revert --declared-only"}}
+	run.Stacks[0].Remedies[0].Effect = &result.DriftEffect{Action: result.RevertDeclared, Resources: []string{"Policy", "Queue"},
+		Risks: []result.DriftRisk{{LogicalID: "Policy", Message: "no longer allows s3:* on *"}}}
 	run.Add(&result.DriftedStack{Name: "ShopData", Region: "eu-west-1", Outcome: result.NoChange, Resources: []result.DriftedResource{
 		driftResult("Table", "AWS::DynamoDB::Table", `{"BillingMode":"PAY_PER_REQUEST"}`, `{"BillingMode":"PAY_PER_REQUEST","FutureSetting":"Auto"}`),
 	}})
@@ -53,7 +56,9 @@ func TestDriftReportShowsDifferencesAndHidesSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	markdown, issue := DriftMarkdown(run), DriftIssue(run, run.Stacks[0], "https://github.com/acme/shop/actions/runs/7")
+	markdown := DriftMarkdown(run)
+	run.ManualWorkflowURL = "https://github.com/acme/shop/actions/workflows/cdkd-manual.yml"
+	issue := DriftIssue(run, run.Stacks[0], "https://github.com/acme/shop/actions/runs/7")
 	golden(t, "drift.txt", text)
 	golden(t, "drift.json", json)
 	golden(t, "drift.md", markdown)
@@ -83,6 +88,37 @@ func TestDriftReportRevealsOnlyValuesListedInTheShowValuesInput(t *testing.T) {
 		if strings.Contains(sink, "hunter") {
 			t.Errorf("an unrequested value or a secret leaked:\n%s", sink)
 		}
+	}
+}
+
+func TestShowValuesNamesADriftedResourceAsInAPlan(t *testing.T) {
+	run := driftRun()
+	run.Stacks[0].Resources[1].Path = "Api/Fn/Resource"
+	for subject, want := range map[string]bool{"Api/Fn": true, "Api/Other": false, "Api": false} {
+		run.ShowValues = []string{subject + ":Environment.Variables.TABLE", subject + ":Environment.Variables.DB"}
+		json, _ := DriftJSON(run)
+		for _, sink := range []string{DriftText(run), json, DriftMarkdown(run), DriftIssue(run, run.Stacks[0], "")} {
+			if strings.Contains(sink, "orders") != want || strings.Contains(sink, "hunter") {
+				t.Errorf("%s: want TABLE shown: %t, and the others hidden:\n%s", subject, want, sink)
+			}
+		}
+	}
+}
+
+func TestEachOpenedPortAndDeletionIsOneAlert(t *testing.T) {
+	keys := func(live string, others ...result.DriftedResource) (all []string) {
+		for _, a := range DriftAlerts(&result.DriftedStack{Resources: append(others, driftResult("Group", "AWS::EC2::SecurityGroup", `{}`, live))}) {
+			all = append(all, a.Key)
+		}
+		return all
+	}
+	if got := keys(`{"Tags":[{"Key":"a","Value":"b"}]}`); got != nil {
+		t.Errorf("a tag has the alerts %q", got)
+	}
+	one := keys(`{"SecurityGroupIngress":[{"FromPort":22}]}`)
+	three := keys(`{"SecurityGroupIngress":[{"FromPort":3389},{"FromPort":22}]}`, result.DriftedResource{LogicalID: "Jobs", Drift: result.DriftDeleted})
+	if len(one) != 1 || len(distinct(three)) != 3 || !slices.Contains(three, one[0]) {
+		t.Errorf("got %q and %q, want one key and then two more", one, three)
 	}
 }
 
@@ -127,9 +163,12 @@ func driftRunFilledWith(text string) *result.DriftRun {
 			{Path: drift.Path{text, 0, text}, Expected: text, Actual: value.NewObject(text, []any{text})},
 			{Path: drift.Path{text}, Expected: []any{text}}, {Path: drift.Path{text}, Actual: text}, {Path: drift.Path{text}, Hidden: true, Security: true, Undeclared: true},
 		},
-		Gaps: []drift.Gap{{Path: drift.Path{text}, Why: drift.Secret}},
+		Gaps:    []drift.Gap{{Path: drift.Path{text}, Why: drift.Secret}},
+		Excused: []drift.Excused{{Difference: drift.Difference{Path: drift.Path{text}}, Kind: drift.Owned, Owner: text}},
 	}}
-	s := &result.DriftedStack{Name: text, Region: text, Outcome: result.Drifted, Message: text, Remedy: text, Remedies: []result.DriftRemedy{{Purpose: text, Command: text}}}
+	r.NotChecked = &result.SkippedCheck{Check: "code", Reason: text}
+	effect := &result.DriftEffect{Action: result.AcceptDrift, Resources: []string{text}, Risks: []result.DriftRisk{{LogicalID: text, Message: text}}}
+	s := &result.DriftedStack{Name: text, Region: text, Outcome: result.Drifted, Message: text, Remedy: text, Remedies: []result.DriftRemedy{{Purpose: text, Command: text, Effect: effect}}}
 	for _, d := range []result.Drift{result.DriftFound, result.DriftDeleted, result.DriftUnsupported, result.DriftFailed} {
 		r.Drift = d
 		s.Resources = append(s.Resources, r)

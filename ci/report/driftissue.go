@@ -22,10 +22,12 @@ func DriftIssue(run *result.DriftRun, s *result.DriftedStack, runURL string) str
 	if runURL != "" {
 		by = " ([workflow run](" + runURL + "))"
 	}
-	if s.Outcome == result.NoChange || s.Outcome == result.Success {
-		return "Stack " + code(s.Name) + " in " + code(s.Place()) + " is in sync again" + by + ".\n"
-	}
 	p := &page{}
+	if s.Outcome == result.NoChange || s.Outcome == result.Success {
+		p.line("Stack " + code(s.Name) + " in " + code(s.Place()) + " is in sync again" + by + ".")
+		p.skippedChecks(s)
+		return strings.TrimSpace(p.b.String()) + "\n"
+	}
 	one := &result.DriftRun{Mode: run.Mode, DryRun: run.DryRun, ShowValues: run.ShowValues, Outcome: s.Outcome, Stacks: []*result.DriftedStack{s}}
 	p.line(sentence(driftTitle(one, code)) + " in " + code(s.Place()) + by + ".")
 	p.securityDrift(one)

@@ -64,6 +64,10 @@ func driftedNode(run *result.DriftRun, r result.DriftedResource) *value.Object {
 		}))
 	}
 	setText(n, "unverified", r.Unverified)
+	setText(n, "advice", r.Advice)
+	if r.NotChecked != nil {
+		n.Set("notChecked", value.NewObject("check", r.NotChecked.Check, "reason", r.NotChecked.Reason))
+	}
 	if len(r.Gaps) > 0 {
 		n.Set("notCompared", list(r.Gaps, func(g drift.Gap) *value.Object {
 			return value.NewObject("path", g.Path.String(), "reason", string(g.Why))

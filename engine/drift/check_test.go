@@ -102,7 +102,7 @@ func TestPatternsMatchTypesAndPaths(t *testing.T) {
 		"AWS::S3::Bucket:*": true, "*:Rules": true, "AWS::S3::*:Rules[3].Tags.backup:plan": true, "*:*.backup*": true,
 		"*:Rule": false, "*:Tags": false, "AWS::SQS::*:Rules": false,
 	} {
-		if p, err := ParsePattern(text); err != nil || p.matches("AWS::S3::Bucket", path) != want {
+		if p, err := ParsePattern(text); err != nil || p.Matches("AWS::S3::Bucket", path) != want {
 			t.Errorf("%s: %v; want a match: %t", text, err, want)
 		}
 	}

@@ -42,7 +42,8 @@ func ParsePattern(text string) (Pattern, error) {
 
 func lacksProperty(typ, property string) bool {
 	t, known := schema.Lookup(typ)
-	return known && t.Properties[property] == nil && !strings.Contains(property, "*")
+	audited := property != "" && property == catalog.AuditOf(typ).Property
+	return known && t.Properties[property] == nil && !audited && !strings.Contains(property, "*")
 }
 
 // Type returns the pattern's type, which may contain wildcards.
@@ -53,7 +54,8 @@ func (p Pattern) AppliesTo(typ string) bool {
 	return p.typ != nil && p.typ.MatchString(typ) && !lacksProperty(typ, p.property)
 }
 
-func (p Pattern) matches(typ string, at Path) bool {
+// Matches reports whether the pattern covers a path of a resource type.
+func (p Pattern) Matches(typ string, at Path) bool {
 	return p.typ != nil && p.typ.MatchString(typ) && p.path.MatchString(at.Dotted())
 }
 
@@ -108,7 +110,7 @@ func (c *comparer) asDeclared(at place, d Difference) bool {
 // excuse records a difference as excused if it is ignored or has an owner.
 func (c *comparer) excuse(at place, d Difference) (excused, undone bool) {
 	e := Excused{Difference: d, Kind: Ignored}
-	if !slices.ContainsFunc(c.check.Ignore, func(p Pattern) bool { return p.matches(c.check.Row.ResourceType, d.Path) }) {
+	if !slices.ContainsFunc(c.check.Ignore, func(p Pattern) bool { return p.Matches(c.check.Row.ResourceType, d.Path) }) {
 		if c.check.Owner == nil {
 			return false, false
 		}

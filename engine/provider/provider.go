@@ -155,6 +155,9 @@ type Request struct {
 	ShowLog func(context.Context, LogStream)
 	// ShowLines, if set, is like ShowLog for lines that the provider already has.
 	ShowLines func(source, lines string)
+	// Audited, if set, receives a function's code hash or a queue's policy when a response has it.
+	// That saves the optional drift checks a request.
+	Audited func(text string)
 	// Untagged, if set, receives the error that caused a create to be sent without OwnerTag.
 	Untagged func(denied error)
 }

@@ -163,6 +163,9 @@ type DriftedResource struct {
 	drift.Comparison
 	// Unverified names the differences that a stack whose state is unreadable may own.
 	Unverified string
+	// Advice says how to resolve the differences that an optional check found.
+	Advice     string
+	NotChecked *SkippedCheck // nil unless an optional check was requested and could not run
 
 	Settled bool   // the drift was accepted or reverted or, in a dry run, would be
 	Partly  bool   // like Settled, for only some of the differences
@@ -170,6 +173,9 @@ type DriftedResource struct {
 	// Risks are the possible losses and the changes of access that a revert causes.
 	Risks []string
 }
+
+// A SkippedCheck is an optional check that could not run. It does not affect the outcome.
+type SkippedCheck struct{ Check, Reason string }
 
 // Drifted reports whether the resource differs from state or has been deleted.
 func (r *DriftedResource) Drifted() bool { return r.Drift == DriftFound || r.Drift == DriftDeleted }

@@ -136,8 +136,19 @@ type Resource struct {
 	// unsupported or found a declared property missing, in Unix milliseconds, or 0. It is saved only
 	// while Observed is nil.
 	BaselineFailed int64
+	// Audit is the baseline of the optional drift checks, or nil. Unlike Observed, it survives an
+	// update, and other tools never compare or revert it.
+	Audit *Audit
 
 	read *value.Object
+}
+
+// An Audit holds the digests of a function's code, or of a resource's accepted undeclared policies.
+// It is never changed in place.
+type Audit struct {
+	Digests []string
+	// Source is the digest of the properties that declared the code, or "" for policies.
+	Source string
 }
 
 // The values of Resource.ProvisionedBy.

@@ -97,6 +97,10 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 	row.DeleteSent, row.Stripped, row.Off = marks.time(deleteSentKey), marks.flag(strippedKey), marks.texts(offKey)
 	row.Overwritten = marks.object(overwrittenKey)
 	row.BaselineFailed = marks.time(baselineKey)
+	if o := marks.object(auditKey); o != nil {
+		audit := reader{o, where, new([]string)}
+		row.Audit = &Audit{Digests: audit.texts("digests"), Source: audit.text("source")}
+	}
 	row.Begun, row.Unready = marks.object(begunKey), marks.flag(unreadyKey)
 	row.MovedFrom, row.MovingTo, row.PolicyAfterMove = marks.text(movedFromKey), marks.text(movingToKey), marks.text(movePolicyKey)
 	if whole && o.Value("resourceType") == nil {
@@ -295,6 +299,7 @@ func (r *Resource) object() *value.Object {
 	metadata.text(ownerTagKey, r.OwnerTag)
 	metadata.put(deleteSentKey, value.Int(r.DeleteSent), r.DeleteSent != 0)
 	metadata.put(baselineKey, value.Int(r.BaselineFailed), r.BaselineFailed != 0 && r.Observed == nil)
+	metadata.object(auditKey, r.Audit.object())
 	metadata.flag(strippedKey, r.Stripped)
 	metadata.texts(offKey, r.Off)
 	metadata.object(begunKey, r.Begun)
@@ -308,6 +313,16 @@ func (r *Resource) object() *value.Object {
 	return w.o
 }
 
+func (a *Audit) object() *value.Object {
+	if a == nil {
+		return nil
+	}
+	w := newWriter(nil)
+	w.texts("digests", a.Digests)
+	w.text("source", a.Source)
+	return w.o
+}
+
 // The keys that cdkd-action adds to a resource's metadata.
 const (
 	overwrittenKey  = "cdkd-action:overwritten"
@@ -318,6 +333,7 @@ const (
 	strippedKey     = "cdkd-action:stripped"
 	offKey          = "cdkd-action:off"
 	baselineKey     = "cdkd-action:baselineFailed"
+	auditKey        = "cdkd-action:audit"
 	begunKey        = "cdkd-action:begun"
 	unreadyKey      = "cdkd-action:unready"
 	movedFromKey    = "cdkd-action:movedFrom"

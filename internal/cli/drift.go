@@ -23,7 +23,7 @@ func (s *step) drift(ctx context.Context) error {
 	opt := engine.DriftOptions{
 		Recorded: engine.RecordSelection{Stacks: s.in.Stacks, All: s.in.All, Region: strings.ToLower(s.in.StackRegion)},
 		DryRun:   s.in.DryRun, Concurrency: s.in.Concurrency, ResourceTimeout: s.in.ResourceTimeout.Each, TypeTimeouts: s.in.ResourceTimeout.Of,
-		Resources: s.in.Resources, DeclaredOnly: s.in.DeclaredOnly, Ignore: s.in.DriftIgnore,
+		Resources: s.in.Resources, DeclaredOnly: s.in.DeclaredOnly, Ignore: s.in.DriftIgnore, Checks: s.in.DriftChecks,
 	}
 	question := "Update the state of stack %s to match AWS?"
 	switch {
@@ -66,10 +66,10 @@ func (s *step) drift(ctx context.Context) error {
 	return s.finishDrift(ctx, run)
 }
 
-// nameConstructs sets the construct paths of a stack's drifted resources.
+// nameConstructs sets the construct paths of the resources that a stack's report names.
 func (s *step) nameConstructs(app func() []*assembly.Stack, st *result.DriftedStack) {
 	for i := range st.Resources {
-		if r := &st.Resources[i]; r.Drifted() {
+		if r := &st.Resources[i]; r.Drifted() || r.Excused != nil || r.NotChecked != nil {
 			r.Path = s.constructPath(app(), state.Ref{Stack: st.Name, Region: st.Region}, r.LogicalID)
 		}
 	}
@@ -148,15 +148,22 @@ func (s *step) syncDriftIssues(ctx context.Context, run *result.DriftRun) {
 	if err != nil {
 		return // the drift check has already reported this error
 	}
+	if run.Drifted() {
+		run.ManualWorkflowURL = github.ManualWorkflowURL(ctx, s.surface.Getenv, s.githubClient())
+	}
 	var issues []github.Issue
 	for _, st := range run.Stacks {
 		clean := st.Outcome == result.NoChange || st.Outcome == result.Success
 		if st.Declined || !clean && !st.Drifted() {
 			continue // the stack's drift status is unknown
 		}
+		alerts := report.DriftAlerts(st)
+		for i := range alerts {
+			alerts[i].Text = s.surface.Redact(alerts[i].Text)
+		}
 		issue := github.Issue{
 			Subject: strings.Join([]string{"drift", cmp.Or(st.Account, account), st.Region, s.in.StatePrefix, st.Name}, "\x00"),
-			Title:   s.surface.Redact(report.DriftIssueTitle(st)), Over: clean,
+			Title:   s.surface.Redact(report.DriftIssueTitle(st)), Over: clean, Alerts: &alerts,
 			Body: s.surface.Redact(report.DriftIssue(run, st, s.runURL())),
 		}
 		issues = append(issues, issue)

@@ -109,6 +109,9 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 				read[r.Type] = true
 			}
 		}
+		if b.opt.For == permission.Deploy || b.opt.For == permission.Drift {
+			b.policy.Allow("", catalog.AuditOf(r.Type).Actions, permission.Anything)
+		}
 		if err == nil && b.opt.For == permission.Deploy {
 			b.policy.Dependent(r.Type, r.Properties)
 			if strategy, ok := rollout.For(r.Type); ok && t.Features.ApplyUpdatePolicies && strings.Contains(value.JSON(r.UpdatePolicy), strategy.Member) {

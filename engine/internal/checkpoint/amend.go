@@ -88,6 +88,6 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 func editedRows(before, after *state.Record) []string {
 	return slices.DeleteFunc(before.LogicalIDs(), func(id string) bool {
 		was, is := before.Row(id), after.Row(id)
-		return is != nil && value.Equal(was.Properties, is.Properties) && value.Equal(was.Observed, is.Observed)
+		return is != nil && value.Equal(was.Properties, is.Properties) && value.Equal(was.Observed, is.Observed) && was.Audit == is.Audit
 	})
 }

@@ -2,6 +2,7 @@ package cloud
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 
 	"github.com/org/cdkd-action/engine/cloudformation"
@@ -34,6 +35,7 @@ type Client struct {
 	scope      atomic.Pointer[template.Scope]
 	statuses   statuses
 	logShown   run.Set[string] // logical IDs whose container logs are not to be read again
+	audited    sync.Map        // by logical ID; see [provider.Request.Audited]
 	allRecords func(context.Context) ([]state.Surveyed, error)
 }
 

@@ -41,18 +41,7 @@ func (c *Client) Read(ctx context.Context, logicalID string, row *state.Resource
 	if decision.Direct {
 		return nil, &NotReadableError{logicalID, row.ResourceType, "it does not correspond to a single AWS resource"}
 	}
-	req := c.RowRequest(logicalID, row)
-	// Only commands without a template, such as drift, let the provider consult other stacks'
-	// state.
-	if c.stack.Target.Template == nil {
-		req.Recorded = func(typ string) ([]*value.Object, error) { return c.RecordedOfType(ctx, typ) }
-	}
-	ctx = requestlog.For(ctx, req.Stack.Name, logicalID, req.Type)
-	var found *value.Object
-	err = retry.Do(ctx, retry.ForReading(), retry.Task{Name: logicalID, Draining: req.Draining}, func(ctx context.Context) (err error) {
-		found, err = decision.Provider.Read(ctx, req)
-		return err
-	})
+	found, err := ReadWith(ctx, c, logicalID, row, decision.Provider.Read)
 	switch {
 	case provider.HasCode(err, "UnsupportedActionException", "TypeNotFoundException"):
 		return nil, &NotReadableError{logicalID, row.ResourceType, "Cloud Control cannot read this type"}
@@ -112,4 +101,27 @@ func (c *Client) readAttributes(ctx context.Context, logicalID string, row *stat
 // ReportReadFailure writes the full error of an attribute read to the verbose log.
 func (c *Client) ReportReadFailure(logicalID string, row *state.Resource, err error) {
 	c.report.Observe(run.Event{Kind: run.Detail, LogicalID: logicalID, Text: fmt.Sprintf("read %s (%s): %v", logicalID, row.ResourceType, err)})
+}
+
+// Audited returns what a provider last passed to [provider.Request.Audited] for a resource.
+func (c *Client) Audited(logicalID string) (text string, ok bool) {
+	v, _ := c.audited.Load(logicalID)
+	text, ok = v.(string)
+	return text, ok
+}
+
+// ReadWith calls read with a request for the resource, and retries transient errors.
+func ReadWith[T any](ctx context.Context, c *Client, logicalID string, row *state.Resource, read func(context.Context, *provider.Request) (T, error)) (found T, err error) {
+	req := c.RowRequest(logicalID, row)
+	// Only commands without a template, such as drift, let the provider consult other stacks'
+	// state.
+	if c.stack.Target.Template == nil {
+		req.Recorded = func(typ string) ([]*value.Object, error) { return c.RecordedOfType(ctx, typ) }
+	}
+	ctx = requestlog.For(ctx, req.Stack.Name, logicalID, req.Type)
+	err = retry.Do(ctx, retry.ForReading(), retry.Task{Name: logicalID, Draining: req.Draining}, func(ctx context.Context) (err error) {
+		found, err = read(ctx, req)
+		return err
+	})
+	return found, err
 }

@@ -40,6 +40,7 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 				c.report.Observe(run.Event{Kind: run.ResourceWaiting, LogicalID: logicalID, Type: typ, Text: withoutName(line)})
 			}
 		},
+		Audited: func(text string) { c.audited.Store(logicalID, text) },
 		Untagged: func(denied error) {
 			c.report.WarnOnce("tag "+typ, "%s (%s) and other resources of its type were created without the ownership tag because tagging was denied: %v",
 				logicalID, typ, denied)

@@ -26,6 +26,12 @@ func (c *comparison) accept(ctx context.Context) error {
 		accepted = c.confirmed()
 		for _, r := range accepted {
 			row := record.Row(r.result.LogicalID)
+			if r.acceptsAudit {
+				row.Audit = r.audit.accepted
+			}
+			if r.selected == nil {
+				continue
+			}
 			declared := row.Properties
 			row.Observed = c.recorded.Client.Storable(WithoutAttached(record.Resources, row, r.check.Accept(among(r.selected))), declared)
 			isDeclared := func(at drift.Path) bool { return drift.Declares(declared, at) }

@@ -74,8 +74,7 @@ func (b *Baselines) capture(ctx context.Context) error {
 	readEach(ctx, ids, ReadConcurrency, func(ctx context.Context, i int, id string) {
 		row := b.stack.Inventory.Row(id)
 		if reads[i] = early[id]; !reads[i].appliesTo(row) {
-			observed, err := readBaseline(ctx, b.client, id, row)
-			reads[i] = baselineRead{row, observed, err}
+			reads[i] = b.read(ctx, id, row)
 		}
 	})
 	if ctx.Err() != nil {
@@ -104,9 +103,10 @@ func (b *Baselines) save(ctx context.Context, ids []string, reads []baselineRead
 				case !r.conclusive():
 				case !r.appliesTo(row) || row.BaselineRefused: // another run has changed the resource
 				case r.err == nil:
-					row.Observed, changed = r.observed, true
+					r.saveIn(row)
+					changed = true
 				default:
-					row.BaselineFailed, changed = time.Now().UnixMilli(), true
+					row.BaselineFailed, row.Audit, changed = time.Now().UnixMilli(), r.audit, true
 				}
 			}
 			return changed, nil

@@ -53,8 +53,26 @@ type Baselines struct {
 type baselineRead struct {
 	row      *state.Resource
 	observed *value.Object
+	audit    *state.Audit
 	err      error
 }
+
+// read reads a resource's drift baseline and, at the same time, that of its optional check.
+func (b *Baselines) read(ctx context.Context, id string, row *state.Resource) baselineRead {
+	r := baselineRead{row: row}
+	if delay := b.stack.Run.Env.BaselineLimiter(b.stack.Target.Region).Reserve().Delay(); delay > 0 {
+		if r.err = provider.Sleep(ctx, nil, delay); r.err != nil {
+			return r
+		}
+	}
+	var wg routine.Group
+	wg.Go(func() { r.audit = auditAfterDeploy(ctx, b.client, id, row) })
+	r.observed, r.err = readBaseline(ctx, b.client, id, row)
+	wg.Wait()
+	return r
+}
+
+func (r baselineRead) saveIn(row *state.Resource) { row.Observed, row.Audit = r.observed, r.audit }
 
 // conclusive reports whether retrying the read is pointless, because it succeeded, is unsupported,
 // was denied or found declared properties missing. "Not found" is not conclusive, because a new
@@ -131,14 +149,14 @@ func (b *Baselines) readEarly(ctx context.Context, id string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
-	observed, err := readBaseline(ctx, b.client, id, row)
-	if err != nil && !run.Is[*cloud.NotReadableError](err) {
+	read := b.read(ctx, id, row)
+	if read.err != nil && !run.Is[*cloud.NotReadableError](read.err) {
 		// [Backlog.Capture] reads this drift baseline again later, and reports any error.
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.reads[id] = baselineRead{row, observed, err}
+	b.reads[id] = read
 }
 
 // needed reports whether a resource has no drift baseline and one can be read.
@@ -182,7 +200,7 @@ func (b *Baselines) Drain() {
 func (b *Baselines) Record() {
 	for id, read := range b.completed() {
 		if read.observed != nil && read.appliesTo(b.stack.Inventory.Row(id)) {
-			b.stack.Inventory.Apply(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) { row.Observed = read.observed }})
+			b.stack.Inventory.Apply(inventory.Amended{LogicalID: id, Edit: read.saveIn})
 		}
 	}
 }

@@ -3,6 +3,7 @@ package drifts
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -26,6 +27,8 @@ type DriftOptions struct {
 	// DeclaredOnly limits a revert to declared values and restorable settings.
 	DeclaredOnly bool
 	Ignore       []string // see [drift.ParsePattern]
+	// Checks lists the optional checks to run: "policies" and "code". Their drift is never reverted.
+	Checks []string
 	// Consent, if set, is asked before a drifted stack is accepted or reverted.
 	Consent func(*result.DriftedStack) bool
 
@@ -60,6 +63,11 @@ func driftAll(ctx context.Context, env *run.Env, opt DriftOptions, res *result.D
 	if len(opt.Resources) == 0 {
 		opt.Resources = nil
 	}
+	for _, check := range opt.Checks {
+		if auditAdvice[check] == "" {
+			return &run.InputError{What: fmt.Sprintf("drift-checks: expected policies or code, got %q", check)}
+		}
+	}
 	var ignore []drift.Pattern
 	for _, text := range opt.Ignore {
 		pattern, err := drift.ParsePattern(text)
@@ -88,7 +96,7 @@ func driftAll(ctx context.Context, env *run.Env, opt DriftOptions, res *result.D
 	opt.Concurrency = cmp.Or(opt.Concurrency, 4)
 	opt.ResourceTimeout = cmp.Or(opt.ResourceTimeout, 30*time.Minute)
 	for _, a := range accounts {
-		in := inspector{ignore: ignore, stacks: surveyOnce(a.store)}
+		in := inspector{ignore: ignore, checks: opt.Checks, stacks: surveyOnce(a.store)}
 		for _, ref := range a.refs {
 			if env.Config.Window.Interrupted() {
 				return run.ErrInterrupted

@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -188,28 +189,46 @@ func (c *comparison) compareResource(ctx context.Context, logicalID string, row 
 		r.Drift, r.Reason = result.DriftFailed, c.env.Mask(err.Error())
 		return r, nil
 	}
+	found.audit, err = c.inspector.audit(ctx, client, logicalID, found.host)
+	if err != nil && found.Differences == nil {
+		r.Drift, r.Reason = result.DriftFailed, c.env.Mask(err.Error())
+		return r, nil
+	}
+	c.describe(ctx, &r, found)
+	return r, found
+}
+
+// describe copies an inspection to a resource's result, without secrets.
+func (c *comparison) describe(ctx context.Context, r *result.DriftedResource, found *inspection) {
+	differences, excused := slices.Concat(found.Differences, found.audit.Differences), slices.Concat(found.Excused, found.audit.Excused)
 	r.Drift, r.Gaps = result.InSync, found.Gaps
-	if len(found.Differences) > 0 {
+	if len(differences) > 0 {
 		r.Drift = result.DriftFound
 	}
-	if len(found.Differences)+len(found.Excused) > 0 {
-		client.LearnSecrets(ctx, row)
+	if len(differences)+len(excused) > 0 {
+		c.recorded.Client.LearnSecrets(ctx, found.host.row)
 	}
-	var unverified []string
-	for _, d := range found.Differences {
+	check := catalog.AuditOf(r.Type).Check
+	if found.audit.skipped != "" {
+		r.NotChecked = &result.SkippedCheck{Check: check, Reason: c.env.Mask(found.audit.skipped)}
+	}
+	if found.audit.Differences != nil {
+		r.Advice = pathsOf(found.audit.Differences) + ": " + auditAdvice[check]
+	}
+	for _, d := range differences {
 		r.Differences = append(r.Differences, c.redacted(d))
-		if found.unverified(d) {
-			unverified = append(unverified, d.Path.String())
-		}
 	}
-	for _, e := range found.Excused {
+	for _, e := range excused {
 		e.Difference = c.redacted(e.Difference)
 		r.Excused = append(r.Excused, e)
 	}
-	if unverified != nil {
-		r.Unverified = strings.Join(unverified, ", ") + ": " + found.doubt()
+	unverified := slices.DeleteFunc(slices.Clone(found.Differences), func(d drift.Difference) bool { return !found.unverified(d) })
+	if found.audit.unread != nil {
+		unverified = append(unverified, found.audit.Differences...)
 	}
-	return r, found
+	if len(unverified) > 0 {
+		r.Unverified = pathsOf(unverified) + ": " + found.doubt()
+	}
 }
 
 func (c *comparison) redacted(d drift.Difference) drift.Difference {

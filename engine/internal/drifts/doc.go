@@ -8,5 +8,6 @@
 // [Drift] detects differences without a lock, and accepts or reverts them under the
 // stack's lock. A difference that its owner explains is not drift, and is neither accepted
 // nor reverted; the catalog lists the owners. Resources with pending operations are not compared.
+// The optional checks of policies and code have a baseline of their own, and are never reverted.
 // Values read from AWS are redacted before they are stored or reported.
 package drifts

@@ -1,6 +1,7 @@
 package drifts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 // An inspector compares resources with AWS, and finds the owners of their differences.
 type inspector struct {
 	ignore []drift.Pattern
+	checks []string // the optional checks to run
 	// stacks returns the state of all stacks. It is called only if a resource's own stack does not
 	// explain a difference that another one could.
 	stacks func(context.Context) (survey, error)
@@ -49,6 +51,7 @@ type inspection struct {
 	missing *value.Object // see [host.missingNotifications]
 	drift.Comparison
 	unread error // set if a stack that could not be read may own some of the differences
+	audit  audit
 }
 
 func (in inspector) inspect(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) (*inspection, error) {
@@ -91,7 +94,9 @@ func (i *inspection) mayBeOwned(d drift.Difference) bool {
 // unverified reports whether a stack that could not be read may own a difference.
 func (i *inspection) unverified(d drift.Difference) bool { return i.unread != nil && i.mayBeOwned(d) }
 
-func (i *inspection) doubt() string { return "another stack may own it, and " + i.unread.Error() }
+func (i *inspection) doubt() string {
+	return "another stack may own it, and " + cmp.Or(i.unread, i.audit.unread).Error()
+}
 
 // readsAll reports whether a read of the resource returns every property that is set.
 func readsAll(router *provider.Router, row *state.Resource) bool {

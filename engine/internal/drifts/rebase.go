@@ -45,11 +45,6 @@ func MissingProperties(router *provider.Router, row *state.Resource, actual *val
 // readBaseline reads the drift baseline of a resource after a deploy.
 func readBaseline(ctx context.Context, client *cloud.Client, id string, row *state.Resource) (*value.Object, error) {
 	stack := client.Stack()
-	if delay := stack.Run.Env.BaselineLimiter(stack.Target.Region).Reserve().Delay(); delay > 0 {
-		if err := provider.Sleep(ctx, nil, delay); err != nil {
-			return nil, err
-		}
-	}
 	actual, err := client.ReadStorable(ctx, id, row)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package drifts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -126,9 +127,10 @@ func refreshRow(ctx context.Context, client *cloud.Client, logicalID string, row
 		return RefreshFailed, env.Mask(err.Error())
 	}
 	actual = client.Storable(actual, row.Properties)
-	if row.Observed != nil && value.Equal(row.Observed, actual) {
+	audited := cmp.Or(readAudit(ctx, client, logicalID, row).accepted, row.Audit)
+	if row.Observed != nil && value.Equal(row.Observed, actual) && sameAudit(row.Audit, audited) {
 		return RefreshSame, ""
 	}
-	row.Observed = actual
+	row.Observed, row.Audit = actual, audited
 	return Refreshed, ""
 }

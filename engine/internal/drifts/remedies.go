@@ -13,7 +13,7 @@ import (
 )
 
 // remedies returns the commands that resolve the drift that the stack still has. Each changes only
-// that stack, and compares what this run did. Restoring comes first, because it has a deadline.
+// that stack, and has this run's ignore patterns. Restoring comes first, because it has a deadline.
 func (c *comparison) remedies() (all []result.DriftRemedy) {
 	var changed []*result.DriftedResource
 	var deleted, restorable []string
@@ -119,6 +119,9 @@ func (c *comparison) remedy(purpose string, effect *result.DriftEffect, flags ..
 		case c.only != nil, effect.Action == result.RevertUndeclared:
 			args = append(args, "--resource", id)
 		}
+	}
+	if effect.Action == result.AcceptDrift && len(c.options.Checks) > 0 { // a revert never acts on them
+		args = append(args, "--drift-checks", strings.Join(c.options.Checks, ","))
 	}
 	args = append(args, repeated("--drift-ignore", c.options.Ignore)...)
 	return result.DriftRemedy{Purpose: purpose, Command: advice.Command("drift", args...), Effect: effect}

@@ -12,12 +12,13 @@ import (
 // A resolution is the part of one resource's drift that is accepted or reverted.
 type resolution struct {
 	*inspection
-	result   *result.DriftedResource
-	selected []drift.Difference
-	left     string // why the other differences stay; "" if there are none
+	result       *result.DriftedResource
+	selected     []drift.Difference
+	acceptsAudit bool
+	left         string // why the other differences stay; "" if there are none
 }
 
-func (r resolution) empty() bool { return r.selected == nil }
+func (r resolution) empty() bool { return r.selected == nil && !r.acceptsAudit }
 
 // settle records that the selected differences are resolved.
 func (r resolution) settle() {
@@ -90,6 +91,15 @@ func (c *comparison) resolution(r *result.DriftedResource, opt DriftOptions) res
 	}
 	for i, reason := range reasons {
 		reasons[i] = strings.Join(paths[reason], ", ") + ": " + reason
+	}
+	switch {
+	case res.audit.Differences == nil:
+	case opt.Mode != result.DriftAccept:
+		reasons = append(reasons, r.Advice)
+	case res.audit.unread != nil:
+		reasons = append(reasons, pathsOf(res.audit.Differences)+": "+res.doubt())
+	default:
+		res.acceptsAudit = true
 	}
 	res.left = strings.Join(reasons, "; ")
 	return res

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -78,6 +79,10 @@ func (c *comparison) risks(r resolution) (all []string) {
 	for _, d := range r.selected {
 		all = run.AppendUnique(all, r.disruptions(c.redacted(d))...)
 	}
+	uploadsCode := r.host.row.ProvisionedBy == state.ByCloudControl || slices.Contains(r.properties(), "Architectures") || slices.Contains(r.properties(), "Runtime")
+	if uploadsCode && slices.Contains(r.audit.Properties(), "Code") {
+		all = append(all, "the update can upload the app's code again, over the changed code")
+	}
 	var access []string
 	if !slices.ContainsFunc(r.selected, func(d drift.Difference) bool { return d.Hidden }) { // the rules could show a secret
 		access = c.accessChanges(p)
@@ -107,7 +112,7 @@ func (i *inspection) disruptions(d drift.Difference) (all []string) {
 		all = lostCapacity(d.Path, d.Actual, revertedValue(d))
 	}
 	for _, fact := range catalog.OwnersOf(i.host.row.ResourceType) {
-		if fact.SharesList() || fact.Rule == catalog.Scales || restype.IsCustom(fact.Type) || !overlap(path, fact.Path) {
+		if fact.SharesList() || fact.Rule == catalog.Scales || fact.Type == restype.BucketNotifications || !overlap(path, fact.Path) {
 			continue
 		}
 		for _, o := range i.host.owners(fact, nil) {

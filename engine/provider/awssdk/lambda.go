@@ -154,6 +154,7 @@ func function() provider.Resource {
 			if err != nil {
 				return provider.Created{}, err
 			}
+			audited(r, aws.ToString(out.CodeSha256))
 			made := provider.Created{PhysicalID: *out.FunctionName, Attributes: snapStart(out.SnapStart)}
 			if out.State == types.StatePending || out.State == types.StateFailed {
 				made.Unsettled = fmt.Sprintf("aws lambda get-function-configuration --function-name %s --region %s --query State", made.PhysicalID, r.Stack.Region)
@@ -244,10 +245,14 @@ func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (
 		}
 	}
 	if code {
-		_, err := provider.Invoke(ctx, r, lambdaClient, (*lambda.Client).UpdateFunctionCode, updateCodeInput)
+		answer, err := provider.Invoke(ctx, r, lambdaClient, (*lambda.Client).UpdateFunctionCode, updateCodeInput)
 		if err != nil {
 			return out, err
 		}
+		if answer.PackageType == types.PackageTypeImage {
+			answer.CodeSha256 = nil // Lambda loads an image later, so its hash is read afterwards
+		}
+		audited(r, aws.ToString(answer.CodeSha256))
 		if r.Wait != provider.WaitNone {
 			if err := functionUpdated.Wait(ctx, r); err != nil {
 				return out, err

@@ -145,6 +145,7 @@ func readQueue(ctx context.Context, r *provider.Request) (*value.Object, error) 
 	} else if err != nil {
 		return nil, err
 	}
+	audited(r, attributes["Policy"])
 	props := value.NewObject("QueueName", lastSegment(r.PhysicalID, "/"))
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
 		v := attributes[name]

@@ -23,7 +23,7 @@ const (
 	merged     = "0123456789012345678901234567890123456789"
 )
 
-// onGitHub EVENT [read-only] [fork] runs later commands as workflow steps for an event:
+// onGitHub EVENT [read-only] [fork] [manual-workflow] runs later commands as workflow steps for an event:
 // pull_request, push (the merge of pull request 7), merge_group (the same) or schedule. Each script
 // has its own GitHub server.
 func onGitHub(ts *testscript.TestScript, _ bool, args []string) {
@@ -89,7 +89,7 @@ func pull(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Value(githubKey{}).(*githubHolder).start(ts).Pull(repository, number, args[1])
 }
 
-// issue [REGEXP] asserts that an issue's state, title and body match; "!" negates.
+// issue [REGEXP] asserts that an issue's state, title, body and comments match; "!" negates.
 func issue(ts *testscript.TestScript, neg bool, args []string) {
 	var all []string
 	server := ts.Value(githubKey{}).(*githubHolder).server

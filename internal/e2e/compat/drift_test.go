@@ -1,6 +1,11 @@
 package compat
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
@@ -24,3 +29,36 @@ func TestDriftBaselineFromAnEarlierReleaseStillDetectsAChange(t *testing.T) {
 		a.wantExit(0, "drift App")
 	})
 }
+
+// The queue's policy is older than the upgrade, and no earlier release reported it.
+func TestUpgradeFindsNoNewDriftAndRevertsNothing(t *testing.T) {
+	scenarios[0].forEachBucket(t, func(a *account) {
+		client := sqs.NewFromConfig(a.Config())
+		queues, err := client.ListQueues(a.t.Context(), &sqs.ListQueuesInput{})
+		check(a.t, err)
+		const policy = `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": "111111111111"}, "Action": "sqs:SendMessage", "Resource": "*"}]}`
+		_, err = client.SetQueueAttributes(a.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queues.QueueUrls[0], Attributes: map[string]string{"Policy": policy}})
+		check(a.t, err)
+		wantQuiet := func() {
+			a.ClearLog()
+			for _, flags := range []string{"", " --revert --yes", " --accept --yes"} {
+				a.wantExit(0, "drift App --drift-checks policies,code"+flags)
+			}
+			for _, r := range a.Log() {
+				if !readAction.MatchString(r.Action) && !strings.HasSuffix(r.Resource, "/lock.json") {
+					a.t.Errorf("sent %s %s, want no writes", r.Action, r.Resource)
+				}
+			}
+		}
+		wantQuiet()
+
+		file := filepath.Join(a.dir, "v1", "App.json")
+		template, err := os.ReadFile(file)
+		check(a.t, err)
+		check(a.t, os.WriteFile(file, bytes.Replace(template, []byte(`"VisibilityTimeout": 40`), []byte(`"VisibilityTimeout": 41`), 1), 0o600))
+		a.wantExit(0, "deploy --app v1")
+		wantQuiet()
+	})
+}
+
+var readAction = regexp.MustCompile(`^(Get|List|Describe|Head)`)

@@ -205,6 +205,7 @@ func optionsOf(t *testing.T, command string) (opt engine.DriftOptions) {
 	flags.BoolFunc("revert", "", func(string) error { opt.Mode = result.DriftRevert; return nil })
 	flags.BoolFunc("accept", "", func(string) error { opt.Mode = result.DriftAccept; return nil })
 	flags.Func("resource", "", func(id string) error { opt.Resources = append(opt.Resources, id); return nil })
+	flags.Func("drift-checks", "", func(list string) error { opt.Checks = strings.Split(list, ","); return nil })
 	if err := flags.Parse(strings.Fields(strings.TrimPrefix(command, "cdkd-action drift Shop "))); err != nil || flags.NArg() > 0 {
 		t.Fatalf("cannot follow %q: %v", command, err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -147,6 +148,24 @@ func TestDeployNeverAdoptsASecurityChange(t *testing.T) {
 				t.Errorf("%s is not marked as a security change", r.Differences[0].Path)
 			}
 			a.wantDrift()
+		})
+	}
+}
+
+func TestNewTagAdoptsNoChange(t *testing.T) {
+	t.Parallel()
+	for _, tt := range toolChanges {
+		typ, _ := schema.Lookup("AWS::" + tt.typ)
+		if tags := typ.Properties["Tags"]; tags == nil || tags.Type != "array" || tt.security || strings.Contains(tt.change, "Tags") {
+			continue
+		}
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			a := newAccount(t, sandbox.None)
+			a.deployIt(tt.typ, tt.declared, tt.defaults)
+			a.change("It", "{"+tt.change+"}")
+			a.deploy("Shop", resource("It", tt.typ, strings.TrimPrefix(tt.declared+`, "Tags": [`+team+`]`, ",")))
+			a.wantDrift("It." + strings.Split(tt.change, `"`)[1])
 		})
 	}
 }

@@ -45,7 +45,7 @@ func TestUpgradeFindsNoNewDriftAndRevertsNothing(t *testing.T) {
 				a.wantExit(0, "drift App --drift-checks policies,code"+flags)
 			}
 			for _, r := range a.Log() {
-				if !readAction.MatchString(r.Action) && !strings.HasSuffix(r.Resource, "/lock.json") {
+				if !readOnlyAction.MatchString(r.Action) && !strings.HasSuffix(r.Resource, "/lock.json") {
 					a.t.Errorf("sent %s %s, want no writes", r.Action, r.Resource)
 				}
 			}
@@ -61,4 +61,4 @@ func TestUpgradeFindsNoNewDriftAndRevertsNothing(t *testing.T) {
 	})
 }
 
-var readAction = regexp.MustCompile(`^(Get|List|Describe|Head)`)
+var readOnlyAction = regexp.MustCompile(`^(Get|List|Describe|Head)`)

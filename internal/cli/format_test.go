@@ -1,8 +1,9 @@
-package format
+package cli
 
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cli/format"
 	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
@@ -45,12 +47,12 @@ func wantForms(t *testing.T, record, show, resources []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown, err := ShownJSON(&engine.Shown{Record: r}, false)
+	shown, err := format.ShownJSON(&engine.Shown{Record: r}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	wantJSON(t, show, shown)
-	wantJSON(t, resources, RowsJSON(r))
+	wantJSON(t, resources, format.RowsJSON(r))
 }
 
 func wantJSON(t *testing.T, want []byte, got any) {
@@ -77,10 +79,10 @@ Gone~E (eu-west-1)
 A~B (us-east-1)
 Old
 `
-	if diff := cmp.Diff(want, TreeText(refs)); diff != "" {
+	if diff := cmp.Diff(want, format.TreeText(refs)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	got := TreeJSON(refs)[1:]
+	got := format.TreeJSON(refs)[1:]
 	wantFirst := `{"stackName":"Gone~E","region":"eu-west-1","parentStack":"Gone","parentLogicalId":"E","parentRegion":"eu-west-1","children":[]}`
 	if diff := cmp.Diff(wantFirst, value.JSON(got[0])); diff != "" {
 		t.Errorf("a stack whose parent is not recorded (-want +got):\n%s", diff)
@@ -108,7 +110,7 @@ func TestStateInfoJSONDescribesBucketAndMarksUnknownFields(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tt.want, value.JSON(OverviewJSON(&tt.o))); diff != "" {
+			if diff := cmp.Diff(tt.want, value.JSON(format.OverviewJSON(&tt.o))); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
@@ -126,7 +128,7 @@ func TestLongStateListShowsResourceCountsAndLocks(t *testing.T) {
 	}
 	want := `[{"stackName":"A","region":"eu-west-1","resourceCount":1,"lastModified":"2026-04-29T10:23:45.000Z","locked":true},` +
 		`{"stackName":"B","region":"eu-west-1","resourceCount":0,"lastModified":null,"locked":false}]`
-	if diff := cmp.Diff(want, value.JSON(SurveyJSON(all, now))); diff != "" {
+	if diff := cmp.Diff(want, value.JSON(format.SurveyJSON(all, now))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	wantText := `A (eu-west-1)
@@ -136,7 +138,27 @@ B (eu-west-1)
   the state file cannot be read
   lock of bob (deploy), expired
 `
-	if diff := cmp.Diff(wantText, SurveyText(all, now)); diff != "" {
+	if diff := cmp.Diff(wantText, format.SurveyText(all, now)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestListingsNameEveryLevelOfNesting(t *testing.T) {
+	exported, imported := &engine.Exported{}, &engine.Imported{}
+	for _, name := range []string{"Shop~Orders", "Shop~Billing"} {
+		outer, inner := state.Ref{Stack: name}, state.Ref{Stack: name + "~Data"}
+		exported.Nested = append(exported.Nested, &engine.Exported{Ref: outer, Nested: []*engine.Exported{
+			{Ref: inner, Resources: []engine.ExportedResource{{LogicalID: "Queue"}}},
+		}})
+		imported.Nested = append(imported.Nested, &engine.Imported{Ref: outer, Nested: []*engine.Imported{
+			{Ref: inner, Resources: []engine.ImportedResource{{LogicalID: "Queue"}}},
+		}})
+	}
+	for _, text := range []string{format.ExportedText(exported), format.ImportedText(imported, true)} {
+		for _, want := range []string{"  Orders/Data/Queue (", "  Billing/Data/Queue ("} {
+			if !strings.Contains(text, want) {
+				t.Errorf("want %q in:\n%s", want, text)
+			}
+		}
 	}
 }

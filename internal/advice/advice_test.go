@@ -39,7 +39,7 @@ func TestCommandThatNeedsASecretIsOnlyDescribed(t *testing.T) {
 			"run `cdkd-action import A --resource B=c`":      "run your command as `import A --resource B=c`" + same,
 			"cdkd-action rollback A && cdkd-action deploy A": "repeat your command as `rollback A` and then as `deploy A`" + same,
 			"cdkd-action rollback A":                         "cdkd-action rollback A",
-			"aws ssm get-parameter --name ***":               "run the AWS CLI as `ssm get-parameter --name ***` (with the hidden value filled in)",
+			"aws ssm get-parameter --name hunter2":           "run the AWS CLI as `ssm get-parameter --name ***` (with the hidden value filled in)",
 		})
 	}
 }

@@ -95,7 +95,14 @@ func (in Inputs) printable(flag [2]string) bool {
 	if flag[0] == "--context" || flag[0] == "--parameters" || strings.Contains(flag[1], "\n") {
 		return false
 	}
-	return !hasSecret(flag[1]) && (in.Mask == nil || in.Mask(flag[1]) == flag[1])
+	return !hasSecret(flag[1]) && in.masked(flag[1]) == flag[1]
+}
+
+func (in Inputs) masked(text string) string {
+	if in.Mask == nil {
+		return text
+	}
+	return in.Mask(text)
 }
 
 // hasSecret reports whether masking has altered text, or will when it is printed.
@@ -113,7 +120,7 @@ func (in Inputs) Complete(text string) string {
 			b.WriteString(part.String())
 			continue
 		}
-		command, withheld := in.AddFlags(part.Text)
+		command, withheld := in.AddFlags(in.masked(part.Text))
 		b.WriteString(offer(Part{part.Kind, command}, withheld))
 	}
 	return b.String()

@@ -70,5 +70,5 @@ func (s *step) remedy(err error) string {
 	if len(s.in.RoleARNs) > 1 { // the account that failed is unknown
 		in.Flags = s.appFlags()
 	}
-	return in.Complete(s.secrets.Mask(engine.Remedy(err)))
+	return in.Complete(engine.Remedy(err))
 }

@@ -159,11 +159,11 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 // adviseRefactorBeforeImport completes a plan's advice to import a resource at the destination of a
 // move. The plan assumes the move but does not save it, so the import alone would block the move.
 func (s *stack) adviseRefactorBeforeImport(failures []result.Failure) {
-	const note = "if you choose the import below, first save the planned moves with "
+	const note = "if you choose the import below, first save the planned moves with"
 	for i, f := range failures {
 		importsAtDestination := slices.ContainsFunc(s.session.selected.Moves(s.target), func(m plan.Move) bool { return strings.Contains(f.Remedy, m.To.LogicalID+"=") })
 		if importsAtDestination && s.session.run.Options.DryRun && !strings.Contains(f.Remedy, note) {
-			failures[i].Remedy = note + advice.Code(advice.Command("refactor", s.target.Name)) + "\n" + f.Remedy
+			failures[i].Remedy = note + " " + advice.Code(advice.Command("refactor", s.target.Name)) + "\n" + f.Remedy
 		}
 	}
 }

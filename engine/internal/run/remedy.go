@@ -70,7 +70,7 @@ func (*RemedyError) HistoryName() string { return "*engine.keptError" }
 
 // Aim completes the commands that text suggests, by adding the flags for the run's app
 // and for this account's role, state bucket and prefix.
-func (e *Env) Aim(text string) string { return e.Printable("", text) }
+func (e *Env) Aim(text string) string { return e.aimIn("", text) }
 
 // aimIn is like [Env.Aim], and also adds a stack's region to suggested AWS CLI commands.
 func (e *Env) aimIn(region, text string) string {
@@ -102,7 +102,7 @@ func (e *Env) RunRemedy(err error) string {
 
 // AimAll adds the run's flags to the suggested commands in a result. See [Env.Aim].
 func (e *Env) AimAll(s *result.Stack) {
-	aim := func(text *string) { *text = e.Printable(s.Region, *text) }
+	aim := func(text *string) { *text = e.aimIn(s.Region, *text) }
 	aim(&s.Remedy)
 	for i := range s.Failures {
 		aim(&s.Failures[i].Remedy)

@@ -6,8 +6,8 @@ const ConditionalName = "this.node.tryGetContext('preview') ? undefined : 'NAME'
 // Advice to change a name ends with one of these lines. All copies of an app share its code, so an
 // edit that is meant for one of them also reaches production.
 const (
-	RenameEffect = "\nNote: a changed name replaces the resource in every deployed copy, including production, and the new one starts empty"
+	RenameEffect = ".\nNote: a changed name replaces the resource in every deployed copy, including production, and the new one starts empty"
 	// RenameInCopy is for conflicts that a second copy of the app can cause.
 	RenameInCopy      = RenameEffect + ". To change previews only, use `" + ConditionalName + "`"
-	RenameStackEffect = "\nNote: a changed stack name gives every deployed copy, including production, new and empty resources"
+	RenameStackEffect = ".\nNote: a changed stack name gives every deployed copy, including production, new and empty resources"
 )

@@ -138,7 +138,7 @@ func exactEdits(c *plan.Change, p plan.PropertyChange) string {
 	if p.Partial != nil {
 		p.New = p.Partial
 	}
-	if text := diffLines(detail{edits: propertyEdits(c, p)}.withoutCode(c.Type).edits...); !strings.Contains(text, moreCharacters) {
+	if text := diffLines(detail{edits: compare(nil, p)}.withoutCode(c.Type).edits...); !strings.Contains(text, moreCharacters) {
 		return text
 	}
 	return value.JSON(p.Old) + value.JSON(p.New)

@@ -72,6 +72,10 @@ var secretKey = regexp.MustCompile(`(^|[^0-9A-Za-z/+=])([0-9A-Za-z/+]{40})($|[^0
 // Discreet replaces text that looks like a credential, such as an access key, with [Hidden]. It
 // leaves other text unchanged.
 func Discreet(text string) string {
+	// Most texts are short names. The shortest credential without a separator is an access key ID.
+	if len(text) < 20 && !strings.ContainsAny(text, "=: -_") {
+		return text
+	}
 	lower := strings.ToLower(text)
 	for _, c := range credentials {
 		if slices.ContainsFunc(c.signs, func(sign string) bool { return strings.Contains(lower, sign) }) {

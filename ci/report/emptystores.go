@@ -13,6 +13,9 @@ const renamingURL = "https://github.com/org/cdkd-action/blob/main/docs/refactori
 // new. A user who only renamed the stack may expect them to keep their data. It omits the stores
 // that the advice on detected moves covers.
 func (a *renameAdvice) emptyStores() []string {
+	if a.run.Mapping.Disposable {
+		return nil
+	}
 	detected := func(l plan.Location) bool {
 		return slices.ContainsFunc(a.certain, func(m plan.PossibleMove) bool { return m.To[0] == l })
 	}

@@ -6,4 +6,5 @@ type Mapping struct {
 	HasEntries bool   // the file's "environments" list is not empty
 	Command    string // the command that adds the run's possible moves to the file
 	Withheld   string // the flags that Command lacks because their values may be secret, separated by commas
+	Disposable bool   // the user allows all data loss, as for a preview
 }

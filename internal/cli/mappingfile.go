@@ -69,7 +69,10 @@ func (s *step) mappingAdvice() result.Mapping {
 	}
 	f, _ := s.readMapping() // the command has already read it
 	command, same := s.recordCommand()
-	return result.Mapping{File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: command, Withheld: strings.Join(same, ", ")}
+	return result.Mapping{
+		File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: command, Withheld: strings.Join(same, ", "),
+		Disposable: slices.Contains(s.in.LoseData, "true"),
+	}
 }
 
 // recordCommand returns the command that records this run's possible moves. See [step.followUp].

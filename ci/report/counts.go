@@ -54,25 +54,31 @@ func PlannedCounts(run *result.Run) plan.Counts {
 // headlineCounts is like PlannedCounts, but counts a new revision as one update, and a nested stack
 // by its changes alone. An unchanged nested stack is one resource, as it is for a deploy.
 func headlineCounts(run *result.Run) plan.Counts {
-	n := PlannedCounts(run)
+	n := plan.Counts{}
 	for _, s := range run.Stacks {
 		eachPlan(s.Plan, func(p *plan.Plan) {
-			for c, previous := range revisionsOf(p) {
-				n[plan.Update]++
-				n[c.Action]--
-				if previous != c {
-					n[previous.Action]--
-				}
-			}
-			for _, c := range p.Changes {
-				if repeatsChild(p, c) {
-					n[plan.Update]--
-				}
-			}
-			if p != s.Plan && !p.Changed() {
-				n[plan.NoChange] -= len(p.Changes)
+			if p == s.Plan || p.Changed() {
+				n.Add(listedCounts(p))
 			}
 		})
+	}
+	return n
+}
+
+// listedCounts returns one plan's share of [headlineCounts].
+func listedCounts(p *plan.Plan) plan.Counts {
+	n := p.Counts()
+	for c, previous := range revisionsOf(p) {
+		n[plan.Update]++
+		n[c.Action]--
+		if previous != c {
+			n[previous.Action]--
+		}
+	}
+	for _, c := range p.Changes {
+		if repeatsChild(p, c) {
+			n[plan.Update]--
+		}
 	}
 	return n
 }

@@ -63,7 +63,7 @@ func (p *page) listing(l listing) {
 	}
 	switch {
 	case !planned(p.run):
-		p.folded("Plan for "+htmlCode(l.plan.Stack+p.run.Apart(l.stack))+": "+cmp.Or(plannedCountsText(l.plan.Counts()), "only outputs"), false, show)
+		p.folded("Plan for "+htmlCode(l.plan.Stack+p.run.Apart(l.stack))+": "+cmp.Or(plannedCountsText(listedCounts(l.plan)), "only outputs"), false, show)
 		return
 	case l.plan == l.stack.Plan:
 		p.line("#### " + code(l.plan.Stack) + " in " + code(l.stack.Place()))
@@ -91,7 +91,7 @@ const maxCellColumns = 50
 // local quotes a name without the stack, which the heading gives. Browsers do not wrap at a slash.
 func (l listing) local(name string) string {
 	name = strings.TrimPrefix(name, l.prefix+"/")
-	if len(name) <= maxCellColumns {
+	if len(name) <= maxCellColumns || !strings.Contains(name, "/") { // a logical ID stays whole, to be copied
 		return code(name)
 	}
 	var lines []string

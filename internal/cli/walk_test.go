@@ -59,8 +59,8 @@ func TestDeployAndDestroySucceedAfterRandomFailures(t *testing.T) {
 		*walks, runs.Load(), disturbed.Load(), advised.Load(), wrong.Load())
 }
 
-// A killed run's create cannot be looked up if its name is computed from part of another resource's
-// ID, and the app or that resource has since changed. Walk 66 sometimes meets this limit.
+// A killed run's create cannot be looked up if its name derives from a resource that a later run
+// deleted before it could resolve that create. Walk 66 sometimes meets this limit.
 func TestDestroyAsksAboutAKilledCreateWhoseNameIsUnknown(t *testing.T) {
 	tier.Require(t, tier.Full)
 	k := &walk{crashWorld: newCrashLab(t).world(t), has: make([]bool, len(traits))}
@@ -70,6 +70,7 @@ func TestDestroyAsksAboutAKilledCreateWhoseNameIsUnknown(t *testing.T) {
 	k.writeApp(true)
 	k.disturb(deployWalk, "killed", sandbox.Fault{ID: "disturbed", Action: "CreateTopic", Count: 1, After: true, Hold: true, Drop: true}, syscall.SIGKILL)
 	k.writeApp(false)
+	k.disturb(deployWalk, "denied", sandbox.Fault{ID: "disturbed", Service: "ssm", Action: "ListTagsForResource", Status: 403, Code: "AccessDeniedException"}, nil)
 	k.finish(destroyWalk)
 	if left := listResources(t, k.aws.Sandbox); !k.refused || !slices.Equal(left, empty) {
 		t.Errorf("the destroy asked for a manual step: %t; it left %q", k.refused, left)
@@ -368,8 +369,8 @@ func (k *walk) settleLateCreates() {
 // advisedDiscard matches the advice for a create whose result cannot be looked up.
 var advisedDiscard = regexp.MustCompile(`state orphan \S+ --pending \S+ --yes`)
 
-// discardNever matches that advice for the only resource whose name the create-token ledger cannot
-// record; see conflictingName. No other resource may need it in a destroy.
+// discardNever matches that advice for the only resource whose name derives from another's ID;
+// see conflictingName. No other resource may need it in a destroy.
 var discardNever = regexp.MustCompile(`state orphan Crash --pending '?Never\S* --yes`)
 
 var ledgerTime = regexp.MustCompile(`("(?:firstSent|failed|abandoned)At":\s*)\d+`)

@@ -149,8 +149,9 @@ func (e *ContextEntryError) Error() string {
 // Remedy returns advice for the user.
 func (e *ContextEntryError) Remedy() string { return "write one key=value per line" }
 
-// ParseContext parses key=value entries. Values always remain strings. Like the CDK, it skips
-// entries with an empty key.
+// ParseContext parses key=value entries. Values remain strings, except that of
+// aws:cdk:bundling-stacks, for which the CDK requires a list. Like the CDK, it skips entries with an
+// empty key.
 func ParseContext(entries []string) (*value.Object, error) {
 	o := value.NewObject()
 	for _, entry := range entries {
@@ -158,11 +159,24 @@ func ParseContext(entries []string) (*value.Object, error) {
 		if !ok {
 			return nil, &ContextEntryError{entry}
 		}
-		if name != "" {
+		if name == bundlingStacks {
+			o.Set(name, patternList(v))
+		} else if name != "" {
 			o.Set(name, v)
 		}
 	}
 	return o, nil
+}
+
+const bundlingStacks = "aws:cdk:bundling-stacks"
+
+// patternList parses a JSON list. Any other text is a single pattern.
+func patternList(text string) []any {
+	parsed, _ := value.Parse([]byte(text))
+	if list, ok := parsed.([]any); ok {
+		return list
+	}
+	return []any{text}
 }
 
 func defaults() *value.Object {
@@ -170,7 +184,7 @@ func defaults() *value.Object {
 		"aws:cdk:enable-path-metadata", true,
 		"aws:cdk:enable-asset-metadata", true,
 		"aws:cdk:version-reporting", true,
-		"aws:cdk:bundling-stacks", []any{"**"},
+		bundlingStacks, []any{"**"},
 	)
 }
 

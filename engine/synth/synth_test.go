@@ -476,3 +476,18 @@ func TestAppAndBuildCommandFindTheProjectsProgramsLast(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestUserChoosesTheStacksToBundle(t *testing.T) {
+	const key = "aws:cdk:bundling-stacks"
+	for entry, want := range map[string]string{"other=x": `["InFile"]`, key + "=Dev/**": `["Dev/**"]`, key + `=["A", "B"]`: `["A","B"]`, key + "=[]": "[]"} {
+		r := newRun(t, `echo "$CDK_CONTEXT_JSON"`+finished)
+		overrides, err := synth.ParseContext([]string{entry})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Context, r.Overrides = value.NewObject(key, []any{"InFile"}), overrides
+		if r.succeed(t); !strings.Contains(r.out.String(), key+`":`+want) {
+			t.Errorf("%s: the app got %s, want %s", entry, &r.out, want)
+		}
+	}
+}

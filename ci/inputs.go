@@ -134,6 +134,7 @@ type Inputs struct {
 	StackRegion string
 
 	App                string
+	Against            Baseline
 	BaseApp            string // the cloud assembly directory to compare with
 	WorkingDirectory   string
 	Context            []string // key=value
@@ -293,3 +294,12 @@ type Inputs struct {
 
 	Progress ProgressMode
 }
+
+// A Baseline is what a diff compares the app with.
+type Baseline string
+
+// The values of the input against.
+const (
+	AgainstState          Baseline = "state"
+	AgainstCloudFormation Baseline = "cloudformation"
+)

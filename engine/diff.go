@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/cfndiff"
 	"github.com/org/cdkd-action/engine/internal/deploy"
 	"github.com/org/cdkd-action/engine/result"
 )
@@ -25,4 +26,14 @@ type TemplateDiffOptions = app.TemplateDiffOptions
 // set. The result is never nil.
 func (e *Engine) DiffTemplates(ctx context.Context, opt TemplateDiffOptions) (*result.Run, error) {
 	return app.DiffTemplates(ctx, e.env, opt)
+}
+
+// CloudFormationDiffOptions configure DiffCloudFormation.
+type CloudFormationDiffOptions = cfndiff.Options
+
+// DiffCloudFormation compares the templates of the selected stacks with those that CloudFormation
+// deployed. It writes nothing and needs no state bucket. Its plans have FromTemplates set. The result
+// is never nil.
+func (e *Engine) DiffCloudFormation(ctx context.Context, opt CloudFormationDiffOptions) (*result.Run, error) {
+	return cfndiff.Diff(ctx, e.env, opt)
 }

@@ -43,6 +43,10 @@ inputs:
     description: 'Skip confirmation prompts.'
     required: false
     default: 'false'
+  against:
+    description: 'What to compare the app with; `cloudformation` is for stacks that `cdk deploy` manages. One of: state, cloudformation.'
+    required: false
+    default: 'state'
   base-app:
     description: 'Cloud assembly to compare with when there are no AWS credentials.'
     required: false

@@ -58,6 +58,10 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 		all = append(all, d)
 	}
 	for _, a := range c.Attributes {
+		if a.Name == plan.ConditionAttribute {
+			all = append(all, conditionDetail(a))
+			continue
+		}
 		name := oneLine(a.Name)
 		all = append(all, detail{path: name, marks: metadataOnly, edits: []edit{{path: name, old: orUnset(a.Old), new: orUnset(a.New)}}})
 	}

@@ -34,6 +34,7 @@ func (t tree) node(p *plan.Plan) *value.Object {
 	if p.Undecided != nil {
 		o.Set("undecided", list(p.Undecided, func(logicalID string) string { return logicalID }))
 	}
+	setTrue(o, "againstCloudFormation", p.AgainstCloudFormation)
 	if rules := t.rules[p]; len(rules) > 0 {
 		o.Set("securityChanges", list(rules, ruleNode))
 	}
@@ -116,6 +117,7 @@ func attributeNode(a plan.AttributeChange) *value.Object {
 	o := value.NewObject("attribute", a.Name)
 	setText(o, "oldValue", a.Old)
 	setText(o, "newValue", a.New)
+	setTrue(o, "mayRemove", a.MayRemove())
 	return o
 }
 

@@ -79,6 +79,7 @@ func propertyMarks(p plan.PropertyChange) string {
 		set  bool
 		text string
 	}{
+		{p.Inputs != "", " [reads the changed " + oneLine(p.Inputs) + "]"},
 		{p.Replaces, " [requires replacement]"},
 		{p.MayReplace, " [may require replacement]"},
 		{p.Propagated, replacementPropagated},

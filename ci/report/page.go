@@ -40,7 +40,7 @@ func body(run *result.Run) string {
 	o := outlineOf(run, markdownStyle)
 	p := &page{run: o.run}
 	p.line("### " + o.headline)
-	if fromTemplates(run) {
+	if againstBaseApp(run) {
 		p.alert("IMPORTANT", onlyTemplates)
 	}
 	p.verdict(o)

@@ -48,7 +48,7 @@ func (opt TextOptions) Text(run *result.Run) string {
 		t.plans()
 		t.paragraph(t.access.text())
 		t.paragraph(t.likelyProblems())
-		if fromTemplates(run) {
+		if againstBaseApp(run) {
 			t.paragraph(t.fill("", "", onlyTemplates))
 		}
 	}

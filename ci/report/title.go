@@ -192,13 +192,13 @@ func wouldChange(run *result.Run, subject string) string {
 	text := wouldDo(headlineCounts(run), len(movesOf(run)))
 	switch templates := fromTemplates(run); {
 	case text != "" && templates:
-		return "Compared with the base branch, this would " + text + " in " + subject
+		return "Compared with " + baseline(run) + ", this would " + text + " in " + subject
 	case text != "":
 		return "This would " + text + " in " + subject
 	case templates && run.Changed():
-		return "Compared with the base branch, no resources change in " + subject
+		return "Compared with " + baseline(run) + ", no resources change in " + subject
 	case templates:
-		return "No changes in " + subject + " compared with the base branch"
+		return "No changes in " + subject + " compared with " + baseline(run)
 	case slices.ContainsFunc(run.Stacks, onlyResumes):
 		return "This would resume pending operations in " + subject
 	case run.Changed():
@@ -206,15 +206,6 @@ func wouldChange(run *result.Run, subject string) string {
 	}
 	return "No changes in " + subject
 }
-
-// fromTemplates reports whether a run compared templates without calling AWS.
-func fromTemplates(run *result.Run) bool {
-	return slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return s.Plan != nil && s.Plan.FromTemplates })
-}
-
-// onlyTemplates is the notice for a diff that compared templates without calling AWS.
-const onlyTemplates = "This compares templates, not deployed resources: the run has no AWS credentials, which is normal for a pull request from a fork. " +
-	"The deployed revision may differ, so this does not count as a reviewed plan."
 
 // wouldDo returns a phrase such as "delete 1 resource, replace 2 and create 3", or "".
 func wouldDo(n plan.Counts, moves int) string {

@@ -45,6 +45,8 @@ type Stack struct {
 	AccountID string // "" if the stack is account-agnostic
 	Region    string // "" if the stack is region-agnostic
 
+	LookupRole Role // zero if the manifest names none
+
 	TerminationProtection bool
 	Tags                  map[string]string
 	DependsOn             []string // the IDs of the stacks that this one depends on, in manifest order
@@ -60,6 +62,12 @@ type Stack struct {
 	failedLookupPaths []string // paths of the constructs whose lookups failed
 	legacyAssets      []*value.Object
 	sources           map[string]Source // where the app created each construct, by construct path
+}
+
+// A Role is one of the CDK's bootstrap roles. Its ARN can contain placeholders such as ${AWS::Region}.
+type Role struct {
+	ARN        string `json:"arn"`
+	ExternalID string `json:"assumeRoleExternalId"`
 }
 
 // Nested is the template of a nested stack, which is read from the assembly.

@@ -41,13 +41,16 @@ func (r *reader) nested(t *template.Template, top *Stack, stack string, ancestor
 		name := stack + "/" + res.LogicalID
 		n := &Nested{File: file, Template: r.template(file, name, filepath.Base(file))}
 		n.Nested = r.nested(n.Template, top, name, append(slices.Clone(ancestors), file))
-		if n.Template != nil && len(n.Template.Macros()) > 0 {
+		if n.Template != nil && len(n.Template.Macros()) > 0 && !r.asWritten {
 			r.fault(file, fmt.Errorf("stack %s uses %s, and macros of a nested stack cannot be expanded", name, strings.Join(n.Template.Macros(), ", ")))
 		}
 		if all == nil {
 			all = map[string]*Nested{}
 		}
 		all[res.LogicalID] = n
+	}
+	if r.asWritten {
+		return all
 	}
 	if marked, err := remote.Mark(t, func(id string) bool { return !slices.Contains(remotes, id) }); err != nil {
 		r.fault(parent, fmt.Errorf("stack %s: %w", stack, err))

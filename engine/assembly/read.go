@@ -15,13 +15,20 @@ import (
 )
 
 // Read reads the assembly in dir. It returns all errors together as *Faults.
-func Read(dir string) (*Assembly, error) {
+func Read(dir string) (*Assembly, error) { return readAssembly(dir, false) }
+
+// ReadAsWritten is like [Read], for stacks that CloudFormation deploys. It allows macros in nested
+// stacks, and does not mark the nested stacks whose templates are outside the assembly.
+func ReadAsWritten(dir string) (*Assembly, error) { return readAssembly(dir, true) }
+
+func readAssembly(dir string, asWritten bool) (*Assembly, error) {
 	info, err := os.Stat(dir)
 	if err != nil || !info.IsDir() {
 		return nil, &Faults{Dir: dir, List: []Fault{{Text: "directory not found", Err: err}}}
 	}
 	r := reader{
 		a:         &Assembly{Dir: dir},
+		asWritten: asWritten,
 		faults:    &Faults{Dir: dir},
 		templates: map[string]*template.Template{},
 	}
@@ -46,6 +53,7 @@ type reader struct {
 	faults    *Faults
 	templates map[string]*template.Template // parsed templates by path; nil if the file is invalid
 	folders   []*folder
+	asWritten bool
 }
 
 // A folder is one assembly: the outermost, or a nested one.
@@ -146,6 +154,7 @@ func (r *reader) stack(f *folder, id string, a artifact) *Stack {
 	s := &Stack{
 		ArtifactID: id, Name: a.Properties.StackName, DisplayName: a.DisplayName, Dir: f.dir,
 		TerminationProtection: a.Properties.TerminationProtection,
+		LookupRole:            a.Properties.LookupRole,
 		Tags:                  a.Properties.Tags,
 		Messages:              a.Metadata.messages(),
 		missingInStage:        f.missing,

@@ -1,4 +1,5 @@
-// Package cloudformation calls the CloudFormation API to migrate stacks from and to CloudFormation.
+// Package cloudformation calls the CloudFormation API to read stacks, and to migrate them from and
+// to CloudFormation.
 //
 // Every operation is safe to repeat after a crash: it inspects the stack before changing it, and
 // waits for any operation in progress. The result of an update is verified by reading the stack
@@ -180,11 +181,18 @@ func (c *Client) Stack(ctx context.Context, name string) (*Stack, error) {
 	if s == nil {
 		return nil, err
 	}
+	if err := c.listResources(ctx, s); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (c *Client) listResources(ctx context.Context, s *Stack) error {
 	pages := sdk.NewListStackResourcesPaginator(c.API, &sdk.ListStackResourcesInput{StackName: &s.ID})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("list the resources of CloudFormation stack %s: %w", name, err)
+			return fmt.Errorf("list the resources of CloudFormation stack %s: %w", s.Name, err)
 		}
 		for _, r := range page.StackResourceSummaries {
 			if removedFromStack(r.ResourceStatus) {
@@ -193,7 +201,7 @@ func (c *Client) Stack(ctx context.Context, name string) (*Stack, error) {
 			s.Resources = append(s.Resources, Resource{aws.ToString(r.LogicalResourceId), aws.ToString(r.ResourceType), aws.ToString(r.PhysicalResourceId), string(r.ResourceStatus)})
 		}
 	}
-	return s, nil
+	return nil
 }
 
 // An Owner is the CloudFormation stack that manages a resource.

@@ -33,6 +33,9 @@ type Live struct {
 
 	app     *value.Object // the app's template, from which RecoverText restores non-ASCII text
 	exposed value.Object  // the outputs that Expose registered
+	// elsewhere has text that RecoverText may also restore at another position than in the app. That
+	// is a guess, so it is only for templates that are never sent back.
+	elsewhere []string
 }
 
 // Live reads a stack and its nested stacks. It returns nil if the stack does not exist.
@@ -61,7 +64,11 @@ func (c *Client) Live(ctx context.Context, name string) (*Live, error) {
 
 // template returns a stack's current processed template.
 func (c *Client) template(ctx context.Context, s *Stack) (*value.Object, error) {
-	out, err := c.API.GetTemplate(ctx, &sdk.GetTemplateInput{StackName: &s.ID, TemplateStage: types.TemplateStageProcessed})
+	return c.templateAt(ctx, s, types.TemplateStageProcessed)
+}
+
+func (c *Client) templateAt(ctx context.Context, s *Stack, stage types.TemplateStage) (*value.Object, error) {
+	out, err := c.API.GetTemplate(ctx, &sdk.GetTemplateInput{StackName: &s.ID, TemplateStage: stage})
 	if err != nil {
 		return nil, fmt.Errorf("read the template of CloudFormation stack %s: %w", s.Name, err)
 	}
@@ -88,6 +95,9 @@ var stableStatuses = []types.StackStatus{
 	types.StackStatusCreateComplete, types.StackStatusUpdateComplete, types.StackStatusUpdateRollbackComplete,
 	types.StackStatusImportComplete, types.StackStatusImportRollbackComplete,
 }
+
+// Stable reports whether the stack's last operation completed or was rolled back.
+func (s *Stack) Stable() bool { return slices.Contains(stableStatuses, types.StackStatus(s.Status)) }
 
 // Retirable returns an error if [Client.Retire] could not delete the stack while keeping its
 // resources. Call it before changing anything.
@@ -121,7 +131,7 @@ func (c *Client) obstacles(ctx context.Context, l *Live, deletedFirst func(stack
 	case deletable:
 	// An earlier run set every resource to Retain but failed to delete the stack, so try again.
 	case l.Status == string(types.StackStatusDeleteFailed) && CheckRetained(l.Template) == nil:
-	case !slices.Contains(stableStatuses, types.StackStatus(l.Status)):
+	case !l.Stable():
 		add("it is "+l.Status, "deploy or repair it with CloudFormation first, so that it matches its template")
 		return all
 	}

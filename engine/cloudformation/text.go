@@ -2,6 +2,7 @@ package cloudformation
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -68,6 +69,28 @@ func (l *Live) original(text string, candidates []string, path string) string {
 	if len(matches) == 1 {
 		return matches[0]
 	}
+	if i := slices.IndexFunc(l.elsewhere, func(c string) bool { return Lossy(c) == text }); i >= 0 {
+		return l.elsewhere[i]
+	}
 	l.Ambiguous = append(l.Ambiguous, strings.TrimPrefix(path, "."))
 	return text
+}
+
+// nonASCII returns the strings in v that GetTemplate would alter.
+func nonASCII(v any) (all []string) {
+	switch v := v.(type) {
+	case string:
+		if Lossy(v) != v {
+			return []string{v}
+		}
+	case []any:
+		for _, element := range v {
+			all = append(all, nonASCII(element)...)
+		}
+	case *value.Object:
+		for _, member := range v.All() {
+			all = append(all, nonASCII(member)...)
+		}
+	}
+	return all
 }

@@ -50,6 +50,11 @@ func reasons(c *plan.Change) (why []string) {
 		why = append(why, fmt.Sprintf("its %s (%s) may hold data, and whether it is kept is unknown until deployment", store.LogicalID, store.Type))
 	}
 	for _, a := range c.Attributes {
+		if a.MayRemove() && plan.Keeps(c.DeletionPolicy) {
+			why = append(why, "may be removed from the stack and retained, because its condition changes")
+		} else if a.MayRemove() {
+			why = append(why, "may be deleted, because its condition changes")
+		}
 		if c.HoldsData() && (plan.Keeps(a.Old) || a.Old == "Snapshot") && !plan.Keeps(a.New) {
 			why = append(why, fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old))
 		}

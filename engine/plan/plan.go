@@ -93,9 +93,12 @@ type Plan struct {
 	// Undecided lists the logical IDs of the resources whose conditions are unknown until other stacks
 	// are deployed. Changes neither creates nor deletes them, but the deploy may.
 	Undecided []string `json:",omitempty"`
-	// FromTemplates marks a comparison of two unevaluated templates, made without state or AWS.
+	// FromTemplates marks a comparison of two unevaluated templates, made without state.
 	// Such a plan cannot be approved.
 	FromTemplates bool
+	// AgainstCloudFormation is set with FromTemplates if the old templates are those that
+	// CloudFormation deployed.
+	AgainstCloudFormation bool `json:"-"`
 	// Behind holds the template expressions of export names and unresolved outputs, and the values
 	// that they read, such as parameters. None of this is displayed, but it is part of the plan's
 	// hash ([Plan.Digest]).
@@ -216,11 +219,23 @@ type PropertyChange struct {
 	// Partial is a copy of an unresolved New in which the references that are already known are
 	// filled in, or nil. It is only for display.
 	Partial any `json:"-"`
+	// Inputs names the changed parameters, mappings and conditions that the property reads, such as
+	// "parameter Stage". Only a plan against CloudFormation sets it, because it does not evaluate them.
+	Inputs string `json:"-"`
 }
 
 // An AttributeChange is a change of DeletionPolicy or UpdateReplacePolicy;
 // it needs no AWS call. "" is unset.
+//
+// A plan against CloudFormation also lists CreationPolicy, UpdatePolicy and [ConditionAttribute].
 type AttributeChange struct{ Name, Old, New string }
+
+// ConditionAttribute names a change to a resource's condition, which may create or delete the
+// resource. Old equals New if the condition's definition or inputs change.
+const ConditionAttribute = "Condition"
+
+// MayRemove reports whether the change may remove the resource from its stack.
+func (a AttributeChange) MayRemove() bool { return a.Name == ConditionAttribute && a.New != "" }
 
 // A Route identifies a resource's provider and, if that is not the SDK provider, the reason.
 type Route struct {

@@ -85,6 +85,9 @@ func judgeBySchema(t *schema.Type, property string, old, new side) verdict {
 // create-only path inside the property. If the path leads through a list, it counts as changed,
 // because old and new elements cannot be paired.
 func judgePath(shape *schema.Property, path []string, old, new side) verdict {
+	if Intrinsic(old.v) && value.Equal(old.v, new.v) { // only when two templates are compared
+		return inPlace
+	}
 	if Intrinsic(old.v) || Intrinsic(new.v) {
 		return mayReplace
 	}

@@ -1,10 +1,10 @@
-// Package revision compares two revisions of a stack's templates without calling AWS, for runs that
-// have no credentials, such as on a pull request from a fork.
+// Package revision compares two revisions of a stack's templates without state: the app's, and
+// either those of another assembly or those that CloudFormation deployed.
 //
 // Neither template is evaluated. Two intrinsic function calls are equal only if they are identical,
 // and every resource is included regardless of its condition. The resulting plan describes the
-// change to the templates, not to the deployed stack, which may be at another revision. The plan is
-// marked with [plan.Plan.FromTemplates] and cannot be approved.
+// change to the templates, not to the resources in AWS. It is marked with
+// [plan.Plan.FromTemplates] and cannot be approved.
 //
 // The package does no I/O.
 package revision

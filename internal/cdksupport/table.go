@@ -99,14 +99,14 @@ var table = map[Kind][]row{
 		// These fields name the CDK's bootstrap stack and its roles. cdkd-action ignores them,
 		// because it calls AWS with the run's own credentials.
 		{Harmless, "", `assumeRoleAdditionalOptions assumeRoleArn assumeRoleExternalId bootstrapStackVersionSsmParameter
-			cloudFormationExecutionRoleArn lookupRole lookupRoleArn lookupRoleExternalId requiresBootstrapStackVersion`, ""},
+			cloudFormationExecutionRoleArn lookupRoleArn lookupRoleExternalId requiresBootstrapStackVersion`, ""},
 
 		{Applied, "AssemblyManifest", "artifacts missing version", ""},
 		{Harmless, "AssemblyManifest", "minimumCliVersion runtime", ""},
 		{Applied, "ArtifactManifest", "additionalMetadataFile dependencies displayName environment metadata properties type", ""},
 		{Applied, "ArtifactType", "aws:cloudformation:stack cdk:asset-manifest cdk:cloud-assembly", ""},
 		{Harmless, "ArtifactType", "cdk:feature-flag-report cdk:tree none", ""},
-		{Applied, "AwsCloudFormationStackProperties", "stackName tags templateFile terminationProtection", ""},
+		{Applied, "AwsCloudFormationStackProperties", "lookupRole stackName tags templateFile terminationProtection", ""},
 		{Harmless, "AwsCloudFormationStackProperties", "stackTemplateAssetObjectUrl validateOnSynth", ""},
 		{Reported, "AwsCloudFormationStackProperties", "notificationArns", noStackEvents},
 		{Reported, "AwsCloudFormationStackProperties", "parameters", "use the parameters input"},

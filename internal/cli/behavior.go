@@ -54,7 +54,7 @@ func (s *step) hasExplicitVersion() bool {
 // unless the user chose them.
 func (s *step) noteMissingVersion() {
 	plansOrChanges := hasStackReport(s.in.Command) || slices.Contains([]ci.Name{ci.Check, ci.Import, ci.Export, ci.Refactor}, s.in.Command)
-	if !plansOrChanges || s.hasExplicitVersion() {
+	if !plansOrChanges || s.hasExplicitVersion() || s.againstCloudFormation() {
 		return
 	}
 	remedy := setVersionAdvice(engine.LatestBehaviorVersion)

@@ -113,12 +113,17 @@ func (s *step) diff(ctx context.Context) error {
 	plan := s.planned
 	if s.in.BaseApp != "" && s.withoutCredentials(ctx) {
 		plan = s.comparedTemplates
+	} else if s.againstCloudFormation() {
+		plan = s.comparedWithCloudFormation
 	}
 	run, err := plan(ctx)
 	if err != nil {
 		return s.refuse(err)
 	}
 	s.explainFork(run)
+	if s.againstCloudFormation() {
+		return s.finish(run) // without a digest, since no deploy of ours follows this plan
+	}
 	if _, err := s.digestPlans(run, s.scope()); err != nil {
 		return s.refuse(err)
 	}
@@ -142,11 +147,12 @@ func (s *step) planned(ctx context.Context) (*result.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	run, _ := s.engine.Diff(ctx, engine.DiffOptions{
+	run, err := s.engine.Diff(ctx, engine.DiffOptions{
 		Selection: sel, Moves: mapping, FailOnRefusal: s.defaults().FailOnRefusal, Parameters: s.in.Parameters, Router: router, Replacements: s.replacements(),
 		DeclaredOrder: !s.in.AggressiveVPC, NoCloudFormationExports: !s.in.CFNFallback,
 		NoMacros: !s.in.ExpandMacros, GiveUpExports: s.in.ExportsInUse == ci.ExportsWarn, StackConcurrency: s.in.StackConcurrency,
 	})
+	s.offerCloudFormation(run, err)
 	return run, nil
 }
 

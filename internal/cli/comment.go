@@ -117,6 +117,10 @@ func (s *step) send(own report.Section, post func(context.Context, report.Sectio
 func (s *step) commentOptions() github.Options {
 	opt := github.Options{Client: s.githubClient(), App: s.app(), Key: s.in.CommentKey, PullRequest: s.in.PRNumber}
 	opt.PerJob, opt.Repost, opt.OnlyChanges = s.in.BehaviorVersion >= 2, s.in.Comment == ci.CommentRepost, s.in.Comment == ci.CommentChanges
+	if s.againstCloudFormation() {
+		// No input can contain this key, so no release finds the comment when it looks for a reviewed plan.
+		opt.Key, opt.PerJob = opt.Key+"\x00cloudformation", true
+	}
 	if opt.PullRequest != 0 {
 		// The job may have checked out another commit than the pull request's current head.
 		opt.Commit = s.checkedOut()

@@ -17,6 +17,9 @@ import (
 // user did not set. If cdk-compat is off, it warns about the settings that are ignored.
 func (s *step) resolveCompat() error {
 	in, project := s.in, s.project
+	if s.againstCloudFormation() && !s.explicit("cdk-compat") {
+		in.CDKCompat = true // the cdk CLI deploys these stacks
+	}
 	otherProfile := project.Profile != "" && !s.explicit("profile") && len(in.RoleARNs) == 0 &&
 		(os.Getenv("AWS_PROFILE") != project.Profile || os.Getenv("AWS_ACCESS_KEY_ID") != "")
 	outputsFile := project.OutputsFile != "" && !s.explicit("outputs-file") && in.Command == ci.Deploy && !in.DryRun

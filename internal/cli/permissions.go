@@ -21,15 +21,7 @@ const splitPolicies = `--json | jq -c '.policies[]' | awk '{ print > ("policy-" 
 // permissions prints IAM policies. Notes go to the log, so that the output can be used as an IAM
 // policy without editing.
 func (s *step) permissions(ctx context.Context) error {
-	sel, err := s.selection(ctx)
-	if err != nil {
-		return s.refuse(err)
-	}
-	router, err := s.routerOptions()
-	if err != nil {
-		return s.refuse(err)
-	}
-	p, err := s.engine.Permissions(ctx, engine.PermissionsOptions{RollbackTriggers: s.rollbackTriggers().AlarmARNs != nil, Selection: sel, For: permission.Purpose(s.in.For), Check: s.in.CheckCaller, Router: router})
+	p, err := s.requiredPermissions(ctx)
 	if p == nil {
 		return s.refuse(err)
 	}
@@ -67,6 +59,21 @@ func (s *step) permissions(ctx context.Context) error {
 	}
 	s.done(false)
 	return nil
+}
+
+func (s *step) requiredPermissions(ctx context.Context) (*engine.Permissions, error) {
+	if s.againstCloudFormation() {
+		return s.engine.Permissions(ctx, engine.PermissionsOptions{AgainstCloudFormation: true, Check: s.in.CheckCaller})
+	}
+	sel, err := s.selection(ctx)
+	if err != nil {
+		return nil, err
+	}
+	router, err := s.routerOptions()
+	if err != nil {
+		return nil, err
+	}
+	return s.engine.Permissions(ctx, engine.PermissionsOptions{RollbackTriggers: s.rollbackTriggers().AlarmARNs != nil, Selection: sel, For: permission.Purpose(s.in.For), Check: s.in.CheckCaller, Router: router})
 }
 
 // permissionsText formats the policies as consecutive JSON documents.

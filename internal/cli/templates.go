@@ -33,6 +33,33 @@ func (s *step) comparedTemplates(ctx context.Context) (*result.Run, error) {
 	return run, nil
 }
 
+func (s *step) againstCloudFormation() bool { return s.in.Against == ci.AgainstCloudFormation }
+
+// comparedWithCloudFormation compares the app's templates with those that CloudFormation deployed.
+func (s *step) comparedWithCloudFormation(ctx context.Context) (*result.Run, error) {
+	sel, err := s.selection(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(sel.Patterns) == 0 && !s.in.All {
+		sel.All, sel.Patterns = false, []string{"**"}
+	}
+	opt := engine.CloudFormationDiffOptions{
+		Selection: sel, Parameters: s.in.Parameters, ResetParameters: s.explicit("previous-parameters") && !s.in.PreviousParameters,
+		StackConcurrency: s.in.StackConcurrency,
+	}
+	run, _ := s.engine.DiffCloudFormation(ctx, opt)
+	return run, nil
+}
+
+// offerCloudFormation extends the remedy of a diff that found no state bucket, which is what a team
+// that deploys with the cdk CLI meets first.
+func (s *step) offerCloudFormation(run *result.Run, err error) {
+	if err != nil && engine.Page(err) == guide.NoStateBucket && s.in.Command == ci.Diff {
+		run.Remedy = "if CloudFormation deploys this app, repeat this command with --against cloudformation (in a workflow, against: cloudformation), which needs no bucket.\nOtherwise, " + run.Remedy
+	}
+}
+
 // explainFork sets the remedy for missing credentials on a pull request from a fork.
 func (s *step) explainFork(run *result.Run) {
 	if run.Reason != result.ReasonCredentials || s.in.BaseApp != "" {

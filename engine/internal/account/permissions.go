@@ -25,6 +25,8 @@ type PermissionsOptions struct {
 	Check  bool // ask IAM which permissions the caller lacks
 
 	RollbackTriggers bool // include the permission to read rollback trigger alarms
+	// AgainstCloudFormation selects the policy for a diff against CloudFormation. Only Check applies to it.
+	AgainstCloudFormation bool
 }
 
 // Permissions are the IAM permissions that stacks require.
@@ -47,6 +49,9 @@ type Permissions struct {
 func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptions) (*Permissions, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
+	if opt.AgainstCloudFormation {
+		return templateReaderPermissions(ctx, env, opt.Check)
+	}
 	opt.All = opt.All || len(opt.Patterns) == 0
 	stacks, err := app.Select(env, app.BesideFailedLookups(opt.Selection), nil)
 	if err != nil {

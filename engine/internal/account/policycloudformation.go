@@ -1,11 +1,13 @@
 package account
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/cfndiff"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/permission"
 	"github.com/org/cdkd-action/engine/provider/awssdk"
@@ -82,4 +84,16 @@ func (b *policyBuilder) addFallback(t *app.Target, typ string) {
 		}
 	}
 	b.policy.Allow("ResourceStacks", actions, place.ARN("cloudformation", "stack/"+cfnstack.NamePrefix+"*"))
+}
+
+// templateReaderPermissions returns the policy for a diff against CloudFormation. It does not depend
+// on the app, because a pull request can add a stack, and CloudFormation names nested stacks itself.
+func templateReaderPermissions(ctx context.Context, env *run.Env, check bool) (*Permissions, error) {
+	var policy permission.Policy
+	policy.Allow("ReadTemplates", cfndiff.Actions, permission.Anything)
+	out := &Permissions{Documents: policy.Documents(), Notes: []string{"the policy allows reading the template, parameters and outputs of every stack in the account"}}
+	if !check {
+		return out, nil
+	}
+	return out, out.simulate(ctx, env, env.Region(), policy.Statements())
 }

@@ -33,6 +33,13 @@ type Selection struct {
 
 	deploying           bool // see Deploying
 	besideFailedLookups bool // see BesideFailedLookups
+	asWritten           bool // see ForCloudFormation
+}
+
+// ForCloudFormation returns a selection whose templates are read with [assembly.ReadAsWritten].
+func ForCloudFormation(s Selection) Selection {
+	s.asWritten = true
+	return s
 }
 
 // StackFeatures turns on optional behaviors that make a deploy act more like CloudFormation. The
@@ -202,7 +209,11 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 }
 
 func readAndSelect(env *run.Env, s Selection) (*assembly.Assembly, []*assembly.Stack, error) {
-	a, err := assembly.Read(s.Assembly)
+	read := assembly.Read
+	if s.asWritten {
+		read = assembly.ReadAsWritten
+	}
+	a, err := read(s.Assembly)
 	if err != nil {
 		return nil, nil, err
 	}

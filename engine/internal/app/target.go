@@ -36,6 +36,7 @@ type Target struct {
 	// plan may then remove and replace nothing.
 	FailedLookups error
 
+	LookupRole   assembly.Role
 	Features     StackFeatures
 	Replacements Replacements
 
@@ -65,7 +66,7 @@ func NewTarget(s *assembly.Stack, defaultRegion string, parameters map[string]st
 	return &Target{
 		Name: s.Name, Region: cmp.Or(s.Region, defaultRegion), DisplayName: s.DisplayName, Account: s.AccountID,
 		Template: s.Template, Nested: s.Nested, Assets: s.Assets, Tags: s.Tags, Protected: s.TerminationProtection,
-		Parameters: parametersOf(s, parameters), id: s.ID, dependsOn: s.DependsOn, source: s.Source,
+		Parameters: parametersOf(s, parameters), id: s.ID, dependsOn: s.DependsOn, source: s.Source, LookupRole: s.LookupRole,
 	}
 }
 

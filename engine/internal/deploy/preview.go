@@ -108,9 +108,12 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 	var cloudFormationErr error
 	if staterow.IsEmpty(record) && other.handover == nil {
 		wg.Go(func() { cloudFormationErr = s.prover.RefuseCloudFormationStack(ctx) })
-		defer wg.Wait()
 	}
 	p, err := pl.Plan(ctx, record)
+	wg.Wait()
+	if shown := v.purpose == forDiff || v.purpose == forDryRun; shown && v.failOnRefusal && cloudFormationErr != nil {
+		return cloudFormationErr // the plan would call every resource new
+	}
 	if err != nil {
 		return err
 	}
@@ -131,7 +134,7 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 		v.propose(s.target, &proposal{plan: p.Plan, etag: etag, external: external, planned: p, stack: s, err: err})
 	}()
 
-	if wg.Wait(); cloudFormationErr != nil {
+	if cloudFormationErr != nil {
 		s.report.Warn("a deploy would fail: %s", checkpoint.WithRemedy(cloudFormationErr))
 	}
 	p.MarkPending(other.pending)

@@ -21,12 +21,18 @@ import (
 type FormedError struct{ Stack, Region, Status string }
 
 func (e *FormedError) Error() string {
-	return fmt.Sprintf("stack %s in %s was not deployed: it is managed by CloudFormation (%s), and a deploy would duplicate its resources or modify the existing ones", e.Stack, e.Region, e.Status)
+	return fmt.Sprintf("stack %s in %s is managed by CloudFormation (%s), and a deploy with cdkd-action would duplicate its resources or modify the existing ones", e.Stack, e.Region, e.Status)
 }
 
 // Remedy explains how to resolve the conflict.
 func (e *FormedError) Remedy() string {
-	return fmt.Sprintf("import it first: %s. Include the stacks that read its outputs. Or rename the stack and its resources", MigrationAdvice(e.Stack)) + advice.RenameStackEffect
+	return "to see what the cdk CLI would change, without migrating (in a workflow, against: cloudformation):\n  " + compareCommand(e.Stack) +
+		"\nTo deploy it with cdkd-action, import it first, together with the stacks that read its outputs (in a workflow, command: import with migrate-from-cloudformation: true):\n  " +
+		advice.Command("import", e.Stack, "--migrate-from-cloudformation")
+}
+
+func compareCommand(stack string) string {
+	return advice.Command("diff", stack, "--against", "cloudformation")
 }
 
 // MigrationAdvice returns the command and the workflow inputs that import a
@@ -53,7 +59,8 @@ func (p *Prover) RefuseCloudFormationStack(ctx context.Context) error {
 	case t.Features.RejectDuplicates || DeclaresNames(p.Cloud.Router(), t):
 		return &FormedError{Stack: t.Name, Region: t.Region, Status: status}
 	default:
-		p.Stack.Report.Warn("%s. To keep the existing resources, migrate instead of deploying: %s", DuplicateWarning(t.Name), MigrationAdvice(t.Name))
+		p.Stack.Report.Warn("%s. To compare the app with that stack, run `%s`. To keep the existing resources, migrate instead of deploying: %s",
+			DuplicateWarning(t.Name), compareCommand(t.Name), MigrationAdvice(t.Name))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sync/semaphore"
 
@@ -54,9 +55,10 @@ type Env struct {
 	bucket       atomic.Pointer[state.Choice] // set when the state bucket is opened
 
 	regions     memo[string, *regionClients]
-	foreign     memo[string, *Foreign]            // by role ARN
-	lookupSlots memo[string, *semaphore.Weighted] // by resource type
-	reported    Set[string]                       // messages that are reported only once
+	foreign     memo[string, *Foreign]                 // by role ARN
+	roles       memo[[2]string, *aws.CredentialsCache] // by role ARN and external ID
+	lookupSlots memo[string, *semaphore.Weighted]      // by resource type
+	reported    Set[string]                            // messages that are reported only once
 }
 
 // NewEnv returns the Env of the caller's account. It sends no request.

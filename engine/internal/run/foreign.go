@@ -44,16 +44,27 @@ func (e *Env) OwnAccess(account string) *Foreign {
 	return &Foreign{Account: account, Config: own.Config.AWS, store: own.store}
 }
 
-func (e *Env) newForeign(account, roleARN string) *Foreign {
-	caller := e.Config.AWS.Copy()
-	caller.Region = cmp.Or(caller.Region, "us-east-1") // any region works
-	assume := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(caller), roleARN,
-		func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = cmp.Or(e.Config.SessionName, "cdkd-action") })
-
-	f := &Foreign{Account: account, Config: e.Config.AWS.Copy()}
-	f.Config.Credentials = aws.NewCredentialsCache(assume,
+// AsRole returns the SDK configuration with a role's credentials. The role is assumed once, on first
+// use. externalID may be "".
+func (e *Env) AsRole(roleARN, externalID string) aws.Config {
+	config := e.Config.AWS.Copy()
+	config.Credentials = e.roles.get([2]string{roleARN, externalID}, func() *aws.CredentialsCache {
+		caller := e.Config.AWS.Copy()
+		caller.Region = cmp.Or(caller.Region, "us-east-1") // any region works
+		assume := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(caller), roleARN, func(o *stscreds.AssumeRoleOptions) {
+			o.RoleSessionName = cmp.Or(e.Config.SessionName, "cdkd-action")
+			if externalID != "" {
+				o.ExternalID = &externalID
+			}
+		})
 		// Renew the credentials five minutes early, as the CLI does for its own role.
-		func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 5 * time.Minute })
+		return aws.NewCredentialsCache(assume, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 5 * time.Minute })
+	})
+	return config
+}
+
+func (e *Env) newForeign(account, roleARN string) *Foreign {
+	f := &Foreign{Account: account, Config: e.AsRole(roleARN, "")}
 	f.store = Once(func(ctx context.Context) (*state.Store, error) {
 		return state.Open(ctx, f.Config, state.Options{
 			Bucket: "cdkd-state-" + account, Prefix: e.Config.Prefix, TrimPrefix: e.Config.TrimPrefix,

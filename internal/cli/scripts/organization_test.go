@@ -7,6 +7,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -27,4 +28,11 @@ func organization(ts *testscript.TestScript, _ bool, accounts []string) {
 	ts.Defer(front.Close)
 	ts.Setenv("AWS_ENDPOINT_URL", front.URL)
 	ts.Setenv("CDKD_STATE_BUCKET", "")
+}
+
+// cloudformation-has DIR gives CloudFormation the templates of an assembly's stacks, without resources.
+func cloudFormationHas(ts *testscript.TestScript, _ bool, args []string) {
+	app, err := assembly.ReadAsWritten(ts.MkAbs(args[0]))
+	ts.Check(err)
+	awsOf(ts).CloudFormation.Declare(app.Stacks...)
 }

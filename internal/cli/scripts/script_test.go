@@ -129,6 +129,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"comment":             comment,
 	"pull":                pull,
 	"organization":        organization,
+	"cloudformation-has":  cloudFormationHas,
 	"issue":               issue,
 	"deployment":          deployment,
 	"forget":              func(ts *testscript.TestScript, _ bool, _ []string) { awsOf(ts).ClearLog() },

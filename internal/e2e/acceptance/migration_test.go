@@ -52,7 +52,7 @@ func TestAppMigratesFromCloudFormationAndBack(t *testing.T) {
 	// Prod's stay in the CDK's.
 	c.Run(0, "bootstrap", "--region", Region)
 
-	if output := c.Run(1, whole("deploy", "--yes")...); !strings.Contains(output, "Dev-Data in eu-west-1 was not deployed: it is managed by CloudFormation") {
+	if output := c.Run(1, whole("deploy", "--yes")...); !strings.Contains(output, "Dev-Data in eu-west-1 is managed by CloudFormation") {
 		t.Fatal("the deploy failed for another reason")
 	}
 	summary := filepath.Join(c.Dir, "summary")

@@ -7,6 +7,7 @@
 //   - CreateStack creates it. The upstream emulator (moto) does the work if it is available and the
 //     template has no nested stack; otherwise create.go does.
 //   - A test builds it from existing resources with [Server.Seed].
+//   - A test adds only its templates with [Server.Declare].
 //   - CreateStack only simulates it, if it has a stack policy and one resource (simulated.go).
 //
 // The validation rules come from AWS's documentation, the registry schemas and recorded AWS

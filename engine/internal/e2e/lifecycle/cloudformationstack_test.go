@@ -60,7 +60,7 @@ func TestFirstDeployFailsIfCloudFormationHasAStackOfThatName(t *testing.T) {
 				}
 				return
 			}
-			if s.Outcome != result.Failed || s.Reason != result.ReasonRegistry || !strings.Contains(s.Message, "stack Formed in us-east-1 was not deployed: it is managed by CloudFormation (UPDATE_COMPLETE)") ||
+			if s.Outcome != result.Failed || s.Reason != result.ReasonRegistry || !strings.Contains(s.Message, "stack Formed in us-east-1 is managed by CloudFormation (UPDATE_COMPLETE)") ||
 				!strings.Contains(s.Remedy, "cdkd-action import Formed --migrate-from-cloudformation") {
 				t.Errorf("got %s %s: %s; %s; want a refusal that advises migration", s.Outcome, s.Reason, s.Message, s.Remedy)
 			}

@@ -1,0 +1,86 @@
+package cloudformation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// withoutResources are the statuses in which `cdk deploy` creates the stack instead of updating it.
+var withoutResources = []types.StackStatus{
+	types.StackStatusReviewInProgress, types.StackStatusRollbackComplete, types.StackStatusRollbackFailed, types.StackStatusDeleteInProgress,
+}
+
+// maxNestedReads limits how many nested stacks of one parent are read at a time.
+const maxNestedReads = 4
+
+// Deployed reads a stack, without its list of resources, and its templates as they were submitted,
+// before any transform. Non-ASCII text is recovered from app. Both results are nil if the stack does
+// not exist or was never created successfully.
+func (c *Client) Deployed(ctx context.Context, name string, app *assembly.Nested) (*Stack, *assembly.Nested, error) {
+	var (
+		reading     routine.Group
+		templates   *assembly.Nested
+		templateErr error
+	)
+	reading.Go(func() { templates, templateErr = c.originals(ctx, &Stack{ID: name, Name: name}, app) })
+	s, err := c.describe(ctx, name)
+	reading.Wait()
+	if s == nil || slices.Contains(withoutResources, types.StackStatus(s.Status)) {
+		return nil, nil, err
+	}
+	return s, templates, templateErr
+}
+
+// originals reads the templates of a stack and its nested stacks. app is nil if the app no longer
+// has the stack.
+func (c *Client) originals(ctx context.Context, s *Stack, app *assembly.Nested) (*assembly.Nested, error) {
+	body, err := c.templateAt(ctx, s, types.TemplateStageOriginal)
+	if err != nil {
+		return nil, err
+	}
+	app = cmp.Or(app, &assembly.Nested{Template: &template.Template{}})
+	l := &Live{Template: body, elsewhere: nonASCII(app.Template.Body)}
+	l.RecoverText(app.Template.Body)
+	deployed := &assembly.Nested{Nested: map[string]*assembly.Nested{}}
+	if deployed.Template, err = template.Parse(s.Name, []byte(value.JSON(l.Template))); err != nil {
+		return nil, fmt.Errorf("read the template of CloudFormation stack %s: %w", s.Name, err)
+	}
+	compared := func(r *template.Resource) bool {
+		outsideAssembly := app.Template.Resource(r.LogicalID) != nil && app.Nested[r.LogicalID] == nil
+		return r.Type == nestedType && !outsideAssembly
+	}
+	if !slices.ContainsFunc(deployed.Template.Resources, compared) {
+		return deployed, nil
+	}
+	if err := c.listResources(ctx, s); err != nil {
+		return nil, err
+	}
+	var mu sync.Mutex
+	var reading errgroup.Group
+	reading.SetLimit(maxNestedReads)
+	for _, r := range s.Resources {
+		if declared := deployed.Template.Resource(r.LogicalID); declared == nil || !compared(declared) || r.PhysicalID == "" {
+			continue
+		}
+		read := func() error {
+			child, err := c.originals(ctx, &Stack{ID: r.PhysicalID, Name: s.Name + "/" + r.LogicalID}, app.Nested[r.LogicalID])
+			mu.Lock()
+			defer mu.Unlock()
+			deployed.Nested[r.LogicalID] = child
+			return err
+		}
+		reading.Go(func() error { return routine.Try(read) })
+	}
+	return deployed, reading.Wait()
+}

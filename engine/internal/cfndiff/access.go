@@ -1,0 +1,53 @@
+package cfndiff
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	sdk "github.com/aws/aws-sdk-go-v2/service/cloudformation"
+
+	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/partition"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/internal/advice"
+)
+
+// Actions are the IAM actions that Diff needs.
+var Actions = []string{"cloudformation:DescribeStacks", "cloudformation:GetTemplate", "cloudformation:ListStackResources"}
+
+// withAccess calls read with the run's own credentials. If those are denied or belong to another
+// account, it uses the stack's lookup role, as `cdk diff` does.
+func withAccess(env *run.Env, t *app.Target, account string, read func(*cloudformation.Client) error) error {
+	err := app.RequireAccount([]*app.Target{t}, env.AccountID(), env.Config.Others)
+	if err == nil {
+		if err = read(client(env.Config.AWS, t.Region)); !provider.AccessDenied(err) {
+			return err
+		}
+		err = &run.RemedyError{Err: err, Next: "give the credentials the read-only policy that this command prints:\n  " + advice.Command("permissions", "--against", "cloudformation")}
+	}
+	role := strings.NewReplacer("${AWS::Partition}", partition.Of(t.Region), "${AWS::AccountId}", account, "${AWS::Region}", t.Region).Replace(t.LookupRole.ARN)
+	// A role in any other account would read that account's stack of the same name.
+	if parsed, _ := arn.Parse(role); parsed.AccountID != account {
+		return err
+	}
+	roleErr := read(client(env.AsRole(role, t.LookupRole.ExternalID), t.Region))
+	if provider.AccessDenied(roleErr) {
+		return fmt.Errorf("%w; access through the CDK's lookup role %s was denied too", err, role)
+	}
+	return roleErr
+}
+
+func client(config aws.Config, region string) *cloudformation.Client {
+	return &cloudformation.Client{API: sdk.NewFromConfig(config, func(o *sdk.Options) {
+		o.Region = region
+		// The whole account shares CloudFormation's low rate limit, and the SDK's three attempts
+		// do not outlast the throttling of a large app.
+		o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) { o.MaxAttempts, o.RateLimiter = 8, ratelimit.None })
+	})}
+}

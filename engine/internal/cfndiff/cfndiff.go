@@ -1,0 +1,127 @@
+// Package cfndiff plans what `cdk deploy` would change in stacks that CloudFormation manages, by
+// comparing the app's templates with the deployed ones.
+//
+// It only reads: it creates no change set and never opens the state bucket.
+package cfndiff
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/revision"
+	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// Options configure Diff.
+type Options struct {
+	app.Selection
+	Parameters map[string]string // the values that the deploy would pass
+	// ResetParameters gives omitted parameters their defaults instead of their deployed values.
+	ResetParameters  bool
+	StackConcurrency int // how many stacks are read at a time; 0 means 4
+}
+
+// Diff plans the selected stacks. The result is never nil.
+func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
+	start, res := time.Now(), &result.Run{Command: "diff"}
+	defer func() { res.Duration = time.Since(start) }()
+	ctx, cancel := env.Config.Window.Interruptible(ctx)
+	defer cancel()
+
+	var group routine.Group
+	var credentialsErr error
+	group.Go(func() { _, credentialsErr = env.Account(ctx) })
+	stacks, err := app.Select(env, app.ForCloudFormation(app.Deploying(opt.Selection)), opt.Parameters)
+	if err != nil {
+		cancel()
+	}
+	group.Wait()
+	if err := cmp.Or(err, credentialsErr); err != nil {
+		return res, env.EndRun(res, err)
+	}
+
+	var results []*result.Stack
+	slots := make(chan struct{}, cmp.Or(opt.StackConcurrency, 4))
+	for _, t := range stacks.Targets() {
+		s := &result.Stack{Name: t.Name, Region: t.Region, DisplayName: t.DisplayName, Outcome: result.NoChange}
+		if t.InOtherAccount(env.AccountID()) {
+			s.Account = t.Account
+		}
+		results = append(results, s)
+		group.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			if err := planStack(ctx, env.In(t.Account), t, opt, s); err != nil {
+				env.FailStack(s, err)
+			}
+		})
+	}
+	group.Wait()
+	markEmptySuccessors(ctx, results)
+	if err := ctx.Err(); err != nil {
+		return res, env.EndRun(res, err)
+	}
+	for _, s := range results {
+		res.Add(s)
+	}
+	return res, env.EndRun(res, nil)
+}
+
+func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s *result.Stack) error {
+	u := revision.Update{Stack: t.Name, Region: t.Region, Account: cmp.Or(t.Account, env.AccountID()), Head: t.InApp()}
+	if err := env.CheckStatus(run.StackStatus{Ref: state.Ref{Stack: t.Name, Region: t.Region}, Account: u.Account}, nil); err != nil {
+		return err
+	}
+	var deployed *cloudformation.Stack
+	err := withAccess(env, t, u.Account, func(c *cloudformation.Client) (err error) {
+		deployed, u.Base, err = c.Deployed(ctx, t.Name, u.Head)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if deployed != nil {
+		u.Parameters = changedParameters(t, u.Base.Template, deployed.Parameters, opt.ResetParameters)
+		if !deployed.Stable() {
+			s.Warnings = append(s.Warnings, fmt.Sprintf("the CloudFormation stack is %s, so its resources may not match the template that was compared", deployed.Status))
+		}
+	}
+	if s.Plan, err = revision.CompareDeployed(u); err != nil {
+		return err
+	}
+	s.Changed = s.Plan.Changed()
+	noteUnchecked(s, t.Name, u.Base, u.Head)
+	noteConsequences(s, deployed == nil)
+	if s.Changed {
+		s.Outcome = result.Success
+	}
+	return nil
+}
+
+// changedParameters returns the parameters whose values may differ from the deployed ones. That
+// includes every NoEcho parameter that is passed, since CloudFormation returns only a mask.
+func changedParameters(t *app.Target, base *template.Template, deployed map[string]string, reset bool) (names []string) {
+	for _, p := range t.Template.Parameters {
+		old := base.Body.Object("Parameters").Object(p.Name)
+		next, known := t.Parameters[p.Name]
+		mayUseDefault := reset || !value.Equal(old.Value("Default"), p.Default)
+		if !known && mayUseDefault && p.Default != nil {
+			next, _ = value.Text(p.Default)
+			known = true
+		}
+		same := !known || cloudformation.Lossy(next) == cloudformation.Lossy(deployed[p.Name])
+		if !same || old.String("Type") != p.Type {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}

@@ -31,6 +31,8 @@ type owner struct {
 	row  *state.Resource
 }
 
+const earlierOwner = "an earlier owner"
+
 // ownerOf implements [drift.Check.Owner].
 func (h host) ownerOf(d drift.Difference, entry *value.Object) string {
 	path, removed := d.Path.Dotted(), soleElement(d.Expected, d.Actual)
@@ -38,7 +40,11 @@ func (h host) ownerOf(d drift.Difference, entry *value.Object) string {
 		if !isAtOrBelow(path, fact.Path) {
 			continue
 		}
-		for _, o := range h.owners(fact, entry) {
+		owners := h.owners(fact, entry)
+		if fact.Path == eventBridge && owners == nil && d.Undeclared && d.Actual == nil {
+			return earlierOwner
+		}
+		for _, o := range owners {
 			if !h.explains(fact, o.row, d) {
 				continue
 			}
@@ -52,7 +58,7 @@ func (h host) ownerOf(d drift.Difference, entry *value.Object) string {
 	// inbound rule never has an owner's entries.
 	_, shared := catalog.SharedList(h.row.ResourceType, path)
 	if shared && removed != nil && d.Undeclared && catalog.ConcernOf(path) != catalog.Access {
-		return "an earlier owner"
+		return earlierOwner
 	}
 	return ""
 }
@@ -190,6 +196,8 @@ func ownsEntry(fact catalog.Owner, owner *state.Resource, entry any) bool {
 	case fact.Rule == catalog.Registers:
 		id := cmp.Or(members.String("Id"), text(entry))
 		return strings.HasPrefix(id, "i-") || hasText(ownValues(owner, fact.From...), members.Value("Port"))
+	case fact.Type == restype.BucketNotifications && !staterow.HasSecret(owner.Properties):
+		return len(notAmong([]any{entry}, declaredNotifications(fact, owner))) == 0
 	case fact.Key == nil:
 		return hasText(ownValues(owner, fact.From...), entry)
 	}

@@ -40,12 +40,13 @@ func TestScalableTargetExplainsACountWithinItsLimitsForEveryDimension(t *testing
 
 func TestOwnersExplainTheirOwnChanges(t *testing.T) {
 	const (
-		notifier = `{"BucketName":"it","NotificationConfiguration":{"QueueConfigurations":[{"QueueArn":"arn:q"}]}}`
+		notifier = `{"BucketName":"it","NotificationConfiguration":{"QueueConfigurations":[{"QueueArn":"arn:q","Events":["s3:ObjectCreated:*"]}]}}`
 		notifies = `{"NotificationConfiguration":{"QueueConfigurations":[{"Queue":"arn:q","Event":"s3:ObjectCreated:*"}]}}`
 	)
 	for _, tt := range []struct{ typ, baseline, ownerType, owner, explained, unexplained string }{
 		{"AWS::Logs::LogGroup", `{}`, "Custom::LogRetention", `{"LogGroupName":"it","RetentionInDays":30}`, `{"RetentionInDays":30}`, `{"RetentionInDays":1}`},
 		{"AWS::S3::Bucket", `{}`, "Custom::S3BucketNotifications", notifier, notifies, strings.Replace(notifies, "arn:q", "arn:other", 1)},
+		{"AWS::S3::Bucket", `{}`, "Custom::S3BucketNotifications", notifier, notifies, strings.Replace(notifies, "Created", "Removed", 1)},
 		{"AWS::S3::Bucket", notifies, "Custom::S3BucketNotifications", notifier, notifies, `{}`},
 		{"AWS::EC2::Instance", `{}`, "AWS::EC2::VolumeAttachment", `{"InstanceId":"it","VolumeId":"v"}`, `{"Volumes":[{"VolumeId":"v"}]}`, `{"Volumes":[{"VolumeId":"w"}]}`},
 		{"AWS::IAM::User", `{}`, "AWS::IAM::UserToGroupAddition", `{"Users":["it"],"GroupName":"team"}`, `{"Groups":["team"]}`, `{"Groups":["team","admins"]}`},

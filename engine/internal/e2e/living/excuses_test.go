@@ -108,6 +108,11 @@ func TestMissingNotificationIsDriftWheneverItWasDeployed(t *testing.T) {
 				}
 				a.wantDrift()
 			}
+
+			// The app's own changes leave the bucket's baseline behind.
+			a.push(edit{".png", ".gif"})
+			a.push(edit{`"EventBridgeConfiguration": {}, `, ""})
+			a.wantDrift()
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
@@ -25,6 +26,9 @@ func (e *GoneError) Unwrap() error { return e.Err }
 
 // Remedy says how to resolve the error.
 func (e *GoneError) Remedy() string {
+	if catalog.Of(e.Type).Restore != nil {
+		return "it may only be scheduled for deletion; for the commands that restore or recreate it, run " + advice.Code(advice.Command("drift", e.Stack, "--exclusively"))
+	}
 	return "remove it from state, then deploy to recreate it: " + advice.Code(advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes"))
 }
 

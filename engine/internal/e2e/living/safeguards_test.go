@@ -1,6 +1,7 @@
 package living_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -65,4 +66,31 @@ func TestMistypedInputsAreRefusedWithASuggestion(t *testing.T) {
 	}
 	// A type may be private, or used only by other stacks.
 	a.drift(engine.DriftOptions{Ignore: []string{"Acme::Shop::Cart:Size", "AWS::SSM::Parameter:Value", "*:DelaySeconds"}}, 0)
+}
+
+func TestAdviceForADeletedResourceLeadsToItsRestoreFirst(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		typ, declared string
+		steps         []string
+	}{
+		{"KMS::Key", ``, []string{"kms cancel-key-deletion", "kms enable-key"}},
+		{"KMS::Key", `"Enabled": false`, []string{"kms cancel-key-deletion"}},
+		{"KMS::ReplicaKey", `"PrimaryKeyArn": ` + key + `, "KeyPolicy": ` + open, []string{"kms cancel-key-deletion", "kms enable-key"}},
+		{"SecretsManager::Secret", ``, []string{"secretsmanager restore-secret"}},
+		{"ACMPCA::CertificateAuthority", `"Type": "ROOT", "KeyAlgorithm": "RSA_2048", "SigningAlgorithm": "SHA256WITHRSA", "Subject": {"CommonName": "shop"}`,
+			[]string{"acm-pca restore-certificate-authority", "acm-pca update-certificate-authority"}},
+	} {
+		a := newAccount(t, sandbox.None)
+		a.deployIt(tt.typ, tt.declared, "")
+		a.AddFault(sandbox.Fault{Action: "GetResource", Code: "ResourceNotFoundException"})
+		failedUpdate := &engine.GoneError{Stack: "Shop", LogicalID: "It", Type: "AWS::" + tt.typ}
+		var got []string
+		for _, remedy := range a.drift(optionsOf(t, strings.Split(failedUpdate.Remedy(), "`")[1]), 1).Stacks[0].Remedies {
+			got = append(got, strings.Join(strings.Fields(remedy.Command)[1:3], " "))
+		}
+		if want := append(tt.steps, "state orphan"); !slices.Equal(got, want) {
+			t.Errorf("%s: got the commands %q, want %q", tt.typ, got, want)
+		}
+	}
 }

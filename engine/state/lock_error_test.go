@@ -58,7 +58,7 @@ func TestLockErrorNamesTheOwnerExpiryAndUnlockCommand(t *testing.T) {
 			if !strings.Contains(remedy, tt.advice) {
 				t.Errorf("remedy %q does not say %q", remedy, tt.advice)
 			}
-			if lines := strings.Split(remedy, "\n"); tt.command != "" && lines[len(lines)-1] != tt.command {
+			if lines := strings.Split(remedy, "\n"); tt.command != "" && lines[len(lines)-1] != "  "+tt.command {
 				t.Errorf("the last line of the remedy is %q, want %q", lines[len(lines)-1], tt.command)
 			}
 		})

@@ -24,7 +24,7 @@ func (e *ExportTakenError) Error() string {
 // Remedy suggests how to resolve the error.
 func (e *ExportTakenError) Remedy() string {
 	return "rename the export, or remove it from the other stack first" +
-		"\nNote: a changed name breaks its imports in every deployed copy. To change previews only, use `" + advice.ConditionalName + "`"
+		".\nNote: a changed name breaks its imports in every deployed copy. To change previews only, use `" + advice.ConditionalName + "`"
 }
 
 // CheckExportNames rejects stacks that unconditionally export the same name in one

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/testutil/externaldata"
 	"github.com/org/cdkd-action/internal/testutil/tier"
@@ -150,7 +151,7 @@ var (
 
 // checkDifferences checks that the plan shows each changed property readably. The old and new
 // values must print differently and must not be truncated. The Markdown report must contain the
-// same diff lines as the text plan.
+// same diff lines as the text plan. If only hashes differ, the words "new code" suffice.
 func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 	markdown := report.Markdown(run)
 	// The other resources stay in the plan without changes, so that references keep their names.
@@ -165,6 +166,9 @@ func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 			text, access, _ := strings.Cut(report.PlanText(&plan.Plan{Changes: changes}), "\nAccess changes:\n")
 			tally.add("changed properties")
 			if strings.Contains(text, "see the access changes") && access != "" {
+				continue
+			}
+			if strings.Contains(text, ": new code") && value.Equal(withoutHashes(t, property.Old), withoutHashes(t, property.New)) {
 				continue
 			}
 			text = arrowLine.ReplaceAllString(annotations.ReplaceAllString(text, ""), "      - $1: $2\n      + $1: $3")
@@ -185,6 +189,12 @@ func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 			}
 		}
 	}
+}
+
+var assetHash = regexp.MustCompile(`[0-9a-f]{64}`)
+
+func withoutHashes(t *testing.T, v any) any {
+	return noError(value.Parse([]byte(assetHash.ReplaceAllString(value.JSON(v), "hash"))))(t)
 }
 
 func writeReports(t *testing.T, name string, run *result.Run) {

@@ -92,7 +92,7 @@ func (d detail) withoutCode(resourceType string) detail {
 	case 0:
 		d = d.asRoutine("new code")
 	default:
-		d.marks += " (also new code)"
+		d.marks += " [also new code]"
 	}
 	return d
 }

@@ -28,6 +28,7 @@ type use struct {
 
 var uses = []use{
 	{workflow: "diff-on-pull-request.yml", job: "diff", event: "pull_request"},
+	{workflow: "diff-against-cloudformation.yml", job: "diff", event: "pull_request"},
 	{workflow: "diff-matrix.yml", job: "diff", event: "pull_request", expressions: map[string]string{"matrix.stack": "Network"}},
 	{workflow: "diff-of-forks.yml", job: "templates", event: "pull_request", fork: true},
 	{workflow: "merge-queue.yml", job: "plan", event: "pull_request", expressions: map[string]string{"github.event_name == 'merge_group' && 'check' || 'diff'": "diff"}},

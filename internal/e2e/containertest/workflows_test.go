@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
@@ -75,6 +76,15 @@ func testWorkflows(t *testing.T) {
 
 	w.run(t, w.repository(t, "three"), "diff-matrix.yml", "pull_request", pullRequest(8, "opened", repository))
 	w.wantComment(t, 8, `### This would create 1 resource`, "`Network`", "`Storage`", "`Orders`")
+
+	if _, err := cloudformation.NewFromConfig(w.Config()).CreateStack(t.Context(), &cloudformation.CreateStackInput{
+		StackName: new("Legacy"), TemplateBody: new(`{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "legacy"}}}}`),
+	}); err != nil {
+		t.Fatal(err)
+	}
+	w.assembly(t, "legacy", "Legacy")
+	w.run(t, w.repository(t, "legacy"), "diff-against-cloudformation.yml", "pull_request", pullRequest(9, "opened", repository))
+	w.wantComment(t, 9, "CloudFormation", "replace 1 resource", "QueueName")
 
 	before := len(w.Log())
 	log := w.run(t, w.repository(t, "cdk.out", "cdk.out.changed"), "diff-of-forks.yml", "pull_request", pullRequest(10, "opened", "someone/shop"))

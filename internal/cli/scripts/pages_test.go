@@ -21,6 +21,8 @@ import (
 var unexplained = map[string]string{
 	"cloudformation-provider: permissions --app app": "an incomplete policy is a partial result, and its warning says what to add",
 
+	"against-cloudformation: diff --app app --against cloudformation --fail-on destructive --parameters Stage=dev --parameters Key=passed-hunter2": byFail,
+
 	"comment: action": byFail,
 	"asset-storage: diff --all --app shop/cdk.out --fail --use-cdk-bootstrap-assets": byFail,
 	"deploy: diff --all --app shop/cdk.out.changed --fail":                           byFail,

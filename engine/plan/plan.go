@@ -91,7 +91,8 @@ type Plan struct {
 	// of a top-level stack. It includes those in nested stacks.
 	EmptyStores []Location
 	// Undecided lists the logical IDs of the resources whose conditions are unknown until other stacks
-	// are deployed. Changes neither creates nor deletes them, but the deploy may.
+	// are deployed. Changes neither creates nor deletes them, but the deploy may. Against
+	// CloudFormation, it lists the changed loops and transforms.
 	Undecided []string `json:",omitempty"`
 	// FromTemplates marks a comparison of two unevaluated templates, made without state.
 	// Such a plan cannot be approved.

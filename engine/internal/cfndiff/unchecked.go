@@ -2,6 +2,7 @@ package cfndiff
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
@@ -35,8 +36,8 @@ func noteUnchecked(s *result.Stack, name string, base, head *assembly.Nested) {
 			note("changes from one non-ASCII character to another, because CloudFormation returns them all as question marks")
 		}
 	}
-	if !value.Equal(unexpanded(old.Template), unexpanded(t)) {
-		s.Changed = true
+	if changed := changedGenerators(old.Template, t); changed != nil {
+		s.Changed, s.Plan.Undecided = true, run.AppendUnique(s.Plan.Undecided, changed...)
 		s.Warnings = append(s.Warnings, fmt.Sprintf("the transforms or Fn::ForEach loops of %s change, and this plan omits the resources that they add, change or delete", name))
 	}
 	for _, r := range t.Resources {
@@ -48,13 +49,16 @@ func noteUnchecked(s *result.Stack, name string, base, head *assembly.Nested) {
 	}
 }
 
-// unexpanded returns the parts of a template from which CloudFormation generates resources.
-func unexpanded(t *template.Template) *value.Object {
-	parts := value.NewObject("Transform", t.Body.Value("Transform"))
-	for name, v := range t.Body.Object("Resources").All() {
-		if strings.HasPrefix(name, "Fn::") {
-			parts.Set(name, v)
+// changedGenerators names the changed parts of a template from which CloudFormation generates resources.
+func changedGenerators(base, head *template.Template) (names []string) {
+	if !value.Equal(base.Body.Value("Transform"), head.Body.Value("Transform")) {
+		names = append(names, "Transform")
+	}
+	old, new := base.Body.Object("Resources"), head.Body.Object("Resources")
+	for _, name := range slices.Concat(old.Keys(), new.Keys()) {
+		if strings.HasPrefix(name, "Fn::") && !value.Equal(old.Value(name), new.Value(name)) {
+			names = append(names, name)
 		}
 	}
-	return parts
+	return names
 }

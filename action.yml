@@ -9,9 +9,44 @@ inputs:
     description: 'Command to run. One of: deploy, diff, check, drift, destroy, synth, list, publish-assets, rollback, orphan, refactor, import, export, scrub, bootstrap, state info, state list, state show, state resources, state orphan, state destroy, sweep, gc, state migrate, state refresh-observed, events, events prune, force-unlock, permissions, doctor.'
     required: false
     default: 'deploy'
+  behavior-version:
+    description: 'Version of the defaults; 4 is recommended. One of: 1, 2, 3, 4.'
+    required: false
   stacks:
     description: 'Stack names or patterns.'
     required: false
+  app:
+    description: 'Cloud assembly directory, or the command that runs the app.'
+    required: false
+  working-directory:
+    description: 'Directory that contains `cdk.json`.'
+    required: false
+    default: '.'
+  role-arn:
+    description: 'IAM role to assume.'
+    required: false
+  region:
+    description: 'AWS region for stacks that do not specify one.'
+    required: false
+  against:
+    description: 'For diff, permissions: What to compare the app with; `cloudformation` is for stacks that `cdk deploy` manages. One of: state, cloudformation.'
+    required: false
+    default: 'state'
+  parameters:
+    description: 'For deploy, diff, check, refactor, import, export, scrub: Template parameters, as `[Stack:]Name=value` or `file://path`.'
+    required: false
+  require-reviewed-plan:
+    description: 'For deploy: Deploy only the plan shown in the pull request comment.'
+    required: false
+    default: 'false'
+  fail-on:
+    description: 'For diff: Exit with 1 if the plan has changes of these kinds. One or more of: never, destructive, broadening, likely-to-fail, any-change.'
+    required: false
+    default: 'never'
+  yes:
+    description: 'Skip confirmation prompts.'
+    required: false
+    default: 'false'
   all:
     description: 'Select all stacks.'
     required: false
@@ -20,17 +55,8 @@ inputs:
     description: 'Do not include the stacks'' dependencies.'
     required: false
     default: 'false'
-  app:
-    description: 'Cloud assembly directory, or the command that runs the app.'
-    required: false
   context:
     description: 'Context values for the app, as `key=value`.'
-    required: false
-  parameters:
-    description: 'Template parameters, as `[Stack:]Name=value` or `file://path`.'
-    required: false
-  behavior-version:
-    description: 'Version of the defaults; 4 is recommended. One of: 1, 2, 3, 4.'
     required: false
   cdk-compat:
     description: 'Follow the cdk CLI and CloudFormation where the defaults differ.'
@@ -39,227 +65,205 @@ inputs:
     description: 'Show what would happen without changing anything.'
     required: false
     default: 'false'
-  yes:
-    description: 'Skip confirmation prompts.'
-    required: false
-    default: 'false'
-  against:
-    description: 'What to compare the app with; `cloudformation` is for stacks that `cdk deploy` manages. One of: state, cloudformation.'
-    required: false
-    default: 'state'
   base-app:
-    description: 'Cloud assembly to compare with when there are no AWS credentials.'
+    description: 'For diff: Cloud assembly to compare with when there are no AWS credentials.'
     required: false
-  fail-on:
-    description: 'Exit with 1 if the plan has changes of these kinds. One or more of: never, destructive, broadening, likely-to-fail, any-change.'
-    required: false
-    default: 'never'
   fail:
-    description: 'Exit with 1 if there are changes.'
+    description: 'For diff, scrub: Exit with 1 if there are changes.'
     required: false
     default: 'false'
   override-file:
-    description: 'Mapping file of renamed and moved resources.'
+    description: 'For deploy, diff, check, refactor: Mapping file of renamed and moved resources.'
     required: false
   write:
-    description: 'Add detected moves to the mapping file instead of applying it.'
+    description: 'For refactor: Add detected moves to the mapping file instead of applying it.'
     required: false
     default: 'false'
   tags:
-    description: 'Tags for every taggable resource, as `key=value`.'
+    description: 'For deploy, diff, check, export: Tags for every taggable resource, as `key=value`.'
     required: false
   previous-parameters:
-    description: 'Keep the previous values of omitted parameters.'
+    description: 'For deploy, diff, check, refactor, import, export, scrub: Keep the previous values of omitted parameters.'
     required: false
   rollback:
-    description: 'Roll back a failed deploy.'
+    description: 'For deploy: Roll back a failed deploy.'
     required: false
   rollback-trigger-alarm-arns:
-    description: 'CloudWatch alarms that roll the deploy back.'
+    description: 'For deploy, permissions: CloudWatch alarms that roll the deploy back.'
     required: false
   monitoring-time-minutes:
-    description: 'Minutes to monitor the alarms before old resources are deleted.'
+    description: 'For deploy: Minutes to monitor the alarms before old resources are deleted.'
     required: false
   wait:
-    description: 'Which resources to wait for. One of: none, default, full.'
+    description: 'For deploy: Which resources to wait for. One of: none, default, full.'
     required: false
   exports-in-use:
-    description: 'What to do when an export that another stack imports would change. One of: refuse, warn.'
+    description: 'For deploy, diff, check: What to do when an export that another stack imports would change. One of: refuse, warn.'
     required: false
   accept:
-    description: 'Update state to match AWS.'
+    description: 'For drift: Update state to match AWS.'
     required: false
     default: 'false'
   revert:
-    description: 'Update resources in AWS to match state.'
+    description: 'For drift: Update resources in AWS to match state.'
     required: false
     default: 'false'
   declared-only:
-    description: 'Revert only declared values and restorable settings, such as inbound rules.'
+    description: 'For drift: Revert only declared values and restorable settings, such as inbound rules.'
     required: false
     default: 'false'
   drift-checks:
-    description: 'Additional drift checks to run. One or more of: policies, code.'
+    description: 'For drift: Additional drift checks to run. One or more of: policies, code.'
     required: false
   drift-ignore:
-    description: 'Properties not to report, revert or accept, as `Type:Path`.'
+    description: 'For drift: Properties not to report, revert or accept, as `Type:Path`.'
     required: false
   force:
-    description: 'Override the command''s safety checks.'
+    description: 'For rollback, orphan, refactor, import, bootstrap, state orphan: Override the command''s safety checks.'
     required: false
     default: 'false'
   revert-failed:
-    description: 'Also revert failed updates and delete resources left by failed creates.'
+    description: 'For rollback: Also revert failed updates and delete resources left by failed creates.'
     required: false
     default: 'false'
   drop-failed:
-    description: 'Logical IDs of failed operations to drop from the rollback journal.'
+    description: 'For rollback: Logical IDs of failed operations to drop from the rollback journal.'
     required: false
   orphan:
-    description: 'Logical IDs of resources to skip during the rollback.'
+    description: 'For rollback: Logical IDs of resources to skip during the rollback.'
     required: false
   resource:
-    description: 'Resources to import, find, map, revert, accept or remove from state.'
+    description: 'For drift, refactor, import, state resources, state orphan: Resources to import, find, map, revert, accept or remove from state.'
     required: false
   resource-mapping:
-    description: 'JSON file that maps logical IDs to physical IDs.'
+    description: 'For import: JSON file that maps logical IDs to physical IDs.'
     required: false
   resource-mapping-inline:
-    description: 'JSON object that maps logical IDs to physical IDs.'
+    description: 'For import: JSON object that maps logical IDs to physical IDs.'
     required: false
   record-resource-mapping:
-    description: 'File to write the discovered resource mapping to.'
+    description: 'For import: File to write the discovered resource mapping to.'
     required: false
   tag:
-    description: 'Import resources that have these tags, as `key=value` or `key`.'
+    description: 'For import: Import resources that have these tags, as `key=value` or `key`.'
     required: false
   logical-id-tag:
-    description: 'Tag that contains a resource''s logical ID or construct path.'
+    description: 'For import: Tag that contains a resource''s logical ID or construct path.'
     required: false
   auto:
-    description: 'Also search for resources that have no mapping or tag.'
+    description: 'For import: Also search for resources that have no mapping or tag.'
     required: false
     default: 'false'
   migrate-from-cloudformation:
-    description: 'Import whole CloudFormation stacks, then delete them but keep their resources.'
+    description: 'For import: Import whole CloudFormation stacks, then delete them but keep their resources.'
     required: false
     default: 'false'
   public-attributes:
-    description: 'Attributes of custom resources that are not secret, as `LogicalId.Attribute`.'
+    description: 'For import: Attributes of custom resources that are not secret, as `LogicalId.Attribute`.'
     required: false
   cfn-stack-name:
-    description: 'CloudFormation stack name, if it differs from the app''s.'
+    description: 'For import, export: CloudFormation stack name, if it differs from the app''s.'
     required: false
   cfn-child-stack-name:
-    description: 'CloudFormation names for nested stacks, as `LogicalId=name`.'
+    description: 'For export: CloudFormation names for nested stacks, as `LogicalId=name`.'
     required: false
   strict-cross-stack:
-    description: 'Fail if a stack that stays behind imports from this one.'
+    description: 'For export: Fail if a stack that is not exported imports values from an exported one.'
     required: false
     default: 'false'
   accept-transient-context:
-    description: 'Allow exporting with context that is not saved in `cdk.json`.'
+    description: 'For export: Allow exporting with context that is not saved in `cdk.json`.'
     required: false
     default: 'false'
   include-non-importable:
-    description: 'Let CloudFormation recreate resources that it cannot import.'
+    description: 'For export: Let CloudFormation recreate resources that it cannot import.'
     required: false
     default: 'false'
   allow-interruption:
-    description: 'Delete resources that block their own recreation.'
+    description: 'For export: Allow deleting resources so that CloudFormation can recreate them.'
     required: false
     default: 'false'
   pending:
-    description: 'Logical IDs whose pending operations to discard, or `all`.'
+    description: 'For state orphan: Logical IDs whose pending operations to discard, or `all`.'
     required: false
   remove-protection:
-    description: 'Override termination protection and disable deletion protection.'
+    description: 'For destroy, state destroy, sweep: Override termination protection and disable deletion protection.'
     required: false
     default: 'false'
   purge-events:
-    description: 'Also delete the run history of destroyed stacks.'
+    description: 'For destroy, sweep: Also delete the run history of destroyed stacks.'
     required: false
     default: 'false'
   assets:
-    description: 'Also create an asset bucket and an image repository.'
+    description: 'For bootstrap: Also create an asset bucket and an image repository.'
     required: false
     default: 'true'
   asset-bucket:
-    description: 'Name of the asset bucket.'
+    description: 'For bootstrap: Name of the asset bucket.'
     required: false
   container-repo:
-    description: 'Name of the image repository.'
+    description: 'For bootstrap: Name of the image repository.'
     required: false
   destroy:
-    description: 'Delete the region''s asset storage and its contents.'
+    description: 'For bootstrap: Delete the region''s asset storage and its contents.'
     required: false
     default: 'false'
   include-state-bucket:
-    description: 'With `destroy`, also delete the state bucket.'
+    description: 'For bootstrap: With `destroy`, also delete the state bucket.'
     required: false
     default: 'false'
   no-other-state-bucket:
-    description: 'Confirm that no inaccessible state bucket shares the asset storage.'
+    description: 'For bootstrap, gc: Confirm that no inaccessible state bucket shares the asset storage.'
     required: false
     default: 'false'
   legacy-bucket:
-    description: 'Bucket to copy from.'
+    description: 'For state migrate: Bucket to copy from.'
     required: false
   new-bucket:
-    description: 'Bucket to copy to.'
+    description: 'For state migrate: Bucket to copy to.'
     required: false
   remove-legacy:
-    description: 'Delete the old bucket after copying.'
+    description: 'For state migrate: Delete the old bucket after copying.'
     required: false
     default: 'false'
   for:
-    description: 'Operation that the policy must allow. One of: plan, deploy, destroy, drift, import, export.'
+    description: 'For permissions: Operation that the policy must allow. One of: plan, deploy, destroy, drift, import, export.'
     required: false
     default: 'deploy'
   check:
-    description: 'Report the permissions that the caller lacks.'
+    description: 'For permissions: Report the permissions that the caller lacks.'
     required: false
     default: 'false'
   run:
-    description: 'ID of the run to show.'
+    description: 'For events: ID of the run to show.'
     required: false
   keep:
-    description: 'Number of recent runs to keep.'
+    description: 'For events prune: Number of recent runs to keep.'
     required: false
   older-than:
-    description: 'Minimum age of the runs or assets to delete.'
+    description: 'For gc, events prune: Minimum age of the runs or assets to delete.'
     required: false
   require-approval:
-    description: 'Which changes need approval. One of: never, broadening, any-change, destructive.'
+    description: 'For deploy: Which changes need approval. One of: never, broadening, any-change, destructive.'
     required: false
   allow-older-commit:
-    description: 'Deploy even an ancestor of the deployed commit.'
+    description: 'For deploy: Allow deploying a commit that is older than the deployed one.'
     required: false
     default: 'false'
   earlier-commit:
-    description: 'Full hash of the earlier commit that the app was synthesized from.'
+    description: 'For deploy, check: Full hash of the earlier commit that the app was synthesized from.'
     required: false
   allowed-stacks:
-    description: 'Refuse any stack that these patterns do not select in the app.'
+    description: 'For deploy, check, drift, orphan, import, state orphan: Refuse any stack that these patterns do not select in the app.'
     required: false
   take-over-from:
-    description: 'Repository whose stacks this run may change, as `owner/name`.'
+    description: 'For deploy, diff, check, destroy, state orphan, state destroy: Repository whose stacks this run may change, as `owner/name`.'
     required: false
   approved-plan:
-    description: 'Deploy only the plan with this digest.'
-    required: false
-  require-reviewed-plan:
-    description: 'Deploy only the plan shown in the pull request comment.'
-    required: false
-    default: 'false'
-  region:
-    description: 'AWS region for stacks that do not specify one.'
-    required: false
-  role-arn:
-    description: 'IAM role to assume.'
+    description: 'For deploy: Deploy only the plan with this digest.'
     required: false
   stack-region:
-    description: 'Region of the stack, if its name exists in several.'
+    description: 'Region of the stack, if several regions have a stack of that name.'
     required: false
   state-bucket:
     description: 'S3 bucket that stores state.'
@@ -273,36 +277,36 @@ inputs:
     required: false
     default: '11'
   lock-wait:
-    description: 'How long to wait for a locked stack.'
+    description: 'For deploy, rollback, refactor, scrub: How long to wait for a locked stack.'
     required: false
     default: '0s'
   outputs-file:
-    description: 'File to write stack outputs to, as JSON.'
+    description: 'For deploy: File to write stack outputs to, as JSON.'
     required: false
   plan-file:
-    description: 'File to write the full report to.'
+    description: 'For deploy, diff, check, destroy: File to write the full report to.'
     required: false
   show-values:
-    description: 'Property paths to show in reports although they may be sensitive.'
+    description: 'For deploy, diff, check, drift, destroy: Property paths to show in reports although they may be sensitive.'
     required: false
   show-nested:
-    description: 'Include nested stacks.'
+    description: 'For state show: Include nested stacks.'
     required: false
     default: 'false'
   show-dependencies:
-    description: 'Show each stack''s dependencies.'
+    description: 'For list: Show each stack''s dependencies.'
     required: false
     default: 'false'
   long:
-    description: 'Show more details.'
+    description: 'For list, state list, state resources: Show more details.'
     required: false
     default: 'false'
   tree:
-    description: 'Show nested stacks under their parents.'
+    description: 'For state list: Show nested stacks under their parents.'
     required: false
     default: 'false'
   quiet:
-    description: 'Do not print the template.'
+    description: 'For synth: Do not print the template.'
     required: false
     default: 'false'
   json:
@@ -310,7 +314,7 @@ inputs:
     required: false
     default: 'false'
   progress:
-    description: 'How to show progress. One of: auto, plain.'
+    description: 'For deploy, drift, destroy, rollback, state destroy, sweep: How to show progress. One of: auto, plain.'
     required: false
     default: 'auto'
   verbose:
@@ -322,29 +326,25 @@ inputs:
     required: false
     default: '${{ github.token }}'
   comment:
-    description: 'How to comment on the pull request. One of: update, repost, changes, off.'
+    description: 'For deploy, diff, check, drift, destroy, sweep: How to comment on the pull request. One of: update, repost, changes, off.'
     required: false
     default: 'update'
   pr-number:
-    description: 'Pull request for the comment and the reviewed plan.'
+    description: 'For deploy, diff, check, drift, destroy, sweep: Pull request for the comment and the reviewed plan.'
     required: false
   comment-key:
-    description: 'Key that gives this step a separate comment.'
+    description: 'For deploy, diff, check, drift, destroy: Key that gives this step a separate comment.'
     required: false
   environment:
-    description: 'GitHub environment to create a deployment in.'
+    description: 'For deploy, destroy, state destroy, sweep: GitHub environment to create a deployment in.'
     required: false
   environment-url:
-    description: 'URL of the deployment, or the `Stack.Output` that contains it.'
+    description: 'For deploy: URL of the deployment, or the `Stack.Output` that contains it.'
     required: false
   drift-issues:
-    description: 'Open an issue for each drifted stack.'
+    description: 'For drift: Open an issue for each drifted stack.'
     required: false
     default: 'false'
-  working-directory:
-    description: 'Directory that contains `cdk.json`.'
-    required: false
-    default: '.'
   output:
     description: 'Directory to write the cloud assembly to.'
     required: false
@@ -374,55 +374,55 @@ inputs:
     description: 'Run the CDK''s own template validation.'
     required: false
   expand-macros:
-    description: 'Expand macros and SAM templates through CloudFormation.'
+    description: 'For deploy, diff, check, refactor, import, export: Expand macros and SAM templates through CloudFormation.'
     required: false
     default: 'true'
   replace:
-    description: 'Delete before creating when a replacement needs the same name.'
+    description: 'For deploy, diff, check: Delete before creating when a replacement needs the same name.'
     required: false
     default: 'false'
   force-stateful-recreation:
-    description: 'Logical IDs of resources that may lose their data, or `true` for all.'
+    description: 'For deploy, diff, check: Logical IDs of resources that may lose their data, or `true` for all.'
     required: false
   recreate:
-    description: 'Logical IDs of resources to recreate even if unchanged.'
+    description: 'For deploy, diff, check: Logical IDs of resources to recreate even if unchanged.'
     required: false
   recreate-via-cc-api:
-    description: 'Logical IDs of changed resources to recreate through Cloud Control.'
+    description: 'For deploy, diff, check: Logical IDs of changed resources to recreate through Cloud Control.'
     required: false
   recreate-via-sdk-provider:
-    description: 'Logical IDs of changed resources to recreate through the SDK provider.'
+    description: 'For deploy, diff, check: Logical IDs of changed resources to recreate through the SDK provider.'
     required: false
   skip-final-snapshot:
-    description: 'Delete resources without their final snapshot, losing their data.'
+    description: 'For deploy, destroy, rollback, state destroy, sweep: Delete resources without their final snapshot, losing their data.'
     required: false
     default: 'false'
   skip-assets:
-    description: 'Do not publish assets.'
+    description: 'For deploy: Do not publish assets.'
     required: false
     default: 'false'
   use-cdk-bootstrap-assets:
-    description: 'Use the asset storage from `cdk bootstrap`.'
+    description: 'For deploy, diff, check, publish-assets, doctor: Use the asset storage from `cdk bootstrap`.'
     required: false
     default: 'false'
   auto-asset-storage:
-    description: 'Create asset storage in regions that have none.'
+    description: 'For deploy: Create asset storage in regions that have none.'
     required: false
     default: 'false'
   asset-publish-concurrency:
-    description: 'Maximum number of parallel asset uploads.'
+    description: 'For deploy, publish-assets: Maximum number of parallel asset uploads.'
     required: false
     default: '8'
   image-build-concurrency:
-    description: 'Maximum number of parallel image builds.'
+    description: 'For deploy, publish-assets: Maximum number of parallel image builds.'
     required: false
     default: '4'
   image-cache:
-    description: 'Reuse the layers of deployed container images.'
+    description: 'For deploy, publish-assets: Reuse the layers of deployed container images.'
     required: false
     default: 'false'
   asset-prebuild:
-    description: 'Build all images and archives before changing any stack.'
+    description: 'For deploy: Build all images and archives before changing any stack.'
     required: false
     default: 'false'
   on-partial:
@@ -430,68 +430,68 @@ inputs:
     required: false
     default: 'fail'
   allow-unaddressed:
-    description: 'Exit with 0 instead of 2 if resources were skipped.'
+    description: 'For deploy: Exit with 0 instead of 2 if resources were skipped.'
     required: false
     default: 'false'
   resource-timeout:
-    description: 'Time limit for each resource operation.'
+    description: 'For deploy, drift, destroy, rollback, state destroy, sweep: Time limit for each resource operation.'
     required: false
     default: '30m'
   concurrency:
-    description: 'Maximum number of parallel resource operations.'
+    description: 'For deploy, drift, destroy, rollback, state destroy, sweep: Maximum number of parallel resource operations.'
     required: false
   stack-concurrency:
-    description: 'Maximum number of stacks processed in parallel.'
+    description: 'For deploy, diff, check, destroy, state destroy, sweep: Maximum number of stacks processed in parallel.'
     required: false
     default: '4'
   capture-observed-state:
-    description: 'Save a baseline for drift detection.'
+    description: 'For deploy: Save a baseline for drift detection.'
     required: false
     default: 'true'
   ownership-tag:
-    description: 'Tag new resources with `cdkd-action:create`.'
+    description: 'For deploy, destroy, rollback, state destroy, sweep: Tag new resources with `cdkd-action:create`.'
     required: false
     default: 'true'
   strict-getatt:
-    description: 'Fail if an output uses an attribute that cannot be read.'
+    description: 'For deploy: Fail if an output uses an attribute that cannot be read.'
     required: false
     default: 'false'
   cfn-fallback:
-    description: 'Look in CloudFormation for exports that are not in state.'
+    description: 'For deploy, diff, check: Look in CloudFormation for exports that are not in state.'
     required: false
     default: 'true'
   aggressive-vpc-parallel:
-    description: 'Create roles, policies and functions without waiting for VPC routes.'
+    description: 'For deploy, diff, check: Create roles, policies and functions without waiting for VPC routes.'
     required: false
     default: 'true'
   cloudformation-provider:
-    description: 'Use CloudFormation for types that no other provider supports.'
+    description: 'For deploy, diff, check, permissions: Use CloudFormation for types that no other provider supports.'
     required: false
     default: 'true'
   via-cc-api:
-    description: 'Resources or types to deploy through Cloud Control, without recreating them.'
+    description: 'For deploy, diff, check, permissions: Resources or types to deploy through Cloud Control, without recreating them.'
     required: false
   pin-cc-api:
-    description: 'Keep Cloud Control resources from returning to the SDK provider.'
+    description: 'For deploy, diff, check: Keep Cloud Control resources from returning to the SDK provider.'
     required: false
     default: 'false'
   ignore-cfn-helpers:
-    description: 'Deploy resources that use cfn-init or cfn-signal.'
+    description: 'For deploy, diff, check: Deploy resources that use cfn-init or cfn-signal.'
     required: false
     default: 'false'
   allow-unsupported-types:
-    description: 'Unsupported resource types to try anyway.'
+    description: 'For deploy, diff, check, permissions: Unsupported resource types to try anyway.'
     required: false
   allow-unsupported-properties:
-    description: 'Properties that the SDK provider may ignore, as `Type:Property`.'
+    description: 'For deploy, diff, check, permissions: Properties that the SDK provider may ignore, as `Type:Property`.'
     required: false
   recycle-handlers:
-    description: 'Restart a custom resource''s function before retrying a denied call.'
+    description: 'For deploy, destroy, rollback, state destroy, sweep: Restart a custom resource''s function before retrying a denied call.'
     required: false
     default: 'false'
 outputs:
   outcome:
-    description: 'Result of the run: `cancelled`, `failed`, `locked`, `plan-changed`, `approval-required`, `drifted`, `partial`, `success` or `no-change`. If stacks differ, the first in this list applies.'
+    description: 'Result of the run: `cancelled`, `failed`, `locked`, `plan-changed`, `approval-required`, `drifted`, `partial`, `success` or `no-change`. If the stacks have different outcomes, the run has the one that comes first in this list.'
   exit-code:
     description: 'Exit code before `on-partial` is applied: 0 success, 1 failure, 2 partial, 130 cancelled.'
   changed:

@@ -22,7 +22,7 @@ type Output struct{ Name, Description string }
 // Outputs returns the step outputs that have fixed names. [OutputNames] names the stack outputs.
 func Outputs() []Output {
 	return []Output{
-		{"outcome", "Result of the run: `cancelled`, `failed`, `locked`, `plan-changed`, `approval-required`, `drifted`, `partial`, `success` or `no-change`. If stacks differ, the first in this list applies."},
+		{"outcome", "Result of the run: `cancelled`, `failed`, `locked`, `plan-changed`, `approval-required`, `drifted`, `partial`, `success` or `no-change`. If the stacks have different outcomes, the run has the one that comes first in this list."},
 		{"exit-code", "Exit code before `on-partial` is applied: 0 success, 1 failure, 2 partial, 130 cancelled."},
 		{"changed", "`true` if anything changed or, for `diff` and `dry-run`, would change."},
 		{"created", "Number of resources created. The counts exclude changes that were rolled back."},
@@ -201,7 +201,7 @@ func compact(v any) string {
 }
 
 // OutputNameRule documents what [OutputNames] does.
-const OutputNameRule = `Stack outputs are named Stack.Output. Characters other than ASCII letters, digits, "-" and "_" become "_". GitHub ignores case, so names that would collide each get "_" and the first eight hexadecimal digits of a SHA-256 hash. For an output, the hash is of its name. For a stack, it is of the name, the region and (outside the first account) the account, joined by newlines.`
+const OutputNameRule = `Stack outputs are named Stack.Output. Characters other than ASCII letters, digits, "-" and "_" become "_". GitHub ignores case, so two names can collide. Each of the colliding names then gets a suffix of "_" and the first eight hexadecimal digits of a SHA-256 hash. An output's suffix is computed from its name. A stack's suffix is computed from its name, region and account, joined by newlines; the account is left out if it is the run's first account.`
 
 // OutputNames names the step outputs of stacks by [OutputNameRule].
 type OutputNames struct{ prefix map[StackID]string }

@@ -44,7 +44,7 @@ var commands = []Command{
 		Description: "Check that the plan matches the pull request comment. Changes nothing. If the plans differ, the outcome is `plan-changed`.",
 		examples:    []string{"--all"}},
 	{Name: Drift, MaxStacks: -1, Consent: "changes resources or their state",
-		Description:       "Detect differences between state and AWS. Exits with 1 if there is drift, and with 2 if a resource could not be checked. Stacks selected by name or with `all` come from state, unless `app` is set.",
+		Description:       "Detect differences between state and AWS. Exits with 1 if there is drift, and with 2 if a resource could not be checked. Unless you set `app`, stack names and `all` refer to the deployed stacks, and the app is not run.",
 		examples:          []string{"--all", "Api --revert --declared-only"},
 		needsConfirmation: func(in *Inputs) bool { return (in.Accept || in.Revert) && !in.DryRun },
 		validate: func(in *Inputs) (string, string) {
@@ -89,11 +89,11 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: OrphanPaths, Takes: "PATH", MinStacks: 1, MaxStacks: -1, Consent: "removes resources from state",
-		Description:       "Remove constructs from state and keep their resources in AWS. References to them in state are replaced by their values.",
+		Description:       "Remove constructs from state and keep their resources in AWS. Where other resources in state refer to them, the references are replaced by their current values.",
 		examples:          []string{"Shop/Orders --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: Refactor, MaxStacks: -1, Consent: "moves resources in state",
-		Description:       "Keep renamed or moved resources. With `write`, records them in the mapping file. Otherwise applies that file to state without deploying, and recovers interrupted moves.",
+		Description:       "Keep renamed or moved resources. With `write`, it records the detected moves in the mapping file. Without `write`, it applies that file to state without deploying, and finishes any interrupted moves.",
 		examples:          []string{"--write", "--write --resource Shop.Orders=Data.Sales", "--override-file moves.json --yes"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && !in.Force && !in.Write },
 		validate: func(in *Inputs) (string, string) {
@@ -214,7 +214,7 @@ var commands = []Command{
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
 		validate:          requireStacksOrAll},
 	{Name: Sweep, MinStacks: 1, MaxStacks: -1, Consent: "deletes the resources of the stacks of closed pull requests",
-		Description:       "Destroy the stacks of closed pull requests. Takes stack name patterns with `{pr}` for the number. Outside a workflow, set `GITHUB_REPOSITORY` and `GITHUB_TOKEN`.",
+		Description:       "Destroy the stacks of closed pull requests. Give it patterns of stack names, with `{pr}` in place of the pull request's number. Outside a workflow, set `GITHUB_REPOSITORY` and `GITHUB_TOKEN`.",
 		examples:          []string{"'Preview-{pr}-*' --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
 		validate: func(in *Inputs) (string, string) {
@@ -232,7 +232,7 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: GC, MaxStacks: 0, Consent: "deletes assets",
-		Description:       "Delete unused assets. Applies to the region's storage from `bootstrap`. Keeps assets that are referenced in any state bucket that shares it, and deletes nothing while a stack is locked.",
+		Description:       "Delete unused assets. It cleans the storage that `bootstrap` created in the region. It keeps the assets that any stack in the account's state buckets uses, and deletes nothing while a stack is locked.",
 		examples:          []string{"--older-than 90d --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: StateMigrate, MaxStacks: 0, Consent: "deletes the old bucket and all its object versions",
@@ -256,7 +256,7 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: ForceUnlock, MinStacks: 1, MaxStacks: -1,
-		Description: "Remove a stale stack lock. Make sure that its holder has stopped. Applies to every region unless `stack-region` is set. If a lock cannot be removed, the outcome is `partial` and the exit code is still 0.",
+		Description: "Remove a stale stack lock. First make sure that the run that holds the lock has stopped. The stack is unlocked in every region, unless you set `stack-region`. If a lock cannot be removed, the outcome is `partial` and the exit code is still 0.",
 		examples:    []string{"Api --stack-region eu-west-1"}},
 	{Name: Permissions, MaxStacks: -1,
 		Description: "Print the IAM policy that the stacks need. The deploy policy limits actions; use a permissions boundary to limit the role. Exits with 1 if `check` finds missing permissions, and with 2 if the policy is incomplete.",

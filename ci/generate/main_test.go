@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -62,6 +63,23 @@ func TestActionYAMLDeclaresEveryInputAndOutput(t *testing.T) {
 	for _, o := range ci.Outputs() {
 		if action.Outputs[o.Name].Description != o.Description {
 			t.Errorf("output %s: got %+v; want the table's description", o.Name, action.Outputs[o.Name])
+		}
+	}
+}
+
+func TestActionStartsWithTheCommonInputs(t *testing.T) {
+	for i, name := range commonInputs {
+		if got := actionInputs()[i].Name; got != name {
+			t.Errorf("input %d is %s, want %s", i+1, got, name)
+		}
+	}
+}
+
+// Without that, inputs such as destroy and check look like commands.
+func TestAnInputOfOneCommandNamesIt(t *testing.T) {
+	for _, in := range actionInputs() {
+		if got := actionDescription(in); len(in.Commands) == 1 && !strings.HasPrefix(got, "For "+string(in.Commands[0])+": ") {
+			t.Errorf("%s does not name %s: %s", in.Name, in.Commands[0], got)
 		}
 	}
 }

@@ -30,14 +30,16 @@ var mostUsed = strings.Fields(`
 
 const resourceTypesHead = `# Resource types
 
-These types use their service's API. Other types use [another provider](cloud-control.md).
+cdkd-action deploys the types on this page by calling each service's own API. The code that does this for a type is its
+*SDK provider*. Other types work too, [through Cloud Control or CloudFormation](cloud-control.md).
 
-A test generates this page by setting every property and finding its value in the
-requests. "Sent" counts the supported properties. The other columns count the
-requests for a minimal create, the most expensive single change, and a delete.
-A number in parentheses excludes status polls and other reads.
-"Resent" lists the unchanged properties that an update can send along with a
-change, which [overwrites drift](drift.md#deploying-over-drift).
+A test generates this page by setting every property and looking for its value in the requests. The columns mean:
+
+- "Sent" is the number of properties that the SDK provider supports.
+- "Create", "Update" and "Delete" are the numbers of requests for a minimal create, the most expensive change of one
+  property, and a delete. A number in parentheses counts only the requests that write.
+- "Resent" lists the unchanged properties that an update may send along with a change. Sending them
+  [overwrites any manual changes](drift-rules.md#deploying-over-drift) to those properties.
 
 `
 
@@ -123,12 +125,12 @@ func TestEveryPropertyIsSent(t *testing.T) {
 	if sentOfMostUsed*100 < (ofMostUsed-recentlyAdded)*99 {
 		t.Errorf("%d of %d properties of the most used types are sent, want 99%%", sentOfMostUsed, ofMostUsed)
 	}
-	text := resourceTypesHead + fmt.Sprintf("Of the fifty types that CDK apps use most, %d of %d properties are sent. AWS added %d of the others recently.\n\n", sentOfMostUsed, ofMostUsed, recentlyAdded) +
+	text := resourceTypesHead + fmt.Sprintf("For the fifty types that CDK apps use most, the SDK providers support %d of %d properties. AWS added %d of the others recently.\n\n", sentOfMostUsed, ofMostUsed, recentlyAdded) +
 		"| Type | Sent | Create | Update | Delete | Resent |\n| --- | --- | --- | --- | --- | --- |\n" + table.String() +
-		"\n## Properties that route a resource to Cloud Control\n\nIf Cloud Control does not support the type, they are rejected.\n\n" + left.String() +
-		"\nThese are newer than their provider:\n\n" + newer.String() +
+		"\n## Properties that route a resource to Cloud Control\n\nThe SDK providers do not support the following properties, so a resource that sets one is deployed through Cloud Control. If Cloud Control does not support the type either, the plan fails.\n\n" + left.String() +
+		"\nThe same applies to these properties, which AWS added after the SDK provider was written:\n\n" + newer.String() +
 		"\n## Types that cannot use Cloud Control\n\n[`via-cc-api`](cloud-control.md#bypassing-a-provider) rejects these types:\n\n" + sdkOnly.String() +
-		"\nIt accepts these only if the CloudFormation registry reports handlers for them:\n\n" + byRegistry.String()
+		"\nIt accepts the following types only if CloudFormation's registry reports that Cloud Control supports them:\n\n" + byRegistry.String()
 	golden(t, "../../../docs/resource-types.md", text)
 }
 

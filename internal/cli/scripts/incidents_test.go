@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
-// TestIncidentGuideCommandsWork runs every command of docs/incidents.md. In its script,
+// TestIncidentGuideCommandsWork runs the sh blocks of docs/incidents.md. In its script,
 // "page HEADING N" runs the Nth command under a heading.
 func TestIncidentGuideCommandsWork(t *testing.T) {
 	tier.Require(t, tier.Full)

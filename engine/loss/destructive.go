@@ -1,6 +1,8 @@
 package loss
 
 import (
+	"slices"
+
 	"github.com/org/cdkd-action/engine/plan"
 )
 
@@ -51,6 +53,8 @@ func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
 		case c.Action == plan.Update:
 			if why := reasons(c); why != nil {
 				all[c] = why
+			} else if regeneratesSecret(c) {
+				all[c] = []string{"a new random value overwrites the secret's current value"}
 			}
 		}
 	}
@@ -60,4 +64,13 @@ func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
 		}
 	}
 	return all
+}
+
+// regeneratesSecret reports whether an update edits how a secret's value is generated. It is not among
+// the losses of [Of], which plan comments of earlier releases must match.
+func regeneratesSecret(c *plan.Change) bool {
+	return c.Type == "AWS::SecretsManager::Secret" && slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool {
+		edited := p.HasNew && !p.NoEcho && !p.Carried
+		return p.Path == "GenerateSecretString" && edited
+	})
 }

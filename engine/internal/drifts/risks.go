@@ -131,6 +131,10 @@ func lostCapacity(at drift.Path, from, to any) (all []string) {
 			all = append(all, lostCapacity(append(slices.Clone(at), name), v, nil)...)
 		}
 	}
+	// Reserved concurrency is also an upper limit, which is how a function is stopped in an incident.
+	if at.Dotted() == "ReservedConcurrentExecutions" && from != nil && to == nil {
+		return []string{fmt.Sprintf("changes %s from %s to none, so the function has neither that limit nor that reserve", at, text(from))}
+	}
 	n := numbers([]any{from, cmp.Or(text(to), "0")})
 	if catalog.ImpactOf(at.Dotted()) == catalog.Capacity && len(n) == 2 && n[1] < n[0] {
 		all = append(all, fmt.Sprintf("lowers %s from %s to %s", at, text(from), cmp.Or(text(to), "its default")))

@@ -95,7 +95,7 @@ var incidents = []incident{
 		change: `"EnableExecuteCommand": true, "TaskDefinition": "` + tasks + `web:7"`, vital: "TaskDefinition"},
 
 	{name: "throttled function", typ: "Lambda::Function", declared: function, change: `"ReservedConcurrentExecutions": 0`, push: newCode,
-		vital: "ReservedConcurrentExecutions", reverted: `null`},
+		vital: "ReservedConcurrentExecutions", reverted: `null`, risk: "neither that limit"},
 	{name: "reserved concurrency", typ: "Lambda::Function", declared: function, change: `"ReservedConcurrentExecutions": 500`, push: newCode,
 		vital: "ReservedConcurrentExecutions", reverted: `null`, risk: "from 500"},
 	{name: "member of a declared structure", typ: "Lambda::Function", declared: function + `, "LoggingConfig": {"LogFormat": "JSON"}`,

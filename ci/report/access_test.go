@@ -84,7 +84,7 @@ func TestAccessChangesShowWhatIsGainedAndLost(t *testing.T) {
     + s3:DeleteObject, Abort*, GetObject; kms:Decrypt on Shop/Invoices/*
     + dynamodb:GetItem on Shop/Orders
     - sns:Publish on *
-  lambda.amazonaws.com
+  lambda.amazonaws.com (routine)
     + sts:AssumeRole on Shop/New`},
 		"a reference to a new resource does not make other statements look changed": {
 			[]*plan.Change{accessChange("Jobs", "AWS::SQS::Queue", "", `{}`), unresolved}, `

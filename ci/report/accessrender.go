@@ -22,7 +22,11 @@ func (a access) text() string {
 
 func (g accessGroup) text() string {
 	var b strings.Builder
-	b.WriteString(hanging("  ", strings.Join(g.principals, ", ")))
+	heading := strings.Join(g.principals, ", ")
+	if g.routine() { // a principal's other changes have their own heading
+		heading += " (routine)"
+	}
+	b.WriteString(hanging("  ", heading))
 	for _, line := range g.lines {
 		sign, _ := line.marker()
 		b.WriteString(hanging("    "+sign+" ", line.sentence(oneLine)))

@@ -141,7 +141,7 @@ func (a *renameAdvice) paragraphs() []string {
 	}
 	if a.certain != nil {
 		all = append(all, a.describe(a.certain, maxListedMoves))
-		offer("To keep " + amount.Form(len(a.certain), "it", "them") + ", record that in " + a.file + ". This changes nothing in AWS")
+		offer("To keep " + amount.Form(len(a.certain), "it", "them") + ", run the command below. It edits " + a.file + " and changes nothing in AWS")
 	}
 	var flags []string
 	for _, m := range a.guesses {

@@ -40,7 +40,7 @@ func TestRenameAdviceGivesOneCommandAndOneDeletionEntry(t *testing.T) {
 		want string
 	}{
 		"detected": {possibleMove("Orders", "Sales", false), `Shop/Orders looks renamed to Shop/Sales.
-To keep it, record that in cdkd-moves.json. This changes nothing in AWS:
+To keep it, run the command below. It edits cdkd-moves.json and changes nothing in AWS:
   cdkd-action refactor --write
 `},
 		"guessed": {possibleMove("Orders", "Sales", true), `Shop/Orders may have been renamed to Shop/Sales. This is a guess.

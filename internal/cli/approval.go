@@ -169,9 +169,13 @@ func (s *step) confirmChanges(ctx context.Context, run *result.Run) error {
 			return nil
 		}
 	}
+	input := "--approved-plan "
+	if s.surface.InStep() {
+		input = "approved-plan: "
+	}
 	return &engine.ApprovalError{
 		What: "this needs approval:\n" + strings.Join(needs, "\n"),
-		Next: "review the plan, then deploy again with approved-plan: " + run.PlanDigest,
+		Next: "review the plan, then deploy again with " + input + run.PlanDigest,
 	}
 }
 

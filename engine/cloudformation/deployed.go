@@ -25,8 +25,8 @@ var withoutResources = []types.StackStatus{
 const maxNestedReads = 4
 
 // Deployed reads a stack, without its list of resources, and its templates as they were submitted,
-// before any transform. Non-ASCII text is recovered from app. Both results are nil if the stack does
-// not exist or was never created successfully.
+// before any transform. Non-ASCII text is recovered from app. The stack is nil if it does not
+// exist, and the templates are also nil if it was never created successfully.
 func (c *Client) Deployed(ctx context.Context, name string, app *assembly.Nested) (*Stack, *assembly.Nested, error) {
 	var (
 		reading     routine.Group
@@ -37,7 +37,7 @@ func (c *Client) Deployed(ctx context.Context, name string, app *assembly.Nested
 	s, err := c.describe(ctx, name)
 	reading.Wait()
 	if s == nil || slices.Contains(withoutResources, types.StackStatus(s.Status)) {
-		return nil, nil, err
+		return s, nil, err
 	}
 	return s, templates, templateErr
 }
@@ -50,6 +50,7 @@ func (c *Client) originals(ctx context.Context, s *Stack, app *assembly.Nested) 
 		return nil, err
 	}
 	app = cmp.Or(app, &assembly.Nested{Template: &template.Template{}})
+	recoverEntries(body, app.Template.Body)
 	l := &Live{Template: body, elsewhere: nonASCII(app.Template.Body)}
 	l.RecoverText(app.Template.Body)
 	deployed := &assembly.Nested{Nested: map[string]*assembly.Nested{}}

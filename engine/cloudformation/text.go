@@ -94,3 +94,20 @@ func nonASCII(v any) (all []string) {
 	}
 	return all
 }
+
+// recoverEntries replaces each resource, mapping or other entry of a deployed template with the app's,
+// if GetTemplate would return the same for both. Unlike [Live.RecoverText], it handles two keys that
+// become the same question marks.
+func recoverEntries(deployed, app *value.Object) {
+	for _, section := range app.Keys() {
+		for name, entry := range app.Object(section).All() {
+			text := value.JSON(entry)
+			if Lossy(text) == text {
+				continue
+			}
+			if returned, err := value.Parse([]byte(Lossy(text))); err == nil && value.Equal(returned, deployed.Object(section).Value(name)) {
+				deployed.Object(section).Set(name, entry)
+			}
+		}
+	}
+}

@@ -89,7 +89,9 @@ func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s 
 	if err != nil {
 		return err
 	}
-	if deployed != nil {
+	if deployed != nil && u.Base == nil {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("the CloudFormation stack is %s, so the plan treats it as new", deployed.Status))
+	} else if deployed != nil {
 		u.Parameters = changedParameters(t, u.Base.Template, deployed.Parameters, opt.ResetParameters)
 		if !deployed.Stable() {
 			s.Warnings = append(s.Warnings, fmt.Sprintf("the CloudFormation stack is %s, so its resources may not match the template that was compared", deployed.Status))
@@ -100,7 +102,7 @@ func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s 
 	}
 	s.Changed = s.Plan.Changed()
 	noteUnchecked(s, t.Name, u.Base, u.Head)
-	noteConsequences(s, deployed == nil)
+	noteConsequences(s, u.Base == nil)
 	if s.Changed {
 		s.Outcome = result.Success
 	}

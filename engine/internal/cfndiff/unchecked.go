@@ -33,7 +33,7 @@ func noteUnchecked(s *result.Stack, name string, base, head *assembly.Nested) {
 			}
 		}
 		if text := value.JSON(t.Body.Value("Resources")); cloudformation.Lossy(text) != text {
-			note("changes from one non-ASCII character to another, because CloudFormation returns them all as question marks")
+			note("non-ASCII characters in %s, which CloudFormation returns as question marks", name)
 		}
 	}
 	if changed := changedGenerators(old.Template, t); changed != nil {

@@ -39,6 +39,7 @@ const (
 		"Resources": {` + cfnNested + `
 			"Source": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "source", "DisplayName": "Café 注文 🙂", "Tags": [{"Key": "b", "Value": "Zürich"}]}},
 			"Mapped": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::FindInMap": ["Names", {"Ref": "AWS::Region"}, "Queue"]}}},
+			"Labels": {"Type": "Custom::Labels", "Properties": {"ServiceToken": "arn", "Text": {"注文": "orders", "在庫": "stock"}}},
 			"Audit": {"Type": "AWS::S3::Bucket", "Condition": "Audited"},
 			"Vendor": {"Type": "AWS::CloudFormation::Stack", "Properties": {"TemplateURL": "https://vendor/1.yaml"}},
 			"Orders": {"Type": "AWS::DynamoDB::Table", "DeletionPolicy": "Retain", "Properties": {"TableName": "orders", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}}}`
@@ -153,7 +154,7 @@ func TestAbsentCloudFormationStackIsNewAndUnreadableOneFails(t *testing.T) {
 	for _, status := range []string{"REVIEW_IN_PROGRESS", "ROLLBACK_COMPLETE", "DELETE_COMPLETE"} {
 		cloud.CloudFormation.SetStatus("us-east-1", "Shop", status)
 		run := diffCloudFormation(t, config, dir)
-		if all := report.Text(run) + report.Markdown(run); report.PlannedCounts(run)[plan.Create] != 8 || !strings.Contains(all, "start empty") || strings.Contains(all, "hunter2") {
+		if all := report.Text(run) + report.Markdown(run); report.PlannedCounts(run)[plan.Create] != 9 || !strings.Contains(all, "start empty") || strings.Contains(all, "hunter2") {
 			t.Errorf("a stack in %s gives:\n%s", status, all)
 		}
 	}

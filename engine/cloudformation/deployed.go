@@ -5,10 +5,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/routine"
@@ -67,21 +65,24 @@ func (c *Client) originals(ctx context.Context, s *Stack, app *assembly.Nested) 
 	if err := c.listResources(ctx, s); err != nil {
 		return nil, err
 	}
-	var mu sync.Mutex
-	var reading errgroup.Group
-	reading.SetLimit(maxNestedReads)
-	for _, r := range s.Resources {
+	children, errs := make([]*assembly.Nested, len(s.Resources)), make([]error, len(s.Resources))
+	slots := make(chan struct{}, maxNestedReads)
+	var reading routine.Group
+	for i, r := range s.Resources {
 		if declared := deployed.Template.Resource(r.LogicalID); declared == nil || !compared(declared) || r.PhysicalID == "" {
 			continue
 		}
-		read := func() error {
-			child, err := c.originals(ctx, &Stack{ID: r.PhysicalID, Name: s.Name + "/" + r.LogicalID}, app.Nested[r.LogicalID])
-			mu.Lock()
-			defer mu.Unlock()
-			deployed.Nested[r.LogicalID] = child
-			return err
-		}
-		reading.Go(func() error { return routine.Try(read) })
+		reading.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			children[i], errs[i] = c.originals(ctx, &Stack{ID: r.PhysicalID, Name: s.Name + "/" + r.LogicalID}, app.Nested[r.LogicalID])
+		})
 	}
-	return deployed, reading.Wait()
+	reading.Wait()
+	for i, child := range children {
+		if child != nil {
+			deployed.Nested[s.Resources[i].LogicalID] = child
+		}
+	}
+	return deployed, cmp.Or(errs...)
 }

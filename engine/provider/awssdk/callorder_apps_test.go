@@ -149,7 +149,7 @@ func TestUnchangedPropertiesAreResentOnlyIfTheAPINeedsThem(t *testing.T) {
 			"RoutingConfig": {"AdditionalVersionWeights": [{"FunctionVersion": "1", "FunctionWeight": 0.5}]}`, description, "Version", false},
 		{"CodeBuild::Project", "", `"Tags": [{"Key": "team", "Value": "v"}]`, description, "team", true},
 		{"Events::EventBus", "", `"KmsKeyIdentifier": "k"`, description, "KmsKeyIdentifier", true},
-		{"StepFunctions::StateMachine", "", `"RoleArn": "r"`, `"EncryptionConfiguration": {"Type": "CUSTOMER_MANAGED_KMS_KEY", "KmsKeyId": "new"}`, "roleArn", true},
+		{"StepFunctions::StateMachine", "", `"RoleArn": "r", "DefinitionString": "{}"`, `"EncryptionConfiguration": {"Type": "CUSTOMER_MANAGED_KMS_KEY", "KmsKeyId": "new"}`, "roleArn", true},
 	} {
 		e := exchange{typ: c.typ, id: c.id, before: "{" + c.unchanged + "}", after: "{" + c.unchanged + "," + c.added + "}", has: []string{`"new"`}}
 		if c.resent {

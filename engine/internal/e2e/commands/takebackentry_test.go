@@ -462,9 +462,9 @@ func TestStateWithoutResourcesCountsAsAFirstDeploy(t *testing.T) {
 	f.AWS.RemoveFault(fault)
 	enginetest.Must(cloudformation.NewFromConfig(f.AWS.Config()).CreateStack(t.Context(), &cloudformation.CreateStackInput{StackName: new("Formed"), TemplateBody: &template}))
 	f.Write("formed.json", template)
-	const refusal = "it is managed by CloudFormation"
-	if st := deploy(true); !strings.Contains(fmt.Sprint(st.Warnings), refusal) {
-		t.Errorf("the plan warns of %v", st.Warnings)
+	const refusal = "is managed by CloudFormation"
+	if st := deploy(true); !strings.Contains(st.Message, refusal) || st.Plan != nil {
+		t.Errorf("the dry run gives %+v, want a refusal without a plan", st)
 	}
 	if st := deploy(false); !strings.Contains(st.Message, refusal) || !strings.Contains(st.Remedy, "--migrate-from-cloudformation") {
 		t.Fatalf("got %+v, want a refusal", st)

@@ -43,13 +43,13 @@ func TestNameConflictErrorNamesTheCloudFormationStackThatHasTheResource(t *testi
 		never           []string
 	}{
 		"a stack of the same name": {"Formed", parameter, nil, false,
-			"stack Formed in us-east-1 was not deployed: it is managed by CloudFormation", []string{migrate + ";"}, []string{"--resource"}},
+			"stack Formed in us-east-1 is managed by CloudFormation", []string{migrate}, []string{"--resource", "cfn-stack-name"}},
 		"a stack of the same name, with a policy": {"Formed", policy, nil, false,
-			"stack Formed in us-east-1 was not deployed: it is managed by CloudFormation", []string{migrate + ";"}, []string{"--resource"}},
+			"stack Formed in us-east-1 is managed by CloudFormation", []string{migrate}, []string{"--resource", "cfn-stack-name"}},
 		"the early check is denied": {"Formed", parameter, func(f *enginetest.Migration) { f.AWS.AddFault(denied("DescribeStacks", 1)) }, true,
-			"it is managed by CloudFormation stack Formed, as Word", []string{migrate + ";"}, []string{"--resource", "cfn-stack-name"}},
+			"it is managed by CloudFormation stack Formed, as Word", []string{migrate + "`"}, []string{"--resource", "cfn-stack-name"}},
 		"matched by logical ID alone": {"Formed", policy, func(f *enginetest.Migration) { f.AWS.AddFault(denied("DescribeStacks", 1)) }, true,
-			"it is managed by CloudFormation stack Formed, as Policy", []string{migrate + ";"}, []string{"--resource"}},
+			"it is managed by CloudFormation stack Formed, as Policy", []string{migrate + "`"}, []string{"--resource"}},
 		"a stack of another name": {"Other", parameter, nil, true,
 			"it is managed by CloudFormation stack Other, as Word", []string{"rename the resource"}, []string{"import"}},
 		"a stack of another name, on a later deploy": {"Other", parameter, func(f *enginetest.Migration) {

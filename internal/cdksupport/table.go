@@ -101,6 +101,7 @@ var table = map[Kind][]row{
 		{Harmless, "", `assumeRoleAdditionalOptions assumeRoleArn assumeRoleExternalId bootstrapStackVersionSsmParameter
 			cloudFormationExecutionRoleArn lookupRoleArn lookupRoleExternalId requiresBootstrapStackVersion`, ""},
 
+		{Applied, "BootstrapRole", "arn", ""},
 		{Applied, "AssemblyManifest", "artifacts missing version", ""},
 		{Harmless, "AssemblyManifest", "minimumCliVersion runtime", ""},
 		{Applied, "ArtifactManifest", "additionalMetadataFile dependencies displayName environment metadata properties type", ""},

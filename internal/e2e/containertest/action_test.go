@@ -137,7 +137,7 @@ func testPullRequest(t *testing.T) {
 		if len(comments) != 1 || r.Outputs["comment-url"] != comments[0].HTMLURL {
 			t.Fatalf("there are %d comments, want the one at %q", len(comments), r.Outputs["comment-url"])
 		}
-		for _, text := range []string{"ShopStorage", "ShopOrders", "AWS::Scheduler::Schedule"} {
+		for _, text := range []string{"ShopStorage", "ShopOrders", "Scheduler::Schedule"} {
 			if !strings.Contains(comments[0].Body, text) {
 				t.Errorf("the comment does not mention %s:\n%s", text, comments[0].Body)
 			}

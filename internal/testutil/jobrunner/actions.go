@@ -63,6 +63,6 @@ func (j *job) restore(with map[string]string) map[string]string {
 func (j *job) save(with map[string]string) {
 	if file, exists := j.archive(with["key"]); !exists {
 		j.Saved = true
-		j.script(".", `tar --posix --ignore-failed-read -caPf "$FILE" -T - <<<"$PATHS"`, "FILE="+file, "PATHS="+strings.ReplaceAll(with["path"], "~", j.Home))
+		j.script(".", `tar --posix --ignore-failed-read -caPf "$FILE" -T - <<<"$PATHS"`, "FILE="+file, "PATHS="+strings.ReplaceAll(with["path"], "~/", j.Home+"/"))
 	}
 }

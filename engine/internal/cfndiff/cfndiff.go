@@ -81,6 +81,7 @@ func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s 
 	if err := env.CheckStatus(run.StackStatus{Ref: state.Ref{Stack: t.Name, Region: t.Region}, Account: u.Account}, nil); err != nil {
 		return err
 	}
+	hideNoEcho(env, t)
 	var deployed *cloudformation.Stack
 	err := withAccess(env, t, u.Account, func(c *cloudformation.Client) (err error) {
 		deployed, u.Base, err = c.Deployed(ctx, t.Name, u.Head)
@@ -107,6 +108,20 @@ func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s 
 		s.Outcome = result.Success
 	}
 	return nil
+}
+
+// hideNoEcho adds the values of NoEcho parameters to the run's secrets, as evaluating the template
+// would. The deployed template can still have such a value as plain text.
+func hideNoEcho(env *run.Env, t *app.Target) {
+	for _, p := range t.Template.Parameters {
+		v, known := t.Parameters[p.Name]
+		if !known {
+			v, known = value.Text(p.Default)
+		}
+		if secret := p.NoEcho || t.ReachesNoEcho(p.Name); secret && known {
+			env.Config.Secrets.AddNoEcho(v)
+		}
+	}
 }
 
 // changedParameters returns the parameters whose values may differ from the deployed ones. That

@@ -38,7 +38,7 @@ func withAccess(env *run.Env, t *app.Target, account string, read func(*cloudfor
 	}
 	roleErr := read(client(env.AsRole(role, t.LookupRole.ExternalID), t.Region))
 	if provider.AccessDenied(roleErr) {
-		return fmt.Errorf("%w; access through the CDK's lookup role %s was denied too", err, role)
+		return fmt.Errorf("%w; access through the CDK's lookup role %s was denied too: %v", err, role, roleErr)
 	}
 	return roleErr
 }

@@ -206,6 +206,9 @@ func TestPlanAgainstCloudFormationOnlyReads(t *testing.T) {
 				if s := run.Stacks[0]; s.Outcome != result.Failed || !strings.Contains(s.Remedy, c.remedy) || !strings.Contains(s.Message, "lookup role") {
 					t.Errorf("want a failure that advises %q:\n%s", c.remedy, report.Text(run))
 				}
+				if message := run.Stacks[0].Message; !strings.Contains(message, "sts:AssumeRole") {
+					t.Errorf("the message lacks the reason from STS: %s", message)
+				}
 				return
 			}
 			if run.Outcome != result.NoChange {

@@ -1,25 +1,27 @@
 package acceptance
 
 import (
+	_ "embed"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
-
-	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
-// The shop is an outside app of four stacks and a nested one, in the Stage Prod, for [DevAccount]
+// The shop is an app of four stacks and a nested one, in the Stage Prod, for [DevAccount]
 // in us-east-1. Its table EDITS names its edits. "node plans-app.js DIR VARIANT..." writes each
 // variant's assembly to DIR/VARIANT. A variant is "base", or edits joined by "+".
+//
+//go:embed testdata/plans-app.js
+var shopSource []byte
 
 var shopEdit = regexp.MustCompile(`(?m)^  '([a-z-]+)': '`)
 
 // ShopEdits returns the names of the shop's edits.
 func ShopEdits(t testing.TB) (names []string) {
 	t.Helper()
-	for _, match := range shopEdit.FindAllSubmatch(shopSource(t), -1) {
+	for _, match := range shopEdit.FindAllSubmatch(shopSource, -1) {
 		names = append(names, string(match[1]))
 	}
 	if names == nil {
@@ -32,26 +34,20 @@ func ShopEdits(t testing.TB) (names []string) {
 // all that are not cached. The directories are shared and must not be changed.
 func ShopAssemblies(t testing.TB, variants ...string) map[string]string {
 	t.Helper()
-	app, modules, out := shopSource(t), Modules(t), t.TempDir()
-	key := func(variant string) []byte { return slices.Concat(app, []byte(modules+variant)) }
+	modules, out := Modules(t), t.TempDir()
+	key := func(variant string) []byte { return slices.Concat(shopSource, []byte(modules+variant)) }
 	missing := slices.DeleteFunc(slices.Clone(variants), func(variant string) bool {
 		_, filled := cacheEntry(t, key(variant))
 		return filled
 	})
 	if len(missing) > 0 {
 		env := []string{"PATH=" + os.Getenv("PATH"), "NODE_PATH=" + modules, "CDK_VALIDATION=false", "CDK_DISABLE_STACK_TRACE=1"}
-		execute(t, out, env, "node", append([]string{externaldata.ShopApp(t), out}, missing...)...)
+		check(t, os.WriteFile(filepath.Join(out, "app.js"), shopSource, 0o644))
+		execute(t, out, env, "node", append([]string{"app.js", out}, missing...)...)
 	}
 	dirs := map[string]string{}
 	for _, variant := range variants {
 		dirs[variant] = cached(t, key(variant), func(dir string) { check(t, os.CopyFS(dir, os.DirFS(filepath.Join(out, variant)))) })
 	}
 	return dirs
-}
-
-func shopSource(t testing.TB) []byte {
-	t.Helper()
-	app, err := os.ReadFile(externaldata.ShopApp(t))
-	check(t, err)
-	return app
 }

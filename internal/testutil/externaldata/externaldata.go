@@ -53,12 +53,6 @@ func ReadInterop(t testing.TB, name string) []byte {
 	return body
 }
 
-// ShopApp returns the path of plans-app.js, a CDK app with named edits, or skips the test.
-func ShopApp(t testing.TB) string {
-	t.Helper()
-	return filepath.Join(dir(t, "CDKD_APPS"), "plans-app.js")
-}
-
 // An Assembly is an entry in the corpus's index.json.
 type Assembly struct {
 	Name          string

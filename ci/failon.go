@@ -28,6 +28,9 @@ func (c FailCondition) includes(one FailCondition) bool {
 
 // Findings returns a message for each condition that a run's plans meet, except for any-change.
 func (c FailCondition) Findings(run *result.Run) (messages []string) {
+	if run.Inconclusive != "" && c != "" && c != FailNever {
+		messages = append(messages, "the plan cannot be checked: "+run.Inconclusive)
+	}
 	for _, check := range []struct {
 		condition FailCondition
 		noun      string

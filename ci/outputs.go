@@ -73,7 +73,8 @@ func End(run *result.Run, in *Inputs) Ending {
 		e.Outcome = result.NoChange
 	}
 	fail := in.Fail || in.FailOn.includes(FailAnyChange) || in.FailOn.Findings(run) != nil
-	if in.Command == Diff && fail && e.Outcome == result.Success {
+	unproven := run.Inconclusive != "" && e.Outcome == result.NoChange
+	if in.Command == Diff && fail && (e.Outcome == result.Success || unproven) {
 		e.Outcome, e.Reason = result.Failed, result.ReasonInput
 	}
 	e.ExitCode = e.Outcome.ExitCode()

@@ -2,6 +2,7 @@ package report
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
@@ -26,6 +27,15 @@ func baseline(run *result.Run) string {
 
 // againstBaseApp reports whether a run compared templates without calling AWS.
 func againstBaseApp(run *result.Run) bool { return fromTemplates(run) && !againstCloudFormation(run) }
+
+// noneDeployed says where a plan against CloudFormation found none of the stacks.
+func noneDeployed(run *result.Run) string {
+	var places []string
+	for _, s := range run.Stacks {
+		places = append(places, "account "+s.Plan.Account+" in "+s.Region)
+	}
+	return "CloudFormation has none of the selected stacks in " + strings.Join(distinct(places), " or ")
+}
 
 // onlyTemplates is the notice for such a run.
 const onlyTemplates = "This compares templates, not deployed resources, because the run has no AWS credentials. " +

@@ -33,6 +33,12 @@ func (o *outline) sumUpPlan() {
 	if text := wouldDo(counts, len(movesOf(run))); text != "" && !strings.Contains(o.headline, text) {
 		o.notes = append(o.notes, "The plan would "+text+".")
 	}
+	if run.NoneDeployed {
+		o.notes = append(o.notes, o.strong(noneDeployed(run))+", so every resource is shown as new.")
+	}
+	if run.Inconclusive != "" {
+		o.notes = append(o.notes, sentence(o.prose(run.Inconclusive))+".")
+	}
 	if n := len(o.omitted); n > 0 {
 		o.notes = append(o.notes, "A deploy needs the NoEcho "+amount.Form(n, "parameter ", "parameters ")+o.each(o.omitted)+".")
 	}
@@ -44,7 +50,7 @@ func (o *outline) sumUpPlan() {
 		switch n := len(o.dangers); {
 		case n > 0:
 			o.figures = append(o.figures, amount.Of(n, "destructive change"))
-		case !slices.ContainsFunc(run.Stacks, incomplete):
+		case !run.NoneDeployed && run.Inconclusive == "" && !slices.ContainsFunc(run.Stacks, incomplete):
 			o.figures = append(o.figures, "no destructive changes")
 		}
 		o.figures = append(o.figures, outputsToDo(run)...)

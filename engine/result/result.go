@@ -94,6 +94,11 @@ type Run struct {
 	// PlanDigest is the hash by which a reviewer approves the run's plan. It is set even if the
 	// plan has no changes, and is "" if no digest was requested.
 	PlanDigest string
+	// NoneDeployed is set by a plan against CloudFormation if none of the selected stacks exists.
+	NoneDeployed bool
+	// Inconclusive says why the plans prove nothing, such as that they may be of the wrong region,
+	// or is "". Every fail-on condition then fails.
+	Inconclusive string
 	// AppWarnings are the warnings of the app's constructs and policy plugins, for
 	// reports. The engine emits them as events.
 	AppWarnings []string

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -40,18 +41,17 @@ func (s *step) sessionName() string {
 
 // assumeRole makes cfg use a role's credentials, and renews them before they expire.
 func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) {
-	if cfg.Region == "" {
-		cfg.Region = "us-east-1" // selects the STS endpoint
-	}
+	// Only STS gets a default region. In cfg, it would pass for a region that the user chose.
+	client := sts.NewFromConfig(*cfg, func(o *sts.Options) { o.Region = cmp.Or(o.Region, "us-east-1") })
 	var role, interactive aws.CredentialsProvider
 	if s.hasIDToken() {
 		token := &idToken{ctx: ctx, s: s, roleARN: roleARN}
-		role = token.withClaimsInErrors(stscreds.NewWebIdentityRoleProvider(sts.NewFromConfig(*cfg), roleARN, token,
+		role = token.withClaimsInErrors(stscreds.NewWebIdentityRoleProvider(client, roleARN, token,
 			func(o *stscreds.WebIdentityRoleOptions) {
 				o.RoleSessionName, o.Duration = s.sessionName(), sessionLength
 			}))
 	} else {
-		role = stscreds.NewAssumeRoleProvider(sts.NewFromConfig(*cfg), roleARN,
+		role = stscreds.NewAssumeRoleProvider(client, roleARN,
 			func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName, o.Duration = s.sessionName(), sessionLength })
 		if s.offersIDToken() {
 			role = explainingPrecedence(role, s.credentialVariables())

@@ -46,7 +46,7 @@ func (s *step) comparedWithCloudFormation(ctx context.Context) (*result.Run, err
 	}
 	opt := engine.CloudFormationDiffOptions{
 		Selection: sel, Parameters: s.in.Parameters, ResetParameters: s.explicit("previous-parameters") && !s.in.PreviousParameters,
-		StackConcurrency: s.in.StackConcurrency,
+		StackConcurrency: s.in.StackConcurrency, Synthesized: s.synthesis > 0,
 	}
 	run, _ := s.engine.DiffCloudFormation(ctx, opt)
 	return run, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/internal/move"
+	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/partition"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -54,6 +55,7 @@ type Target struct {
 	Withheld map[string][]string
 
 	id          string
+	anyRegion   bool           // the app gives the stack no region
 	dependsOn   []string       // assembly IDs of the stacks that it depends on
 	deletions   move.Deletions // the mapping file's "delete" list; set only on a top-level stack
 	source      func(path string) assembly.Source
@@ -66,7 +68,7 @@ func NewTarget(s *assembly.Stack, defaultRegion string, parameters map[string]st
 	return &Target{
 		Name: s.Name, Region: cmp.Or(s.Region, defaultRegion), DisplayName: s.DisplayName, Account: s.AccountID,
 		Template: s.Template, Nested: s.Nested, Assets: s.Assets, Tags: s.Tags, Protected: s.TerminationProtection,
-		Parameters: parametersOf(s, parameters), id: s.ID, dependsOn: s.DependsOn, source: s.Source, LookupRole: s.LookupRole,
+		Parameters: parametersOf(s, parameters), id: s.ID, anyRegion: s.Region == "", dependsOn: s.DependsOn, source: s.Source, LookupRole: s.LookupRole,
 	}
 }
 
@@ -84,6 +86,13 @@ func (t *Target) Child(logicalID string, n *assembly.Nested, parameters map[stri
 
 // Key identifies the target within a run.
 func (t *Target) Key() string { return cmp.Or(t.id, t.Name) }
+
+// RegionGuessed reports whether nobody chose the stack's region. synthesized says that this run
+// synthesized the app, and so offered it the default region.
+func (t *Target) RegionGuessed(env *run.Env, synthesized bool) bool {
+	fromDefault := t.anyRegion || synthesized && t.Region == env.Region()
+	return fromDefault && env.Config.AWS.Region == ""
+}
 
 // InOtherAccount reports whether the stack is tied to a different account.
 func (t *Target) InOtherAccount(account string) bool { return t.Account != "" && t.Account != account }

@@ -8,6 +8,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/org/cdkd-action/engine/cloudformation"
@@ -28,6 +30,9 @@ type Options struct {
 	// ResetParameters gives omitted parameters their defaults instead of their deployed values.
 	ResetParameters  bool
 	StackConcurrency int // how many stacks are read at a time; 0 means 4
+	// Synthesized says that this run synthesized the app. If no region is configured, a stack in the
+	// default region may then have taken it from CDK_DEFAULT_REGION.
+	Synthesized bool
 }
 
 // Diff plans the selected stacks. The result is never nil.
@@ -50,6 +55,7 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 	}
 
 	var results []*result.Stack
+	var found atomic.Bool
 	slots := make(chan struct{}, cmp.Or(opt.StackConcurrency, 4))
 	for _, t := range stacks.Targets() {
 		s := &result.Stack{Name: t.Name, Region: t.Region, DisplayName: t.DisplayName, Outcome: result.NoChange}
@@ -60,8 +66,12 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 		group.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if err := planStack(ctx, env.In(t.Account), t, opt, s); err != nil {
+			exists, err := planStack(ctx, env.In(t.Account), t, opt, s)
+			if err != nil {
 				env.FailStack(s, err)
+			}
+			if exists || err != nil {
+				found.Store(true)
 			}
 		})
 	}
@@ -73,22 +83,27 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 	for _, s := range results {
 		res.Add(s)
 	}
+	res.NoneDeployed = !found.Load()
+	guessed := func(t *app.Target) bool { return t.RegionGuessed(env, opt.Synthesized) }
+	if res.NoneDeployed && slices.ContainsFunc(stacks.Targets(), guessed) {
+		res.Inconclusive = "no region is set, so " + env.Region() + " was a guess; set the region input or AWS_REGION to the region of the stacks"
+	}
 	return res, env.EndRun(res, nil)
 }
 
-func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s *result.Stack) error {
+func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s *result.Stack) (exists bool, err error) {
 	u := revision.Update{Stack: t.Name, Region: t.Region, Account: cmp.Or(t.Account, env.AccountID()), Head: t.InApp()}
 	if err := env.CheckStatus(run.StackStatus{Ref: state.Ref{Stack: t.Name, Region: t.Region}, Account: u.Account}, nil); err != nil {
-		return err
+		return false, err
 	}
 	hideNoEcho(env, t)
 	var deployed *cloudformation.Stack
-	err := withAccess(env, t, u.Account, func(c *cloudformation.Client) (err error) {
+	err = withAccess(env, t, u.Account, func(c *cloudformation.Client) (err error) {
 		deployed, u.Base, err = c.Deployed(ctx, t.Name, u.Head)
 		return err
 	})
 	if err != nil {
-		return err
+		return false, err
 	}
 	if deployed != nil && u.Base == nil {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("the CloudFormation stack is %s, so the plan treats it as new", deployed.Status))
@@ -99,7 +114,7 @@ func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s 
 		}
 	}
 	if s.Plan, err = revision.CompareDeployed(u); err != nil {
-		return err
+		return false, err
 	}
 	s.Changed = s.Plan.Changed()
 	noteUnchecked(s, t.Name, u.Base, u.Head)
@@ -107,7 +122,7 @@ func planStack(ctx context.Context, env *run.Env, t *app.Target, opt Options, s 
 	if s.Changed {
 		s.Outcome = result.Success
 	}
-	return nil
+	return deployed != nil, nil
 }
 
 // hideNoEcho adds the values of NoEcho parameters to the run's secrets, as evaluating the template

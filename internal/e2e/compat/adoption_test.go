@@ -48,7 +48,9 @@ func (a *account) queuesWithAnotherTag() (ids []string) {
 		State struct {
 			Resources map[string]struct {
 				ResourceType, PhysicalID string
-				Metadata                 map[string]string
+				Metadata                 struct {
+					Tag string `json:"cdkd-action:create"`
+				}
 			}
 		}
 	}
@@ -60,7 +62,7 @@ func (a *account) queuesWithAnotherTag() (ids []string) {
 		}
 		live, err := sqs.NewFromConfig(a.Config()).ListQueueTags(a.t.Context(), &sqs.ListQueueTagsInput{QueueUrl: &r.PhysicalID})
 		check(a.t, err)
-		if live.Tags[tag] == "" || live.Tags[tag] != r.Metadata[tag] {
+		if live.Tags[tag] == "" || live.Tags[tag] != r.Metadata.Tag {
 			ids = append(ids, id)
 		}
 	}

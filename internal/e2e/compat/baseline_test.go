@@ -24,9 +24,10 @@ const (
 	fifthRelease   release = "3eaba9bd"
 	sixthRelease   release = "491a4102"
 	seventhRelease release = "11dd8904"
+	eighthRelease  release = "c98e0975"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease}
 
 // A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
@@ -39,7 +40,7 @@ func (r release) behaviors() []behavior {
 		return []behavior{"", "2"}
 	case fourthRelease:
 		return []behavior{"3"}
-	case fifthRelease, sixthRelease, seventhRelease:
+	case fifthRelease, sixthRelease, seventhRelease, eighthRelease:
 		return []behavior{"4"}
 	}
 	return []behavior{""}

@@ -30,15 +30,36 @@ func TestDriftBaselineFromAnEarlierReleaseStillDetectsAChange(t *testing.T) {
 	})
 }
 
+// Without the recorded baseline, the queue would count as not checked, and drift would exit with 0.
+func TestDriftChecksBaselineFromAnEarlierReleaseStillDetectsAPolicy(t *testing.T) {
+	scenario{name: "audit", since: eighthRelease, marker: `"cdkd-action:audit"`, write: func(a *account) {
+		a.wantExit(0, "deploy --app queue")
+	}}.forEachBucket(t, func(a *account) {
+		const drift = "drift App --drift-checks policies,code"
+		a.wantExit(0, drift)
+		a.addQueuePolicy()
+		a.wantExit(1, drift)
+		a.wantExit(0, drift+" --accept --resource Queue --yes")
+		a.wantExit(0, drift)
+	})
+}
+
+func (a *account) addQueuePolicy() {
+	client := sqs.NewFromConfig(a.Config())
+	queues, err := client.ListQueues(a.t.Context(), &sqs.ListQueuesInput{})
+	check(a.t, err)
+	const policy = `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": "111111111111"}, "Action": "sqs:SendMessage", "Resource": "*"}]}`
+	_, err = client.SetQueueAttributes(a.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queues.QueueUrls[0], Attributes: map[string]string{"Policy": policy}})
+	check(a.t, err)
+}
+
 // The queue's policy is older than the upgrade, and no earlier release reported it.
 func TestUpgradeFindsNoNewDriftAndRevertsNothing(t *testing.T) {
 	scenarios[0].forEachBucket(t, func(a *account) {
-		client := sqs.NewFromConfig(a.Config())
-		queues, err := client.ListQueues(a.t.Context(), &sqs.ListQueuesInput{})
-		check(a.t, err)
-		const policy = `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": "111111111111"}, "Action": "sqs:SendMessage", "Resource": "*"}]}`
-		_, err = client.SetQueueAttributes(a.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queues.QueueUrls[0], Attributes: map[string]string{"Policy": policy}})
-		check(a.t, err)
+		if state, _ := a.S3.Object(bucket, "cdkd/App/"+region+"/state.json"); bytes.Contains(state.Body, []byte("cdkd-action:audit")) {
+			return // this release recorded a baseline, so the policy is drift
+		}
+		a.addQueuePolicy()
 		wantQuiet := func() {
 			a.ClearLog()
 			for _, mode := range []string{"--revert", "--accept"} { // this emulator cannot read the parameter

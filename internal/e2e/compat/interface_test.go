@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -75,10 +76,14 @@ func TestInputsAndOutputsStayCompatible(t *testing.T) {
 	s.wantSuperset(t, firstRelease, "action.txt")
 }
 
-func TestSetupAndSlimActionsStayCompatible(t *testing.T) {
+func TestOtherActionsStayCompatible(t *testing.T) {
 	forReleases(t, secondRelease, func(t *testing.T, r release) {
 		s := surface{}
-		for _, dir := range []string{"setup", "slim"} {
+		dirs := []string{"setup", "slim"}
+		if slices.Contains(releasesSince(eighthRelease), r) {
+			dirs = append(dirs, "synth", "assembly")
+		}
+		for _, dir := range dirs {
 			action := readAction(t, "../../../"+dir+"/action.yml")
 			for name, in := range action.Inputs {
 				s.add(dir, fmt.Sprintf("input %s, required %t, default %q", name, in.Required, in.Default))

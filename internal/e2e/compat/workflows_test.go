@@ -83,7 +83,8 @@ func (s workflowStep) checkAgainst(t *testing.T, action actionFile, workflow txt
 	for _, in := range ci.Table() {
 		value, given := s.With[in.Name]
 		literal := given && !strings.Contains(value, "${{")
-		if literal && len(in.Allowed) > 0 && !slices.Contains(in.Allowed, value) {
+		unknown := func(item string) bool { return !slices.Contains(in.Allowed, strings.TrimSpace(item)) }
+		if literal && len(in.Allowed) > 0 && slices.ContainsFunc(strings.Split(value, ","), unknown) {
 			t.Errorf("%s: input %s does not accept %q", workflow.Name, in.Name, value)
 		}
 	}

@@ -82,7 +82,9 @@ func TestActionRunsInDocker(t *testing.T) {
 	t.Run("previews", testPreviews)
 	t.Run("an existing repository", testExistingRepository)
 	t.Run("a pipeline across many runs", testPipeline)
-	t.Run("the workflows of 11dd8904", testReleasedWorkflows)
+	for _, release := range []string{"11dd8904", "c98e0975"} {
+		t.Run("the workflows of "+release, func(t *testing.T) { testReleasedWorkflows(t, release) })
+	}
 	t.Run("repairs from the manual workflow", testRepairs)
 	t.Run("the post step waits after the docker client is killed", testPostStepWaitsForContainer)
 	t.Run("interrupted deploys", testInterruptedDeploys)

@@ -1,6 +1,7 @@
 package ci
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,11 +27,15 @@ func (c FailCondition) includes(one FailCondition) bool {
 	return slices.Contains(strings.Split(string(c), ","), string(one))
 }
 
+// counted returns the part of a run that the conditions apply to.
+func counted(run *result.Run) *result.Run { return cmp.Or(run.Own, run) }
+
 // Findings returns a message for each condition that a run's plans meet, except for any-change.
 func (c FailCondition) Findings(run *result.Run) (messages []string) {
 	if run.Inconclusive != "" && c != "" && c != FailNever {
 		messages = append(messages, "the plan cannot be checked: "+run.Inconclusive)
 	}
+	run = counted(run)
 	for _, check := range []struct {
 		condition FailCondition
 		noun      string

@@ -136,6 +136,7 @@ type Inputs struct {
 	App                string
 	Against            Baseline
 	BaseApp            string // the cloud assembly directory to compare with
+	OnlyNewChanges     bool
 	WorkingDirectory   string
 	Context            []string // key=value
 	Output             string   // the directory that the app writes its assembly to

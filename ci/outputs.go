@@ -72,9 +72,9 @@ func End(run *result.Run, in *Inputs) Ending {
 	if e.Outcome == "" {
 		e.Outcome = result.NoChange
 	}
-	fail := in.Fail || in.FailOn.includes(FailAnyChange) || in.FailOn.Findings(run) != nil
-	unproven := run.Inconclusive != "" && e.Outcome == result.NoChange
-	if in.Command == Diff && fail && (e.Outcome == result.Success || unproven) {
+	changes := in.Fail && run.Outcome == result.Success || in.FailOn.includes(FailAnyChange) && counted(run).Outcome == result.Success
+	planned := e.Outcome == result.Success || e.Outcome == result.NoChange
+	if in.Command == Diff && planned && (changes || in.FailOn.Findings(run) != nil) {
 		e.Outcome, e.Reason = result.Failed, result.ReasonInput
 	}
 	e.ExitCode = e.Outcome.ExitCode()

@@ -3,8 +3,7 @@ package engine
 import (
 	"context"
 
-	"github.com/org/cdkd-action/engine/internal/app"
-	"github.com/org/cdkd-action/engine/internal/cfndiff"
+	"github.com/org/cdkd-action/engine/internal/appdiff"
 	"github.com/org/cdkd-action/engine/internal/deploy"
 	"github.com/org/cdkd-action/engine/result"
 )
@@ -19,21 +18,21 @@ func (e *Engine) Diff(ctx context.Context, opt DiffOptions) (*result.Run, error)
 }
 
 // TemplateDiffOptions configure DiffTemplates.
-type TemplateDiffOptions = app.TemplateDiffOptions
+type TemplateDiffOptions = appdiff.BaseOptions
 
 // DiffTemplates compares the templates of the selected stacks with those of another assembly. It
 // sends no AWS request, so its plans do not reflect the deployed resources, and have FromTemplates
 // set. The result is never nil.
 func (e *Engine) DiffTemplates(ctx context.Context, opt TemplateDiffOptions) (*result.Run, error) {
-	return app.DiffTemplates(ctx, e.env, opt)
+	return appdiff.DiffBase(ctx, e.env, opt)
 }
 
 // CloudFormationDiffOptions configure DiffCloudFormation.
-type CloudFormationDiffOptions = cfndiff.Options
+type CloudFormationDiffOptions = appdiff.Options
 
 // DiffCloudFormation compares the templates of the selected stacks with those that CloudFormation
 // deployed. It writes nothing and needs no state bucket. Its plans have FromTemplates set. The result
 // is never nil.
 func (e *Engine) DiffCloudFormation(ctx context.Context, opt CloudFormationDiffOptions) (*result.Run, error) {
-	return cfndiff.Diff(ctx, e.env, opt)
+	return appdiff.Diff(ctx, e.env, opt)
 }

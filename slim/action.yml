@@ -68,6 +68,10 @@ inputs:
   base-app:
     description: 'For diff: Cloud assembly to compare with when there are no AWS credentials.'
     required: false
+  only-new-changes:
+    description: 'For diff: Count only the changes that the base branch does not have yet.'
+    required: false
+    default: 'false'
   fail:
     description: 'For diff, scrub: Exit with 1 if there are changes.'
     required: false

@@ -34,7 +34,7 @@ func (a *renameAdvice) emptyStores() []string {
 			lines = append(lines, wrap("Stack "+a.quote(s.Name+a.run.Apart(s))+" is new, so these data stores start empty: "+a.locations(stores, name)+".", a.width))
 		}
 	}
-	if lines == nil || againstCloudFormation(a.run) { // cdk deploy reads no mapping file
+	if lines == nil || fromTemplates(a.run) { // cdk deploy reads no mapping file
 		return lines
 	}
 	return []string{strings.Join(lines, "\n") + "\nTo rename a stack and keep its data, see\n" + renamingURL}

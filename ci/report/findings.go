@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/plan"
@@ -29,7 +30,7 @@ func LikelyFailures(run *result.Run) (lines []string) {
 	for _, s := range run.Stacks {
 		for _, r := range s.Risks {
 			if r.Kind == result.LikelyToFail {
-				lines = append(lines, oneLine(fmt.Sprintf("%s.%s (%s)", r.Stack, r.LogicalID, r.Message)))
+				lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", strings.TrimSuffix(r.Stack+"."+r.LogicalID, "."), r.Message)))
 			}
 		}
 	}

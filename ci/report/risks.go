@@ -43,6 +43,10 @@ func (o *outline) risk(s *result.Stack, r result.Risk) problem {
 		name = cmp.Or(in.other(r.Stack, in.plan.Region), in).name(r.LogicalID)
 	}
 	p := problem{subject: o.quote(name) + " (" + o.quote(r.Type) + ")", message: in.message(r.Message)}
+	if r.LogicalID == "" {
+		p.subject, p.remedy = "Stack "+o.quote(r.Stack+apart), r.Remedy
+		return p
+	}
 	alone := len(o.run.Stacks) == 1 && r.Stack == s.Name
 	inName := apart == "" && name != r.LogicalID
 	if !alone && !inName {

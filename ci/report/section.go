@@ -55,7 +55,7 @@ type Section struct {
 // commit. The body omits the properties of new resources, which could overflow a shared comment.
 func NewSection(run *result.Run) Section {
 	return Section{
-		Title: title(run, code), Outcome: run.Outcome, Planned: planned(run), Changed: run.Changed(),
+		Title: title(run, code), Outcome: run.Outcome, Planned: planned(run), Changed: run.Changed() || run.Inconclusive != "" || LikelyFailures(run) != nil,
 		Counts: headlineCounts(run), Moves: len(movesOf(run)), Stacks: len(run.Stacks), Templates: fromTemplates(run), Body: body(run) + footer(run),
 	}
 }

@@ -191,6 +191,8 @@ func onlyResumes(s *result.Stack) bool {
 func wouldChange(run *result.Run, subject string) string {
 	text := wouldDo(headlineCounts(run), len(movesOf(run)))
 	switch templates := fromTemplates(run); {
+	case run.Inconclusive != "" && len(run.Stacks) == 0:
+		return "Nothing was compared"
 	case text != "" && templates:
 		return "Compared with " + baseline(run) + ", this would " + text + " in " + subject
 	case text != "":

@@ -39,6 +39,9 @@ func (o *outline) sumUpPlan() {
 	if run.Inconclusive != "" {
 		o.notes = append(o.notes, sentence(o.prose(run.Inconclusive))+".")
 	}
+	if run.Unseparated != "" {
+		o.notes = append(o.notes, "Changes that are already merged count too, because "+o.prose(run.Unseparated)+".")
+	}
 	if n := len(o.omitted); n > 0 {
 		o.notes = append(o.notes, "A deploy needs the NoEcho "+amount.Form(n, "parameter ", "parameters ")+o.each(o.omitted)+".")
 	}

@@ -49,6 +49,7 @@ type Stack struct {
 
 	TerminationProtection bool
 	Tags                  map[string]string
+	NotificationARNs      []string
 	DependsOn             []string // the IDs of the stacks that this one depends on, in manifest order
 
 	Assets   *AssetManifest // nil if the stack has no asset manifest

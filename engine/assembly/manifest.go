@@ -52,6 +52,7 @@ type artifactProperties struct {
 	TemplateFile          string            `json:"templateFile"`
 	TerminationProtection bool              `json:"terminationProtection"`
 	Tags                  map[string]string `json:"tags"`
+	NotificationARNs      []string          `json:"notificationArns"`
 	LookupRole            Role              `json:"lookupRole"`
 	DirectoryName         string            `json:"directoryName"` // set if the artifact is a nested assembly
 	File                  string            `json:"file"`          // set if the artifact is an asset manifest

@@ -156,6 +156,7 @@ func (r *reader) stack(f *folder, id string, a artifact) *Stack {
 		TerminationProtection: a.Properties.TerminationProtection,
 		LookupRole:            a.Properties.LookupRole,
 		Tags:                  a.Properties.Tags,
+		NotificationARNs:      a.Properties.NotificationARNs,
 		Messages:              a.Metadata.messages(),
 		missingInStage:        f.missing,
 		failedLookupPaths:     a.Metadata.failedLookupPaths(),

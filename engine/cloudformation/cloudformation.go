@@ -60,6 +60,7 @@ type Stack struct {
 	// CloudFormation read from SSM at the last deploy.
 	Stored        map[string]string
 	Exports       []string
+	Topics        []string // the ARNs that get its events
 	Capabilities  []types.Capability
 	Resources     []Resource
 	Outputs, Tags map[string]string
@@ -147,7 +148,8 @@ func (c *Client) describe(ctx context.Context, name string) (*Stack, error) {
 	d := out.Stacks[0]
 	s := &Stack{
 		ID: aws.ToString(d.StackId), Name: aws.ToString(d.StackName), Status: string(d.StackStatus), Reason: aws.ToString(d.StackStatusReason),
-		ParentID: aws.ToString(d.ParentId), Protected: aws.ToBool(d.EnableTerminationProtection), Capabilities: d.Capabilities, Parameters: map[string]string{}, Stored: map[string]string{},
+		ParentID: aws.ToString(d.ParentId), Protected: aws.ToBool(d.EnableTerminationProtection), Capabilities: d.Capabilities, Topics: d.NotificationARNs,
+		Parameters: map[string]string{}, Stored: map[string]string{},
 	}
 	for _, p := range d.Parameters {
 		s.Parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue)

@@ -14,9 +14,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// withoutResources are the statuses in which `cdk deploy` creates the stack instead of updating it.
+// withoutResources are the statuses of a stack whose first deploy never succeeded, or that is being deleted.
 var withoutResources = []types.StackStatus{
 	types.StackStatusReviewInProgress, types.StackStatusRollbackComplete, types.StackStatusRollbackFailed, types.StackStatusDeleteInProgress,
+	types.StackStatusRollbackInProgress, types.StackStatusCreateFailed,
 }
 
 // maxNestedReads limits how many nested stacks of one parent are read at a time.

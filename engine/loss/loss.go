@@ -59,8 +59,8 @@ func reasons(c *plan.Change) (why []string) {
 			why = append(why, fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old))
 		}
 	}
-	for _, p := range c.Properties {
-		if reason := propertyLossReason(c.Type, p); reason != "" && !c.KeepsValue(p) {
+	for _, p := range everyBranch(c.Properties) {
+		if reason := propertyLossReason(c.Type, p); reason != "" && !c.KeepsValue(p) && !slices.Contains(why, reason) {
 			why = append(why, reason)
 		}
 		if c.TakesBack() && c.HoldsData() && dropsKey(p) {
@@ -75,6 +75,17 @@ func reasons(c *plan.Change) (why []string) {
 		why = append(why, "a value that was rotated or set outside the app may be overwritten")
 	}
 	return why
+}
+
+// everyBranch replaces each change between expressions with its evaluated forms.
+func everyBranch(changes []plan.PropertyChange) (all []plan.PropertyChange) {
+	for _, p := range changes {
+		if p.Branches == nil {
+			all = append(all, p)
+		}
+		all = append(all, p.Branches...)
+	}
+	return all
 }
 
 var keyARN = regexp.MustCompile(`:kms:[^"]*:key/([\w-]+)`)
@@ -131,7 +142,7 @@ func propertyLossReason(typ string, p plan.PropertyChange) string {
 	if p.Path == entry.Expiry && p.HasNew {
 		return fmt.Sprintf("%s may delete data automatically", p.Path)
 	}
-	if enabled(p.Old) && !enabled(p.New) && slices.Contains(guards, p.Path) {
+	if mayProtect := enabled(p.Old) || plan.Intrinsic(p.Old); mayProtect && !enabled(p.New) && slices.Contains(guards, p.Path) {
 		return fmt.Sprintf("may hold data, and loses its %s", p.Path)
 	}
 	if p.Path == "PointInTimeRecoverySpecification" && recoveryDays(p.New) < recoveryDays(p.Old) {

@@ -17,6 +17,8 @@ type Input struct {
 	// stored output values that an older release may have saved in plaintext.
 	SecretBearing bool
 
+	Rules Rules
+
 	// Route selects the provider of a resource to create, update or replace; row is its state
 	// entry, or nil for a new resource. Compute collects the errors of all resources. If Route is
 	// nil, resources keep their stored provider and new ones use the SDK.
@@ -24,6 +26,16 @@ type Input struct {
 	// Schema looks up a type's schema. If it is nil, the embedded schemas are used.
 	Schema func(typ string) (*schema.Type, bool)
 }
+
+// Rules says whose behavior decides which changes replace a resource.
+type Rules int
+
+// The rules of a plan.
+const (
+	OwnRules            Rules = iota // those of this engine's providers
+	CloudFormationRules              // those of CloudFormation
+	EitherRules                      // OwnRules, and a replacement that only CloudFormation makes is a possible one
+)
 
 // A Resource is one resource in the template.
 type Resource struct {
@@ -40,6 +52,8 @@ type Resource struct {
 	References map[string][]Reference
 
 	DeletionPolicy, UpdateReplacePolicy string // "" if not declared
+	// UpdatePolicy is evaluated as far as possible. [OwnRules] ignore it.
+	UpdatePolicy *value.Object
 
 	Recreate Recreation // "" unless the user requested a replacement
 	// Restores is the physical ID of a previously replaced resource to put back into use; see

@@ -91,8 +91,8 @@ type Plan struct {
 	// of a top-level stack. It includes those in nested stacks.
 	EmptyStores []Location
 	// Undecided lists the logical IDs of the resources whose conditions are unknown until other stacks
-	// are deployed. Changes neither creates nor deletes them, but the deploy may. Against
-	// CloudFormation, it lists the changed loops and transforms.
+	// are deployed. Changes neither creates nor deletes them, but the deploy may. In a
+	// comparison of templates, it lists the changed loops and transforms.
 	Undecided []string `json:",omitempty"`
 	// FromTemplates marks a comparison of two unevaluated templates, made without state.
 	// Such a plan cannot be approved.
@@ -221,14 +221,17 @@ type PropertyChange struct {
 	// filled in, or nil. It is only for display.
 	Partial any `json:"-"`
 	// Inputs names the changed parameters, mappings and conditions that the property reads, such as
-	// "parameter Stage". Only a plan against CloudFormation sets it, because it does not evaluate them.
+	// "parameter Stage". Only a comparison of templates sets it, because it shows expressions.
 	Inputs string `json:"-"`
+	// Branches, unless it is nil, has the evaluated forms of a change between expressions: one for each
+	// outcome of the unknown conditions in which the values differ. They must not be displayed.
+	Branches []PropertyChange `json:"-"`
 }
 
 // An AttributeChange is a change of DeletionPolicy or UpdateReplacePolicy;
 // it needs no AWS call. "" is unset.
 //
-// A plan against CloudFormation also lists CreationPolicy, UpdatePolicy and [ConditionAttribute].
+// A comparison of templates also lists CreationPolicy, UpdatePolicy and [ConditionAttribute].
 type AttributeChange struct{ Name, Old, New string }
 
 // ConditionAttribute names a change to a resource's condition, which may create or delete the

@@ -99,6 +99,12 @@ type Run struct {
 	// Inconclusive says why the plans prove nothing, such as that they may be of the wrong region,
 	// or is "". Every fail-on condition then fails.
 	Inconclusive string
+	// Own and Pending divide a plan against CloudFormation, if that was requested. Pending has the changes
+	// and risks that the base branch's plan has too, and is nil if there are none. Own has the rest, and
+	// only that counts for fail-on. Only their stacks and verdicts are set.
+	Own, Pending *Run
+	// Unseparated says why a plan could not be divided, or is "".
+	Unseparated string
 	// AppWarnings are the warnings of the app's constructs and policy plugins, for
 	// reports. The engine emits them as events.
 	AppWarnings []string

@@ -14,7 +14,7 @@ const (
 type Risk struct {
 	Kind            RiskKind
 	Stack           string // may be a nested stack
-	LogicalID, Type string
+	LogicalID, Type string // "" if the risk concerns the whole stack
 	Path            string // aws:cdk:path, "" if unknown
 	File            string // where the app defines the construct, "" if unknown
 	Line            int

@@ -1,10 +1,8 @@
 // Package revision compares two revisions of a stack's templates without state: the app's, and
 // either those of another assembly or those that CloudFormation deployed.
 //
-// Neither template is evaluated. Two intrinsic function calls are equal only if they are identical,
-// and every resource is included regardless of its condition. The resulting plan describes the
-// change to the templates, not to the resources in AWS. It is marked with
-// [plan.Plan.FromTemplates] and cannot be approved.
+// The values of parameters are unknown, so the resulting plan describes the change to the templates,
+// not to the resources in AWS. It is marked with [plan.Plan.FromTemplates] and cannot be approved.
 //
 // The package does no I/O.
 package revision
@@ -15,114 +13,70 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/stackdiff"
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
+// An Update is a change of a stack's templates that CloudFormation would apply.
+type Update struct {
+	Stack, Region, Account string
+	// Base is deployed, and Head is the app's. Base is nil for a new stack, and Head for a removed one.
+	Base, Head *assembly.Nested
+	Parameters []string // the parameters whose values may change
+}
+
+// CompareDeployed is like [Compare] for a stack that CloudFormation manages. Instead of notes, the
+// plan has the possible effects of changed parameters and conditions, also across nested stacks.
+func CompareDeployed(u Update) (*plan.Plan, error) {
+	c, err := stackdiff.Compare(stackdiff.Update{
+		Stack: u.Stack, Region: u.Region, Account: u.Account, Base: u.Base, Head: u.Head, Rules: plan.CloudFormationRules,
+		Known: template.Environment{Region: u.Region, AccountID: u.Account}, Parameters: stackdiff.Parameters{Changed: u.Parameters},
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, nested := range c.Tree() {
+		nested.Plan.AgainstCloudFormation = true
+	}
+	return c.Plan, nil
+}
+
 // Compare returns the plan from base to head, and notes on the differences that a plan cannot
 // express. base is nil for a new stack.
 func Compare(stack, region string, base, head *assembly.Nested) (*plan.Plan, []string, error) {
-	if base == nil {
-		base = &assembly.Nested{Template: &template.Template{}}
-	}
-	p, err := plan.Compute(plan.Input{Stack: stack, Region: region, Current: record(stack, region, base.Template), Desired: desired(head.Template)})
+	c, err := stackdiff.Compare(stackdiff.Update{Stack: stack, Region: region, Base: base, Head: head})
 	if err != nil {
 		return nil, nil, err
 	}
-	p.FromTemplates = true
-	p.Outputs = outputs(base.Template, head.Template)
-	notes := otherDifferences(stack, base.Template, head.Template)
-	for _, r := range head.Template.Resources { // nested stacks, in the template's order
-		nested := head.Nested[r.LogicalID]
-		if nested == nil {
-			continue
+	for _, nested := range c.Tree() {
+		for _, change := range nested.Plan.Changes {
+			omitCondition(change)
 		}
-		child, more, err := Compare(stackname.Child(stack, r.LogicalID), region, base.Nested[r.LogicalID], nested)
-		if err != nil {
-			return nil, nil, err
-		}
-		p.AddChild(r.LogicalID, child)
-		notes = append(notes, more...)
 	}
-	return p, notes, nil
+	return c.Plan, notes(stack, base, head), nil
 }
 
-// record builds state from a template, as if it were deployed.
-func record(stack, region string, t *template.Template) *state.Record {
-	r := state.NewRecord(stack, region)
-	for _, res := range t.Resources {
-		r.Set(res.LogicalID, &state.Resource{
-			ResourceType: res.Type, Properties: res.Properties,
-			DeletionPolicy: res.DeletionPolicy, UpdateReplacePolicy: res.UpdateReplacePolicy,
-		})
+// omitCondition removes a changed condition from a change, because [Compare] gives a note for it.
+func omitCondition(c *plan.Change) {
+	onlyAttributes := c.MetadataOnly()
+	c.Attributes = slices.DeleteFunc(c.Attributes, func(a plan.AttributeChange) bool { return a.Name == plan.ConditionAttribute })
+	if onlyAttributes && len(c.Attributes) == 0 {
+		c.Action = plan.NoChange
 	}
-	return r
 }
 
-func desired(t *template.Template) []plan.Resource {
-	var all []plan.Resource
-	for _, res := range t.Resources {
-		d := plan.Resource{
-			LogicalID: res.LogicalID, Type: res.Type, Path: res.Metadata.String("aws:cdk:path"), Properties: res.Properties,
-			References:     map[string][]plan.Reference{},
-			DeletionPolicy: res.DeletionPolicy, UpdateReplacePolicy: res.UpdateReplacePolicy,
-		}
-		for _, ref := range t.References(res) {
-			if ref.Property != "" {
-				d.References[ref.Property] = append(d.References[ref.Property], plan.Reference{LogicalID: ref.LogicalID, Attribute: ref.Attribute})
-			}
-		}
-		all = append(all, d)
-	}
-	return all
-}
-
-// outputs compares the unevaluated output values, then the export names.
-func outputs(base, head *template.Template) []plan.OutputChange {
-	was, is := map[string]*template.Output{}, map[string]*template.Output{}
-	for _, o := range base.Outputs {
-		was[o.Name] = o
-	}
-	for _, o := range head.Outputs {
-		is[o.Name] = o
-	}
-	var values, exports []plan.OutputChange
-	for _, o := range head.Outputs {
-		old := was[o.Name]
-		if old == nil {
-			values = append(values, plan.OutputChange{Name: o.Name, Action: plan.Create, New: o.Value, HasNew: true})
-			old = &template.Output{}
-		} else if !value.Equal(old.Value, o.Value) {
-			values = append(values, plan.OutputChange{Name: o.Name, Action: plan.Update, Old: old.Value, HasOld: true, New: o.Value, HasNew: true})
-		}
-		if !value.Equal(old.ExportName, o.ExportName) {
-			exports = append(exports, exported(old, plan.Delete)...)
-			exports = append(exports, exported(o, plan.Create)...)
-		}
-	}
-	for _, o := range base.Outputs {
-		if is[o.Name] == nil {
-			values = append(values, plan.OutputChange{Name: o.Name, Action: plan.Delete, Old: o.Value, HasOld: true})
-			exports = append(exports, exported(o, plan.Delete)...)
-		}
-	}
-	return slices.Concat(values, exports)
-}
-
-func exported(o *template.Output, action plan.Action) []plan.OutputChange {
-	if o.ExportName == nil {
+func notes(stack string, base, head *assembly.Nested) []string {
+	if base == nil || head == nil {
 		return nil
 	}
-	c := plan.OutputChange{Name: plan.Readable(o.ExportName), Action: action, Export: true}
-	if action == plan.Delete {
-		c.Old, c.HasOld = o.Value, true
-	} else {
-		c.New, c.HasNew = o.Value, true
+	all := otherDifferences(stack, base.Template, head.Template)
+	for _, r := range head.Template.Resources {
+		all = append(all, notes(stackname.Child(stack, r.LogicalID), base.Nested[r.LogicalID], head.Nested[r.LogicalID])...)
 	}
-	return []plan.OutputChange{c}
+	return all
 }
 
 // otherDifferences returns a note on the template differences that a plan does not show, such as

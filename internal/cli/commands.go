@@ -110,13 +110,7 @@ var waitModes = map[ci.WaitMode]provider.WaitMode{
 }
 
 func (s *step) diff(ctx context.Context) error {
-	plan := s.planned
-	if s.in.BaseApp != "" && s.withoutCredentials(ctx) {
-		plan = s.comparedTemplates
-	} else if s.againstCloudFormation() {
-		plan = s.comparedWithCloudFormation
-	}
-	run, err := plan(ctx)
+	run, err := s.planFor(ctx)(ctx)
 	if err != nil {
 		return s.refuse(err)
 	}

@@ -1,54 +1,104 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
 )
 
+// planFor returns the function that computes the plan of a diff.
+func (s *step) planFor(ctx context.Context) func(context.Context) (*result.Run, error) {
+	if s.in.BaseApp != "" && s.withoutCredentials(ctx) {
+		return s.comparedTemplates
+	}
+	if s.in.BaseApp != "" && !s.in.OnlyNewChanges {
+		s.surface.Notice(ci.Annotation{Title: "base-app", Message: "base-app is ignored, because AWS credentials are available"})
+	}
+	if s.againstCloudFormation() {
+		return s.comparedWithCloudFormation
+	}
+	return s.planned
+}
+
+// baseAssembly returns the directory of base-app. If there is none, missing says so.
+func (s *step) baseAssembly() (dir, missing string, err error) {
+	base, err := s.project.Resolve(s.expandAssemblyOutput(s.in.BaseApp), "")
+	if base.Assembly == "" {
+		missing = "base-" + noFolder(s.in.BaseApp, s.in.WorkingDirectory)
+	}
+	return base.Assembly, missing, err
+}
+
 // comparedTemplates compares the app's templates with those of the base branch, for runs without
 // AWS credentials.
 func (s *step) comparedTemplates(ctx context.Context) (*result.Run, error) {
-	base, err := s.project.Resolve(s.expandAssemblyOutput(s.in.BaseApp), "")
+	base, missing, err := s.baseAssembly()
 	if err != nil {
 		return nil, err
 	}
-	if base.Assembly == "" {
+	if s.in.OnlyNewChanges {
+		if _, err := assembly.ReadAsWritten(base); missing != "" || err != nil {
+			why := "the run has no AWS credentials, and " + cmp.Or(missing, fmt.Sprint("base-app could not be read: ", err))
+			return &result.Run{Command: "diff", Outcome: result.NoChange, Inconclusive: why}, nil
+		}
+	}
+	if missing != "" {
 		return nil, &engine.InputError{
-			What: "base-" + noFolder(s.in.BaseApp, s.in.WorkingDirectory) + ", and without AWS credentials there is nothing else to compare with",
+			What: missing + ", and without AWS credentials there is nothing else to compare with",
 			Next: "synthesize the base branch in an earlier step and set base-app to its output directory",
 			Page: guide.NoApp,
 		}
 	}
-	sel, err := s.selection(ctx)
-	if err != nil {
+	opt := engine.TemplateDiffOptions{Base: base, Parameters: s.in.Parameters, ByCloudFormation: s.againstCloudFormation(), GiveUpExports: s.in.ExportsInUse == ci.ExportsWarn}
+	if opt.Selection, err = s.templateSelection(ctx); err != nil {
 		return nil, err
 	}
+	if !opt.ByCloudFormation {
+		if opt.Moves, err = s.moves(); err != nil {
+			return nil, err
+		}
+	}
 	s.surface.Notice(ci.Annotation{Title: "Templates only", Message: "no AWS credentials: comparing templates with base-app instead of the deployed state"})
-	run, _ := s.engine.DiffTemplates(ctx, engine.TemplateDiffOptions{Selection: sel, Base: base.Assembly})
+	run, _ := s.engine.DiffTemplates(ctx, opt)
 	return run, nil
 }
 
 func (s *step) againstCloudFormation() bool { return s.in.Against == ci.AgainstCloudFormation }
 
+// templateSelection is like [step.selection], but includes Stages by default if CloudFormation deploys the app.
+func (s *step) templateSelection(ctx context.Context) (engine.Selection, error) {
+	sel, err := s.selection(ctx)
+	if s.againstCloudFormation() && len(sel.Patterns) == 0 && !s.in.All {
+		sel.All, sel.Patterns = false, []string{"**"}
+	}
+	return sel, err
+}
+
 // comparedWithCloudFormation compares the app's templates with those that CloudFormation deployed.
 func (s *step) comparedWithCloudFormation(ctx context.Context) (*result.Run, error) {
-	sel, err := s.selection(ctx)
+	sel, err := s.templateSelection(ctx)
 	if err != nil {
 		return nil, err
-	}
-	if len(sel.Patterns) == 0 && !s.in.All {
-		sel.All, sel.Patterns = false, []string{"**"}
 	}
 	opt := engine.CloudFormationDiffOptions{
 		Selection: sel, Parameters: s.in.Parameters, ResetParameters: s.explicit("previous-parameters") && !s.in.PreviousParameters,
 		StackConcurrency: s.in.StackConcurrency, Synthesized: s.synthesis > 0,
 	}
+	var missing string
+	if s.in.OnlyNewChanges {
+		if opt.Base, missing, err = s.baseAssembly(); err != nil {
+			missing = "base-app could not be read: " + err.Error()
+		}
+	}
 	run, _ := s.engine.DiffCloudFormation(ctx, opt)
+	run.Unseparated = cmp.Or(missing, run.Unseparated)
 	return run, nil
 }
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/appdiff"
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/internal/cfndiff"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/permission"
 	"github.com/org/cdkd-action/engine/provider/awssdk"
@@ -90,7 +90,7 @@ func (b *policyBuilder) addFallback(t *app.Target, typ string) {
 // on the app, because a pull request can add a stack, and CloudFormation names nested stacks itself.
 func templateReaderPermissions(ctx context.Context, env *run.Env, check bool) (*Permissions, error) {
 	var policy permission.Policy
-	policy.Allow("ReadTemplates", cfndiff.Actions, permission.Anything)
+	policy.Allow("ReadTemplates", appdiff.Actions, permission.Anything)
 	out := &Permissions{Documents: policy.Documents(), Notes: []string{"the policy allows reading the template, parameters and outputs of every stack in the account"}}
 	if !check {
 		return out, nil

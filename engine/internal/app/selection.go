@@ -34,6 +34,13 @@ type Selection struct {
 	deploying           bool // see Deploying
 	besideFailedLookups bool // see BesideFailedLookups
 	asWritten           bool // see ForCloudFormation
+	anyParameters       bool // see WithAnyParameters
+}
+
+// WithAnyParameters returns a selection that accepts parameters which no selected stack has.
+func WithAnyParameters(s Selection) Selection {
+	s.anyParameters = true
+	return s
 }
 
 // ForCloudFormation returns a selection whose templates are read with [assembly.ReadAsWritten].
@@ -169,7 +176,7 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 	if err := reportMessages(env, selected, s); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(checkUnusedParameters(selected, parameters), checkJoinedParameters(selected, parameters)); err != nil {
+	if err := cmp.Or(checkUnusedParameters(selected, parameters), checkJoinedParameters(selected, parameters)); err != nil && !s.anyParameters {
 		return nil, err
 	}
 	prerequisites, err := a.Order(selected)

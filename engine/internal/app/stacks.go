@@ -23,6 +23,7 @@ import (
 type Stacks struct {
 	env           *run.Env
 	targets       []*Target
+	unselected    []*Target
 	prerequisites graph.Edges // the stacks that each stack depends on, by Target.Key
 	accounts      []*AccountStacks
 	// references holds the references between all stacks of the assembly, selected or not.
@@ -49,7 +50,7 @@ type AccountStacks struct {
 }
 
 func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.Edges) *Stacks {
-	s := &Stacks{env: env, targets: targets, prerequisites: prerequisites}
+	s := &Stacks{env: env, targets: targets, unselected: unselected, prerequisites: prerequisites}
 	for _, t := range targets {
 		a := s.AccountOf(t)
 		if a == nil {
@@ -63,6 +64,9 @@ func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.
 
 // Targets returns the stacks of all accounts.
 func (s *Stacks) Targets() []*Target { return s.targets }
+
+// Unselected returns the other stacks of the app.
+func (s *Stacks) Unselected() []*Target { return s.unselected }
 
 // Accounts returns the stacks grouped by account.
 func (s *Stacks) Accounts() []*AccountStacks { return s.accounts }

@@ -31,7 +31,8 @@ type Target struct {
 	Nested    map[string]*assembly.Nested
 	Assets    *assembly.AssetManifest // nil for a nested stack, whose assets are in the top-level stack's manifest
 	Tags      map[string]string
-	Protected bool // termination protection
+	Protected bool     // termination protection
+	Topics    []string // the ARNs that get the stack's events
 
 	// FailedLookups is set on a top-level stack if lookups of other stacks failed in its Stage. Its
 	// plan may then remove and replace nothing.
@@ -67,7 +68,7 @@ type Target struct {
 func NewTarget(s *assembly.Stack, defaultRegion string, parameters map[string]string) *Target {
 	return &Target{
 		Name: s.Name, Region: cmp.Or(s.Region, defaultRegion), DisplayName: s.DisplayName, Account: s.AccountID,
-		Template: s.Template, Nested: s.Nested, Assets: s.Assets, Tags: s.Tags, Protected: s.TerminationProtection,
+		Template: s.Template, Nested: s.Nested, Assets: s.Assets, Tags: s.Tags, Protected: s.TerminationProtection, Topics: s.NotificationARNs,
 		Parameters: parametersOf(s, parameters), id: s.ID, anyRegion: s.Region == "", dependsOn: s.DependsOn, source: s.Source, LookupRole: s.LookupRole,
 	}
 }
@@ -86,6 +87,9 @@ func (t *Target) Child(logicalID string, n *assembly.Nested, parameters map[stri
 
 // Key identifies the target within a run.
 func (t *Target) Key() string { return cmp.Or(t.id, t.Name) }
+
+// DependsOn returns the keys of the stacks that the app declares as dependencies.
+func (t *Target) DependsOn() []string { return t.dependsOn }
 
 // RegionGuessed reports whether nobody chose the stack's region. synthesized says that this run
 // synthesized the app, and so offered it the default region.

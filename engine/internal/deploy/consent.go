@@ -32,7 +32,7 @@ func askAboutRemovals(ctx context.Context, stacks *app.Stacks, opt DeployOptions
 			askToDelete(stacks, opt, preview, proposals)
 			return nil
 		}
-		if err := moves.load(ctx, stacks); err != nil {
+		if err := loadMoves(ctx, *moves, stacks); err != nil {
 			return err
 		}
 	}

@@ -191,7 +191,7 @@ func preflight(ctx context.Context, env *run.Env, opt DeployOptions) (*app.Stack
 	if err := stacks.CheckTypes(ctx, opt.Router); err != nil {
 		return nil, err
 	}
-	return stacks, opt.Moves.load(ctx, stacks)
+	return stacks, loadMoves(ctx, opt.Moves, stacks)
 }
 
 // prepareTemplates expands macros, applies the replacement options, and points asset references at

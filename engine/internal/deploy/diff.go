@@ -58,7 +58,7 @@ func diff(ctx context.Context, env *run.Env, res *result.Run, opt DeployOptions)
 	}
 	// Plan the stacks even if the mapping file is rejected, because the plans show which entries it
 	// needs.
-	if err = opt.Moves.load(ctx, stacks); err == nil || run.Is[*move.Error](err) {
+	if err = loadMoves(ctx, opt.Moves, stacks); err == nil || run.Is[*move.Error](err) {
 		previewAll(ctx, stacks, opt, forDiff, res)
 	}
 	return err

@@ -17,16 +17,16 @@ import (
 )
 
 // Moves lists resources to move in state. The zero value moves nothing.
-type Moves struct{ file move.File }
+type Moves = move.Moves
 
 // ParseMoves reads a mapping file in the format of cdk refactor's override file.
 func ParseMoves(body []byte) (Moves, error) {
 	file, err := move.Parse(body)
-	return Moves{file}, err
+	return move.MovesOf(file), err
 }
 
-func (m Moves) load(ctx context.Context, stacks *app.Stacks) error {
-	return stacks.EachAccount(func(a *app.AccountStacks) error { return a.LoadMoves(ctx, m.file, nil) })
+func loadMoves(ctx context.Context, m Moves, stacks *app.Stacks) error {
+	return stacks.EachAccount(func(a *app.AccountStacks) error { return a.LoadMoves(ctx, move.FileOf(m), nil) })
 }
 
 // RefactorOptions configure Refactor.
@@ -60,7 +60,7 @@ func Refactor(ctx context.Context, env *run.Env, opt RefactorOptions) (*result.R
 		if err != nil {
 			return err
 		}
-		return a.LoadMoves(ctx, opt.Moves.file, recorded)
+		return a.LoadMoves(ctx, move.FileOf(opt.Moves), recorded)
 	})
 	if err != nil {
 		return res, env.EndRun(res, err)

@@ -18,12 +18,12 @@ const (
 )
 
 // layers lists the packages of engine/internal, lowest first.
-var layers = strings.Fields(`restype staterow move run alarm app cfndiff inventory checkpoint cloud ownership step repair settle
+var layers = strings.Fields(`restype staterow move run alarm app appdiff inventory checkpoint cloud ownership step repair settle
 	lint planner precheck drifts converge rollback deploy records account transfer`)
 
 // libraries lists the internal packages that every layer may import and that must not import any
 // layer. The same rule applies to the engine's public subpackages.
-var libraries = strings.Fields(`byname catalog iosync layering naming probe refgraph rollout sim sse stacktags`)
+var libraries = strings.Fields(`byname catalog iosync layering naming probe refgraph rollout sim sse stackdiff stacktags`)
 
 // rank returns a package's position in the import order; -1 for a library.
 func rank(pkg string) int {

@@ -17,6 +17,16 @@ type File struct {
 	Environments []environment
 }
 
+// Moves lists resources to move in state. The zero value moves nothing. The engine exports this type, so
+// it hides the file.
+type Moves struct{ file File }
+
+// MovesOf wraps a mapping file.
+func MovesOf(f File) Moves { return Moves{f} }
+
+// FileOf unwraps a mapping file.
+func FileOf(m Moves) File { return m.file }
+
 type environment struct {
 	Account, Region string // empty matches every account or region
 	Resources       Mapping
@@ -153,6 +163,16 @@ func (m Mapping) next(from plan.Location) (plan.Location, bool) {
 		return m[i].To, true
 	}
 	return plan.Location{}, false
+}
+
+// Follow returns the first location in the chain of from that is declared, or else the last one.
+func (m Mapping) Follow(from plan.Location, declared func(plan.Location) bool) (to plan.Location) {
+	for _, to = range m.chain(from) {
+		if declared(to) {
+			break
+		}
+	}
+	return to
 }
 
 // chain follows the mapping from a location: for the entries A to B and B to C, the chain of A is

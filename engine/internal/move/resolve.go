@@ -46,11 +46,7 @@ type App struct {
 // of the app.
 func (a App) entries() (entries []Entry) {
 	for _, e := range a.Mapping {
-		for _, e.To = range a.Mapping.chain(e.From) {
-			if a.Types[e.To] != "" {
-				break
-			}
-		}
+		e.To = a.Mapping.Follow(e.From, func(l plan.Location) bool { return a.Types[l] != "" })
 		if slices.ContainsFunc(a.Selected, plan.Move{From: e.From, To: e.To}.Involves) {
 			entries = append(entries, e)
 		}

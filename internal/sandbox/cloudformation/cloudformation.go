@@ -67,6 +67,7 @@ type Stack struct {
 	Created          []string
 	Modified         []string // properties that updates changed, as LogicalId.Property
 	Tags             map[string]string
+	Topics           []string
 
 	responses   map[string]*value.Object     // custom resource responses, by logical ID
 	identifiers map[string]map[string]string // identifiers of imported resources, by logical ID

@@ -16,6 +16,8 @@ func (s *Server) Declare(stacks ...*assembly.Stack) {
 	for _, stack := range stacks {
 		c := call{Server: s, region: cmp.Or(stack.Region, "us-east-1")}
 		c.declare(stack.Name, "", &assembly.Nested{Template: stack.Template, Nested: stack.Nested})
+		top := s.stacks[len(s.stacks)-1]
+		top.Tags, top.Protected, top.Topics = stack.Tags, stack.TerminationProtection, stack.NotificationARNs
 	}
 }
 

@@ -60,6 +60,7 @@ type stackView struct {
 	Parameters                  []parameterView `xml:"Parameters>member"`
 	Outputs                     []outputView    `xml:"Outputs>member"`
 	Capabilities                []string        `xml:"Capabilities>member"`
+	NotificationARNs            []string        `xml:"NotificationARNs>member"`
 	Tags                        []tagView       `xml:"Tags>member"`
 }
 
@@ -91,7 +92,7 @@ func (c call) describeStacks() (any, error) {
 
 func (c call) view(k *Stack) stackView {
 	v := stackView{StackId: k.ID, StackName: k.Name, StackStatus: k.Status, StackStatusReason: k.Reason, CreationTime: fixedTimestamp,
-		EnableTerminationProtection: k.Protected, ParentId: k.Parent, Capabilities: []string{"CAPABILITY_NAMED_IAM"}}
+		EnableTerminationProtection: k.Protected, ParentId: k.Parent, NotificationARNs: k.Topics, Capabilities: []string{"CAPABILITY_NAMED_IAM"}}
 	for _, key := range sorted(k.Tags) {
 		v.Tags = append(v.Tags, tagView{key, k.Tags[key]})
 	}

@@ -1,7 +1,8 @@
-package cfndiff
+package appdiff
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -10,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	sdk "github.com/aws/aws-sdk-go-v2/service/cloudformation"
 
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -23,7 +25,7 @@ var Actions = []string{"cloudformation:DescribeStacks", "cloudformation:GetTempl
 
 // withAccess calls read with the run's own credentials. If those are denied or belong to another
 // account, it uses the stack's lookup role, as `cdk diff` does.
-func withAccess(env *run.Env, t *app.Target, account string, read func(*cloudformation.Client) error) error {
+func withAccess(env *run.Env, t *app.Target, lookupRole func(*app.Target) assembly.Role, read func(*cloudformation.Client) error) error {
 	err := app.RequireAccount([]*app.Target{t}, env.AccountID(), env.Config.Others)
 	if err == nil {
 		if err = read(client(env.Config.AWS, t.Region)); !provider.AccessDenied(err) {
@@ -31,16 +33,30 @@ func withAccess(env *run.Env, t *app.Target, account string, read func(*cloudfor
 		}
 		err = &run.RemedyError{Err: err, Next: "give the credentials the read-only policy that this command prints:\n  " + advice.Command("permissions", "--against", "cloudformation")}
 	}
-	role := strings.NewReplacer("${AWS::Partition}", partition.Of(t.Region), "${AWS::AccountId}", account, "${AWS::Region}", t.Region).Replace(t.LookupRole.ARN)
-	// A role in any other account would read that account's stack of the same name.
-	if parsed, _ := arn.Parse(role); parsed.AccountID != account {
+	role := lookupRole(t)
+	if role.ARN == "" {
 		return err
 	}
-	roleErr := read(client(env.AsRole(role, t.LookupRole.ExternalID), t.Region))
+	roleErr := read(client(env.AsRole(role.ARN, role.ExternalID), t.Region))
 	if provider.AccessDenied(roleErr) {
-		return fmt.Errorf("%w; access through the CDK's lookup role %s was denied too: %v", err, role, roleErr)
+		return fmt.Errorf("%w; access through the CDK's lookup role %s was denied too: %v", err, role.ARN, roleErr)
 	}
 	return roleErr
+}
+
+// lookupRole returns a lookup role in a stack's account, or the zero value. A stack that names none, such
+// as a pipeline's support stack, borrows that of another stack.
+func (d *deployedStacks) lookupRole(t *app.Target) assembly.Role {
+	account := d.locate(t).account
+	for _, owner := range slices.Concat([]*app.Target{t}, d.app) {
+		role := owner.LookupRole
+		role.ARN = strings.NewReplacer("${AWS::Partition}", partition.Of(owner.Region), "${AWS::AccountId}", d.locate(owner).account, "${AWS::Region}", owner.Region).Replace(role.ARN)
+		// A role in any other account would read that account's stack of the same name.
+		if parsed, _ := arn.Parse(role.ARN); parsed.AccountID == account && parsed.Partition == partition.Of(t.Region) {
+			return role
+		}
+	}
+	return assembly.Role{}
 }
 
 func client(config aws.Config, region string) *cloudformation.Client {

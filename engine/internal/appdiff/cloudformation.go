@@ -1,0 +1,166 @@
+package appdiff
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// Options configure Diff.
+type Options struct {
+	app.Selection
+	Parameters map[string]string // the values that the deploy would pass
+	// ResetParameters gives omitted parameters their defaults instead of their deployed values.
+	ResetParameters  bool
+	StackConcurrency int // how many stacks are read at a time; 0 means 4
+	// Synthesized says that this run synthesized the app. If no region is configured, a stack in the
+	// default region may then have taken it from CDK_DEFAULT_REGION.
+	Synthesized bool
+	// Base, if set, is the directory of the base branch's assembly. The result then separates the changes
+	// that this assembly has too; see [result.Run.Pending].
+	Base string
+}
+
+// Diff plans the selected stacks against CloudFormation. The result is never nil.
+func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
+	start, res := time.Now(), &result.Run{Command: "diff"}
+	defer func() { res.Duration = time.Since(start) }()
+	ctx, cancel := env.Config.Window.Interruptible(ctx)
+	defer cancel()
+
+	var group routine.Group
+	var credentialsErr error
+	group.Go(func() { _, credentialsErr = env.Account(ctx) })
+	stacks, err := app.Select(env, app.BesideFailedLookups(app.ForCloudFormation(app.Deploying(opt.Selection))), opt.Parameters)
+	if err != nil {
+		cancel()
+	}
+	group.Wait()
+	if err := cmp.Or(err, credentialsErr); err != nil {
+		return res, env.EndRun(res, err)
+	}
+
+	deployed := &deployedStacks{env: env, app: slices.Concat(stacks.Targets(), stacks.Unselected())}
+	c := deployed.comparison(opt, stacks.Targets(), stacks.Unselected())
+	if err := c.run(ctx, res); err != nil {
+		return res, env.EndRun(res, err)
+	}
+	res.NoneDeployed = !slices.ContainsFunc(c.stacks, func(s *stack) bool { return s.diff == nil || s.base.deployed != nil })
+	guessed := func(s *stack) bool { return s.RegionGuessed(env, opt.Synthesized) }
+	if res.NoneDeployed && slices.ContainsFunc(c.stacks, guessed) {
+		res.Inconclusive = "no region is set, so " + env.Region() + " was a guess; set the region input or AWS_REGION to the region of the stacks"
+	}
+	if opt.Base != "" {
+		separatePending(ctx, res, deployed, c, opt)
+	}
+	return res, env.EndRun(res, ctx.Err())
+}
+
+// deployedStacks is the source that asks CloudFormation. It reads each stack once.
+type deployedStacks struct {
+	env   *run.Env
+	app   []*app.Target // all of the app's stacks
+	reads sync.Map      // of func() (baseline, error), by location
+}
+
+type location struct {
+	environment
+	name string
+}
+
+func (d *deployedStacks) comparison(opt Options, selected, unselected []*app.Target) *comparison {
+	hideNoEcho(d.env, selected)
+	return &comparison{
+		env: d.env, source: d, rules: plan.CloudFormationRules, stacks: newStacks(d.env, selected), unselected: newStacks(d.env, unselected),
+		resetParameters: opt.ResetParameters, synthesized: opt.Synthesized, concurrency: opt.StackConcurrency,
+	}
+}
+
+func (d *deployedStacks) locate(t *app.Target) location {
+	return location{environment{cmp.Or(t.Account, d.env.AccountID()), t.Region}, t.Name}
+}
+
+func (d *deployedStacks) read(ctx context.Context, t *app.Target) (baseline, error) {
+	once, _ := d.reads.LoadOrStore(d.locate(t), sync.OnceValues(func() (baseline, error) { return d.fetch(ctx, t) }))
+	return once.(func() (baseline, error))()
+}
+
+func (d *deployedStacks) fetch(ctx context.Context, t *app.Target) (baseline, error) {
+	env, b := d.env.In(t.Account), baseline{account: d.locate(t).account}
+	if err := env.CheckStatus(run.StackStatus{Ref: state.Ref{Stack: t.Name, Region: t.Region}, Account: b.account}, nil); err != nil {
+		return b, err
+	}
+	var head *assembly.Nested
+	if t.Template != nil {
+		head = t.InApp()
+	}
+	err := withAccess(env, t, d.lookupRole, func(c *cloudformation.Client) (err error) {
+		b.deployed, b.templates, err = c.Deployed(ctx, t.Name, head)
+		return err
+	})
+	if b.deployed != nil {
+		b.settings = settings{b.deployed.Tags, b.deployed.Protected, b.deployed.Topics}
+	}
+	return b, err
+}
+
+// removed returns the stacks that a deployed stack reads, and that neither it nor the app has any more.
+func (d *deployedStacks) removed(c *comparison) (all []removal) {
+	known := map[location]bool{}
+	for _, s := range slices.Concat(c.stacks, c.unselected) {
+		known[d.locate(s.Target)] = true
+	}
+	for _, s := range compared(c.stacks) {
+		if !s.diff.Plan.Changed() {
+			continue
+		}
+		old, new := s.reads()
+		stillRead := map[location]bool{}
+		for read := range new {
+			stillRead[producerOf(s, read)] = true
+		}
+		for _, read := range sorted(old) {
+			if at := producerOf(s, read); at.name != "" && !known[at] && !stillRead[at] {
+				known[at] = true
+				all = append(all, removal{Target: &app.Target{Name: at.name, DisplayName: at.name, Region: at.region, Account: at.account}, reader: s})
+			}
+		}
+	}
+	return all
+}
+
+// noteStatus reports a deployed stack that cannot be updated as it is. The statuses are those of the user
+// guide's "Stack status codes".
+func noteStatus(s *stack) {
+	deployed := s.base.deployed
+	if deployed == nil || deployed.Stable() {
+		return
+	}
+	needsRepair := func(remedy string) {
+		s.result.Risks = append(s.result.Risks, result.Risk{
+			Kind: result.LikelyToFail, Stack: s.Name, Message: "CloudFormation cannot update a stack that is " + deployed.Status, Remedy: remedy,
+		})
+	}
+	switch {
+	case s.base.templates == nil:
+		s.warn("the CloudFormation stack is %s, so the plan treats it as new", deployed.Status)
+	case deployed.Status == "DELETE_FAILED":
+		needsRepair("finish deleting the stack, which deletes the data in the resources that it does not retain; the next deploy then creates it again")
+	case strings.HasSuffix(deployed.Status, "_ROLLBACK_FAILED"):
+		needsRepair("fix the cause in the stack's events, and continue the rollback with `cdk rollback " + s.DisplayName + "`")
+	default:
+		s.warn("the CloudFormation stack is %s, so its resources may not match the template that was compared", deployed.Status)
+	}
+}

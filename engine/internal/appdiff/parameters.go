@@ -1,0 +1,138 @@
+package appdiff
+
+import (
+	"maps"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/internal/stackdiff"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// parametersOf returns what is known about the parameters of a top-level stack. A value is known if it is
+// passed, or if CloudFormation returned it unmasked. reset gives omitted parameters their defaults.
+func parametersOf(s *stack, reset bool) (all stackdiff.Parameters) {
+	expected := stackdiff.Values{Base: map[string]string{}, Head: map[string]string{}}
+	defaults := stackdiff.Values{Base: map[string]string{}, Head: map[string]string{}}
+	old := map[string]*template.Parameter{}
+	if s.base.templates != nil {
+		for _, p := range s.base.templates.Template.Parameters {
+			old[p.Name] = p
+			if text, known := s.deployedValue(p); known && !stackdiff.IsStored(p) {
+				expected.Base[p.Name] = text
+			}
+		}
+	}
+	for _, p := range s.parameters() {
+		before := old[p.Name]
+		next, passed := s.Parameters[p.Name]
+		deployed, returned := s.deployedValue(before)
+		if !passed && reset && before != nil {
+			next, passed = value.Text(p.Default)
+		}
+		if passed && returned && cloudformation.Lossy(next) == cloudformation.Lossy(deployed) {
+			deployed = next
+		}
+		if !passed {
+			next = deployed
+		}
+		oldDefault, newDefault, defaultChanges := changedDefault(before, p)
+		defaultChanges = defaultChanges && !passed && (!returned || newDefault != deployed)
+
+		if opaque := p.NoEcho || stackdiff.IsStored(p) || before != nil && (before.NoEcho || stackdiff.IsStored(before)); opaque {
+			delete(expected.Base, p.Name)
+			// CloudFormation returns only a mask for NoEcho, so a passed value counts as changed.
+			differs := passed && s.base.deployed != nil && (!returned || next != deployed)
+			if before != nil && (differs || defaultChanges || before.Type != p.Type) {
+				all.Changed = append(all.Changed, p.Name)
+			}
+			continue
+		}
+		switch {
+		case returned:
+			expected.Base[p.Name], expected.Head[p.Name] = deployed, next
+		case passed && s.base.deployed == nil:
+			expected.Base[p.Name], expected.Head[p.Name] = next, next
+		case passed:
+			expected.Head[p.Name] = next
+		}
+		if before != nil && before.Type != p.Type {
+			all.Changed = append(all.Changed, p.Name)
+		}
+		if defaultChanges {
+			defaults.Head[p.Name] = newDefault
+			if !returned && before.Default != nil {
+				defaults.Base[p.Name] = oldDefault
+			}
+		}
+	}
+	all.Scenarios = []stackdiff.Values{expected}
+	if len(defaults.Head) > 0 {
+		all.Scenarios = append(all.Scenarios, stackdiff.Values{Base: overlay(expected.Base, defaults.Base), Head: overlay(expected.Head, defaults.Head)})
+	}
+	return all
+}
+
+func (s *stack) parameters() []*template.Parameter {
+	if s.Template == nil {
+		return nil
+	}
+	return s.Template.Parameters
+}
+
+// deployedValue returns the value that CloudFormation has for a parameter of the base template, which
+// may be nil.
+func (s *stack) deployedValue(p *template.Parameter) (text string, known bool) {
+	if p == nil || p.NoEcho || s.base.deployed == nil {
+		return "", false
+	}
+	text, known = s.base.deployed.Parameters[p.Name]
+	return text, known
+}
+
+// changedDefault reports whether a parameter gets another default. before is nil for a new parameter.
+func changedDefault(before, after *template.Parameter) (old, new string, changed bool) {
+	if before == nil || after.Default == nil {
+		return "", "", false
+	}
+	old, new = defaultText(before), defaultText(after)
+	return old, new, before.Default == nil || old != new
+}
+
+func defaultText(p *template.Parameter) string {
+	list, isList := p.Default.([]any)
+	if !isList {
+		list = []any{p.Default}
+	}
+	texts := make([]string, len(list))
+	for i, element := range list {
+		texts[i], _ = value.Text(element)
+	}
+	return strings.Join(texts, ",")
+}
+
+func overlay(values, other map[string]string) map[string]string {
+	values = maps.Clone(values)
+	maps.Copy(values, other)
+	return values
+}
+
+// noteDefaults says that changed defaults may have no effect. The cdk CLI keeps a deployed value
+// (aws/aws-cdk#7611), whereas CDK Pipelines pass no value, so that CloudFormation applies the default.
+func noteDefaults(s *stack, reset bool) {
+	scenarios := s.update.Parameters.Scenarios
+	if len(scenarios) < 2 || !s.result.Changed || reset {
+		return
+	}
+	var names []string
+	for _, p := range s.Template.Parameters {
+		old, known := scenarios[0].Head[p.Name]
+		if new, applies := scenarios[1].Head[p.Name]; applies && (!known || old != new) {
+			names = append(names, p.Name)
+		}
+	}
+	s.warn("the default of %s %s changes, and the plan includes what may follow. `cdk deploy` keeps the deployed value, but CDK Pipelines apply the default; "+
+		"to plan for one value, pass it in parameters", amount.Form(len(names), "parameter", "each of the parameters"), strings.Join(names, ", "))
+}

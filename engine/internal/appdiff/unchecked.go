@@ -1,0 +1,80 @@
+package appdiff
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/stackdiff"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
+)
+
+// noteUnchecked lists what a comparison of templates cannot see in a stack and its nested stacks.
+func noteUnchecked(s *stack) {
+	s.noteUncheckedIn(s.Name, s.base.templates, s.InApp())
+	for _, nested := range s.diff.Tree() {
+		if changed := nested.ChangedGenerators(); changed != nil {
+			s.result.Changed, s.diff.Plan.Undecided = true, run.AppendUnique(s.diff.Plan.Undecided, changed...)
+			s.warn("the transforms or Fn::ForEach loops of %s change, and this plan omits the resources that they add, change or delete", stackname.ToSlash(nested.Plan.Stack))
+		}
+	}
+}
+
+// noteUncheckedIn does that for one template and those nested in it. base is nil for a new stack.
+func (s *stack) noteUncheckedIn(name string, base, head *assembly.Nested) {
+	t := head.Template
+	if transforms := run.AppendUnique(t.Macros(), t.Transform...); len(transforms) > 0 {
+		s.unchecked("the expansion of %s in %s", strings.Join(transforms, ", "), name)
+	}
+	if base != nil && s.base.deployed != nil { // two assemblies read the same values
+		for _, p := range t.Parameters {
+			if stackdiff.IsStored(p) && p.Name != "BootstrapVersion" {
+				s.unchecked("the current value of the SSM parameter %s", describeUse(t, p, name))
+			}
+		}
+		if hasNonASCII(t.Body.Value("Resources")) {
+			s.unchecked("non-ASCII characters in %s, which CloudFormation returns as question marks", name)
+		}
+	}
+	for _, r := range t.Resources {
+		if child := head.Nested[r.LogicalID]; child != nil {
+			s.noteUncheckedIn(name+"/"+r.LogicalID, cmp.Or(base, &assembly.Nested{}).Nested[r.LogicalID], child)
+		} else if r.Type == restype.NestedStack {
+			s.unchecked("the resources of nested stack %s/%s, whose template is not in the assembly", name, r.LogicalID)
+		}
+	}
+}
+
+// describeUse identifies a parameter by the first resource that reads it, since the CDK's names for such
+// parameters are unreadable.
+func describeUse(t *template.Template, p *template.Parameter, stack string) string {
+	for _, r := range t.Resources {
+		if slices.Contains(graph.Mentioned(r.Properties), p.Name) {
+			return "that " + cmp.Or(strings.TrimSuffix(r.Metadata.String("aws:cdk:path"), "/Resource"), stack+"/"+r.LogicalID) + " reads"
+		}
+	}
+	return "behind " + p.Name + " in " + stack
+}
+
+func hasNonASCII(v any) bool {
+	switch v := v.(type) {
+	case string:
+		return cloudformation.Lossy(v) != v
+	case []any:
+		return slices.ContainsFunc(v, hasNonASCII)
+	case *value.Object:
+		for name, member := range v.All() {
+			if hasNonASCII(name) || hasNonASCII(member) {
+				return true
+			}
+		}
+	}
+	return false
+}

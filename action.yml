@@ -40,7 +40,7 @@ inputs:
     required: false
     default: 'false'
   fail-on:
-    description: 'For diff: Exit with 1 if the plan has changes of these kinds. One or more of: never, destructive, broadening, likely-to-fail, any-change.'
+    description: 'For diff: Exit with 1 if the plan has changes of these kinds. One or more of: never, destructive, data-loss, broadening, likely-to-fail, any-change.'
     required: false
     default: 'never'
   yes:

@@ -18,6 +18,7 @@ type FailCondition string
 const (
 	FailNever        FailCondition = "never"
 	FailDestructive  FailCondition = "destructive"
+	FailDataLoss     FailCondition = "data-loss"
 	FailBroadening   FailCondition = "broadening"
 	FailLikelyToFail FailCondition = "likely-to-fail"
 	FailAnyChange    FailCondition = "any-change"
@@ -42,6 +43,7 @@ func (c FailCondition) Findings(run *result.Run) (messages []string) {
 		find      func(*result.Run) []string
 	}{
 		{FailDestructive, "destructive change", report.DestructiveChanges},
+		{FailDataLoss, "data-loss risk", report.DataLosses},
 		{FailBroadening, "broadening change", report.BroadeningChanges},
 		{FailLikelyToFail, "likely failure", report.LikelyFailures},
 	} {

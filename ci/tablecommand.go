@@ -25,7 +25,7 @@ var commandSection = []Input{
 		Description: "Branch that may deploy.",
 		Details:     "The default is the branch that `origin/HEAD` points to, or else `main` or `master`."},
 	{Name: "fail-on", Field: func(in *Inputs) any { return &in.FailOn }, Default: string(FailNever), Commands: []Name{Diff}, Restricts: true,
-		Allowed:     []string{string(FailNever), string(FailDestructive), string(FailBroadening), string(FailLikelyToFail), string(FailAnyChange)},
+		Allowed:     []string{string(FailNever), string(FailDestructive), string(FailDataLoss), string(FailBroadening), string(FailLikelyToFail), string(FailAnyChange)},
 		Description: "Exit with 1 if the plan has changes of these kinds.",
 		Details:     "See [the conditions](pull-requests.md#fail-the-check). `any-change` is the same as `fail`."},
 	{Name: "fail", Field: func(in *Inputs) any { return &in.Fail }, Default: "false", Commands: []Name{Diff, Scrub},

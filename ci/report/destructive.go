@@ -16,9 +16,16 @@ func Destructive(run *result.Run) int { return len(DestructiveChanges(run)) }
 
 // DestructiveChanges describes each of the changes that Destructive counts, in one line.
 func DestructiveChanges(run *result.Run) (lines []string) {
+	return describeDestructive(run, loss.ForAlert)
+}
+
+// DataLosses describes each of the destructive changes that can lose stored data, in one line.
+func DataLosses(run *result.Run) []string { return describeDestructive(run, loss.ForDataLoss) }
+
+func describeDestructive(run *result.Run, rule loss.Rule) (lines []string) {
 	for _, s := range run.Stacks {
 		eachPlan(s.Plan, func(p *plan.Plan) {
-			destructive := loss.Destructive(p, loss.ForAlert)
+			destructive := loss.Destructive(p, rule)
 			for _, c := range p.AllChanges() {
 				if reasons, ok := destructive[c]; ok {
 					lines = append(lines, oneLine(fmt.Sprintf("%s.%s (%s)", p.Stack, c.LogicalID, cmp.Or(strings.Join(reasons, "; "), string(c.Action)))))

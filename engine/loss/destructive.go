@@ -3,7 +3,9 @@ package loss
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A Rule selects the changes that count as destructive.
@@ -20,12 +22,18 @@ const (
 	// delete or retain a resource. It omits updates. It also omits [plan.Plan.Cleanup], which
 	// finishes the work of earlier runs and is not subject to approval.
 	ForApproval
+	// ForDataLoss selects the part of ForAlert that can lose stored data. Resources whose content
+	// comes from the template, such as SSM parameters, do not count.
+	ForDataLoss
 )
 
 // Destructive returns the destructive changes of a plan, without those of its nested stacks. Each
 // change maps to the reasons why it is destructive. The list is nil if the action itself, such as a
 // delete, is the reason.
 func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
+	if rule == ForDataLoss {
+		return storedData(p, Destructive(p, ForAlert))
+	}
 	growth := map[string]int{}
 	for _, c := range p.Changes {
 		switch c.Action {
@@ -51,10 +59,8 @@ func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
 				all[c] = nil
 			}
 		case c.Action == plan.Update:
-			if why := reasons(c); why != nil {
+			if why := updateReasons(c); why != nil {
 				all[c] = why
-			} else if regeneratesSecret(c) {
-				all[c] = []string{"a new random value overwrites the secret's current value"}
 			}
 		}
 	}
@@ -66,11 +72,33 @@ func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
 	return all
 }
 
-// regeneratesSecret reports whether an update edits how a secret's value is generated. It is not among
-// the losses of [Of], which plan comments of earlier releases must match.
-func regeneratesSecret(c *plan.Change) bool {
-	return c.Type == "AWS::SecretsManager::Secret" && slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool {
-		edited := p.HasNew && !p.NoEcho && !p.Carried
-		return p.Path == "GenerateSecretString" && edited
-	})
+// updateReasons adds an overwritten secret to the reasons of [Of]. It is not among those, because it
+// needs no approval, and plan comments of earlier releases must match them.
+func updateReasons(c *plan.Change) []string {
+	why := reasons(c)
+	if reason := overwriteReason(c); reason != "" && !slices.Contains(why, overwrittenInTakeBack) {
+		why = append(why, reason)
+	}
+	return why
+}
+
+// overwriteReason says how an edit of the template overwrites the value of a secret, or returns "".
+func overwriteReason(c *plan.Change) string {
+	entry := catalog.Of(c.Type)
+	for _, p := range c.Properties {
+		if entry.WritesValue(p.Path) && entry.IsCredential(p.Path) && edited(p) {
+			return "the changed " + p.Path + " overwrites the secret's current value"
+		}
+	}
+	return ""
+}
+
+// edited reports whether the template gives a property another value. A value that is only sent again,
+// or that follows a reference, is not edited.
+func edited(p plan.PropertyChange) bool {
+	if !p.HasNew || p.NoEcho || p.Carried || p.Propagated {
+		return false
+	}
+	// An expression that stays the same can still select another literal, as a changed mapping does.
+	return !value.Equal(p.Old, p.New) || slices.ContainsFunc(p.Branches, func(b plan.PropertyChange) bool { return b.HasNew && !b.Unresolved })
 }

@@ -33,6 +33,11 @@ func Of(p *plan.Plan) (all []Loss) {
 	return all
 }
 
+const (
+	deletedByCondition    = "may be deleted, because its condition changes"
+	overwrittenInTakeBack = "a value that was rotated or set outside the app may be overwritten"
+)
+
 func reasons(c *plan.Change) (why []string) {
 	switch {
 	case c.Action == plan.Delete, (c.Action == plan.Replace || c.Action == plan.MayReplace) && !plan.Keeps(c.UpdateReplacePolicy):
@@ -53,7 +58,7 @@ func reasons(c *plan.Change) (why []string) {
 		if a.MayRemove() && plan.Keeps(c.DeletionPolicy) {
 			why = append(why, "may be removed from the stack and retained, because its condition changes")
 		} else if a.MayRemove() {
-			why = append(why, "may be deleted, because its condition changes")
+			why = append(why, deletedByCondition)
 		}
 		if c.HoldsData() && (plan.Keeps(a.Old) || a.Old == "Snapshot") && !plan.Keeps(a.New) {
 			why = append(why, fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old))
@@ -72,7 +77,7 @@ func reasons(c *plan.Change) (why []string) {
 	}
 	writesValue := func(p plan.PropertyChange) bool { return catalog.Of(c.Type).WritesValue(p.Path) }
 	if c.TakesBack() && c.Action == plan.Update && !c.ValueIntact && slices.ContainsFunc(c.Properties, writesValue) {
-		why = append(why, "a value that was rotated or set outside the app may be overwritten")
+		why = append(why, overwrittenInTakeBack)
 	}
 	return why
 }

@@ -52,12 +52,12 @@ func (e *encoder) value(v any, depth int) error {
 		e.WriteByte('{')
 		for i := range v.Len() {
 			e.element(i, depth+1)
-			e.text(v.keys[i])
+			e.text(v.members[i].name)
 			e.WriteByte(':')
 			if e.indent {
 				e.WriteByte(' ')
 			}
-			if err := e.value(v.members[v.keys[i]], depth+1); err != nil {
+			if err := e.value(v.members[i].value, depth+1); err != nil {
 				return err
 			}
 		}

@@ -12,12 +12,10 @@
 package value
 
 import (
-	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"iter"
+	"maps"
 	"slices"
 	"strconv"
 )
@@ -29,8 +27,42 @@ const MaxDepth = 500
 // Object is a JSON object that remembers the order of its members. The zero
 // value is an empty object. A nil *Object reads as empty.
 type Object struct {
-	keys    []string
-	members map[string]any
+	members []member
+	index   map[string]int // the position of each member; nil up to maxUnindexed members
+}
+
+type member struct {
+	name  string
+	value any
+}
+
+// maxUnindexed is the size up to which an object is searched. Most objects in a template are that small,
+// and a map would take several times their memory.
+const maxUnindexed = 16
+
+// position returns the position of a member, or -1.
+func (o *Object) position(name string) int {
+	if o.index != nil {
+		if i, ok := o.index[name]; ok {
+			return i
+		}
+		return -1
+	}
+	for i := range o.members {
+		if o.members[i].name == name {
+			return i
+		}
+	}
+	return -1
+}
+
+func (o *Object) reindex() {
+	if o.index = nil; len(o.members) > maxUnindexed {
+		o.index = make(map[string]int, len(o.members))
+		for i, m := range o.members {
+			o.index[m.name] = i
+		}
+	}
 }
 
 // NewObject returns an object with the members given as alternating names and
@@ -48,15 +80,19 @@ func (o *Object) Len() int {
 	if o == nil {
 		return 0
 	}
-	return len(o.keys)
+	return len(o.members)
 }
 
 // Keys returns a copy of the member names, in order.
 func (o *Object) Keys() []string {
-	if o == nil {
+	if o == nil || o.members == nil {
 		return nil
 	}
-	return slices.Clone(o.keys)
+	names := make([]string, len(o.members))
+	for i, m := range o.members {
+		names[i] = m.name
+	}
+	return names
 }
 
 // Get returns the member's value and whether it is there.
@@ -64,8 +100,10 @@ func (o *Object) Get(name string) (any, bool) {
 	if o == nil {
 		return nil, false
 	}
-	v, ok := o.members[name]
-	return v, ok
+	if i := o.position(name); i >= 0 {
+		return o.members[i].value, true
+	}
+	return nil, false
 }
 
 // Has reports whether the object has the member.
@@ -100,13 +138,16 @@ func (o *Object) List(name string) []any {
 
 // Set appends a new member, or updates an existing one in place.
 func (o *Object) Set(name string, v any) {
-	if o.members == nil {
-		o.members = map[string]any{}
+	if i := o.position(name); i >= 0 {
+		o.members[i].value = v
+		return
 	}
-	if _, ok := o.members[name]; !ok {
-		o.keys = append(o.keys, name)
+	o.members = append(o.members, member{name, v})
+	if o.index != nil {
+		o.index[name] = len(o.members) - 1
+	} else {
+		o.reindex()
 	}
-	o.members[name] = v
 }
 
 // Delete removes the member if it is there.
@@ -114,8 +155,17 @@ func (o *Object) Delete(name string) {
 	if !o.Has(name) {
 		return
 	}
-	delete(o.members, name)
-	o.keys = slices.DeleteFunc(o.keys, func(k string) bool { return k == name })
+	// The members are copied, so that a running [Object.All] is not disturbed.
+	i := o.position(name)
+	o.members = append(o.members[:i:i], o.members[i+1:]...)
+	if o.index == nil || len(o.members) <= maxUnindexed {
+		o.index = nil
+		return
+	}
+	delete(o.index, name)
+	for ; i < len(o.members); i++ {
+		o.index[o.members[i].name] = i
+	}
 }
 
 // All yields the members in order.
@@ -124,8 +174,8 @@ func (o *Object) All() iter.Seq2[string, any] {
 		if o == nil {
 			return
 		}
-		for _, k := range o.keys {
-			if !yield(k, o.members[k]) {
+		for _, m := range o.members {
+			if !yield(m.name, m.value) {
 				return
 			}
 		}
@@ -137,7 +187,7 @@ func (o *Object) Sole() (name string, v any, ok bool) {
 	if o.Len() != 1 {
 		return "", nil, false
 	}
-	return o.keys[0], o.members[o.keys[0]], true
+	return o.members[0].name, o.members[0].value, true
 }
 
 // MarshalJSON writes the members in order, without HTML escapes.
@@ -155,88 +205,6 @@ func (o *Object) UnmarshalJSON(b []byte) error {
 	}
 	*o = *m
 	return nil
-}
-
-// A SyntaxError gives the position of invalid JSON.
-type SyntaxError struct {
-	Offset int64 // bytes read when the error was detected
-	Line   int   // from 1
-	Err    error
-}
-
-func (e *SyntaxError) Error() string {
-	return fmt.Sprintf("line %d: %v", e.Line, e.Err)
-}
-
-func (e *SyntaxError) Unwrap() error { return e.Err }
-
-// Parse parses exactly one JSON value. For duplicate member names the last wins, as in common JSON
-// parsers.
-func Parse(b []byte) (any, error) {
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.UseNumber()
-	v, err := read(d, 0)
-	if err == nil {
-		if _, tail := d.Token(); tail != io.EOF {
-			err = errors.New("text after the end of the JSON value")
-		}
-	}
-	if err != nil {
-		if err == io.EOF || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = errors.New("unexpected end of JSON input")
-		}
-		off := min(d.InputOffset(), int64(len(b)))
-		return nil, &SyntaxError{Offset: off, Line: 1 + bytes.Count(b[:off], []byte{'\n'}), Err: err}
-	}
-	return v, nil
-}
-
-// ParseObject is Parse for text that must be an object.
-func ParseObject(b []byte) (*Object, error) {
-	o := &Object{}
-	if err := o.UnmarshalJSON(b); err != nil {
-		return nil, err
-	}
-	return o, nil
-}
-
-func read(d *json.Decoder, depth int) (any, error) {
-	if depth > MaxDepth {
-		return nil, fmt.Errorf("nested more than %d levels deep", MaxDepth)
-	}
-	t, err := d.Token()
-	if err != nil {
-		return nil, err
-	}
-	switch t {
-	case json.Delim('{'):
-		o := &Object{}
-		for d.More() {
-			name, err := d.Token()
-			if err != nil {
-				return nil, err
-			}
-			v, err := read(d, depth+1)
-			if err != nil {
-				return nil, err
-			}
-			o.Set(name.(string), v)
-		}
-		_, err := d.Token()
-		return o, err
-	case json.Delim('['):
-		l := []any{}
-		for d.More() {
-			v, err := read(d, depth+1)
-			if err != nil {
-				return nil, err
-			}
-			l = append(l, v)
-		}
-		_, err := d.Token()
-		return l, err
-	}
-	return t, nil
 }
 
 // Clone returns a deep copy.
@@ -259,9 +227,9 @@ func (o *Object) Clone() *Object {
 	if o == nil {
 		return nil
 	}
-	c := &Object{keys: slices.Clone(o.keys), members: make(map[string]any, len(o.keys))}
-	for k, m := range o.members {
-		c.members[k] = Clone(m)
+	c := &Object{members: slices.Clone(o.members), index: maps.Clone(o.index)}
+	for i, m := range c.members {
+		c.members[i].value = Clone(m.value)
 	}
 	return c
 }
@@ -274,6 +242,9 @@ func Equal(a, b any) bool {
 		b, ok := b.(*Object)
 		if !ok || a.Len() != b.Len() {
 			return false
+		}
+		if a == b {
+			return true
 		}
 		for k, m := range a.All() {
 			n, ok := b.Get(k)

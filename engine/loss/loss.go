@@ -87,8 +87,9 @@ func everyBranch(changes []plan.PropertyChange) (all []plan.PropertyChange) {
 	for _, p := range changes {
 		if p.Branches == nil {
 			all = append(all, p)
+		} else {
+			all = append(all, *p.Branches...)
 		}
-		all = append(all, p.Branches...)
 	}
 	return all
 }

@@ -107,15 +107,19 @@ func (c *comparison) order() order {
 func (c *comparison) reportExport(change exportChange, importers []*stack, o order) {
 	producer := change.producer
 	var blocking, earlier, removed []string
+	ownDeployFails := false
 	for _, s := range importers {
 		_, new := s.reads()
 		position, selected := o.position[s]
 		releases := selected && !new[stackdiff.Read{Export: change.Export}]
+		canGoFirst := releases && !o.dependencies.Reaches(s.Key(), producer.Key())
+		// This engine deploys such an importer first.
+		ownDeployFails = ownDeployFails || s != producer && !canGoFirst
 		switch {
 		case s == producer, releases && o.dependencies.Reaches(producer.Key(), s.Key()):
 		case s.Template == nil:
 			blocking, removed = append(blocking, s.DisplayName), append(removed, s.DisplayName)
-		case releases && position < o.position[producer] && !o.dependencies.Reaches(s.Key(), producer.Key()):
+		case canGoFirst && position < o.position[producer]:
 			earlier = append(earlier, s.DisplayName)
 		default:
 			blocking = append(blocking, s.DisplayName)
@@ -141,8 +145,9 @@ func (c *comparison) reportExport(change exportChange, importers []*stack, o ord
 		prefix = fmt.Sprintf("%s (%s): ", plan.Location{Stack: change.in, LogicalID: source.LogicalID}, source.Type)
 	}
 	certain := change.ExportRemoved || change.ExportValue == stackdiff.Changes
+	rejected := c.rules == plan.CloudFormationRules || ownDeployFails && !c.giveUpExports
 	switch {
-	case blocking != nil && certain && !c.giveUpExports:
+	case blocking != nil && certain && rejected:
 		if !slices.Contains(producer.result.Risks, risk) {
 			producer.result.Risks = append(producer.result.Risks, risk)
 		}

@@ -161,7 +161,7 @@ func sameChange(a, b *plan.Change) bool {
 		var names []string
 		for _, p := range c.Properties {
 			names = append(names, fmt.Sprint(p.Path, p.Replaces, p.MayReplace, p.Inputs, value.JSON(p.New)))
-			for _, branch := range p.Branches {
+			for _, branch := range *cmp.Or(p.Branches, &[]plan.PropertyChange{}) {
 				names = append(names, value.JSON(branch.New))
 			}
 		}

@@ -4,36 +4,38 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/engine/assembly"
-	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/e2e/acceptance"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/testutil/externaldata"
 )
 
 // BenchmarkDiffAgainstCloudFormation compares `diff --against cloudformation` with the cdk CLI's
-// comparison of templates. The ten stacks are five copies of the example app, with its change.
+// comparison of templates, on the ten largest updates of the production stacks. The last case has each
+// update ten times.
 //
 //	go test -tags integration -run '^$' -bench AgainstCloudFormation -benchtime 5x ./internal/tools/measure
 func BenchmarkDiffAgainstCloudFormation(b *testing.B) {
-	modules, g := acceptance.Modules(b), assetTestbed(b)
-	deployed, err := assembly.Read(fiveCopies(b, "../../../examples/shop/cdk.out"))
-	must(b, err)
-	g.aws.CloudFormation.Declare(deployed.Stacks...)
+	modules, g, updates := acceptance.Modules(b), assetTestbed(b), largestUpdates(b, 10)
+	ten, hundred := declareUpdates(b, g.aws, updates, "Ten"), declareUpdates(b, g.aws, slices.Repeat(updates, 10), "Hundred")
 	g.aws.SetLatency("", "", latency)
-	dir := fiveCopies(b, "../../../examples/shop/cdk.out.changed")
 	env := append(g.aws.Env(), "PATH="+os.Getenv("PATH"), "HOME="+b.TempDir(), "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true")
-	for name, command := range map[string][]string{
-		"cdkd-action": {g.program, "diff", "--against", "cloudformation"},
-		"cdk": {"node", "--require", abs(b, "../../sandbox/runtime/confine.js"), filepath.Join(modules, "aws-cdk/bin/cdk"),
-			"diff", "--method", "template", "--no-notices", "--no-fail"},
-	} {
-		b.Run(name, func(b *testing.B) {
+	own := []string{g.program, "diff", "--against", "cloudformation"}
+	cdk := []string{"node", "--require", abs(b, "../../sandbox/runtime/confine.js"), filepath.Join(modules, "aws-cdk/bin/cdk"),
+		"diff", "--method", "template", "--no-notices", "--no-fail"}
+	for _, c := range []struct {
+		name, dir string
+		command   []string
+	}{{"cdk", ten, cdk}, {"cdkd-action", ten, own}, {"cdkd-action, 100 stacks", hundred, own}} {
+		b.Run(c.name, func(b *testing.B) {
 			var samples []sample
 			for b.Loop() {
 				g.aws.ClearLog()
-				samples = append(samples, timed(b, dir, env, append(command, "--app", dir)...))
+				samples = append(samples, timed(b, c.dir, env, append(c.command, "--app", c.dir)...))
 			}
 			m := median(samples)
 			b.ReportMetric(float64(m.wall), "ns/op")
@@ -44,19 +46,45 @@ func BenchmarkDiffAgainstCloudFormation(b *testing.B) {
 	}
 }
 
-// fiveCopies writes an assembly with five copies of each stack of another. It names no bootstrap
-// roles, so both programs use their own credentials.
-func fiveCopies(b *testing.B, source string) string {
-	app, err := assembly.Read(source)
-	must(b, err)
+// A stackUpdate is two consecutive versions of a production stack.
+type stackUpdate struct{ base, head *assembly.Stack }
+
+func largestUpdates(b *testing.B, n int) (all []stackUpdate) {
+	for _, s := range externaldata.Production(b) {
+		var previous *assembly.Stack
+		for _, step := range s.Steps {
+			dir := b.TempDir()
+			must(b, step.WriteAssembly(dir, "Stack", acceptance.DevAccount, "us-east-1"))
+			app, err := assembly.ReadAsWritten(dir)
+			must(b, err)
+			if previous != nil {
+				all = append(all, stackUpdate{previous, app.Stacks[0]})
+			}
+			previous = app.Stacks[0]
+		}
+	}
+	slices.SortStableFunc(all, func(x, y stackUpdate) int { return len(y.head.Template.Resources) - len(x.head.Template.Resources) })
+	resources := 0
+	for _, u := range all[:n] {
+		resources += len(u.head.Template.Resources)
+	}
+	b.Logf("%d resources in %d stacks", resources, n)
+	return all[:n]
+}
+
+// declareUpdates gives CloudFormation the old templates, and writes an assembly with the new ones. It names
+// no bootstrap roles, so both programs use their own credentials.
+func declareUpdates(b *testing.B, aws *sandbox.Sandbox, updates []stackUpdate, prefix string) string {
 	files := map[string]string{}
 	var artifacts []string
-	for n := range 5 {
-		for _, s := range app.Stacks {
-			name := fmt.Sprint(s.Name, n)
-			files[name+".template.json"] = strings.ReplaceAll(value.JSON(s.Template.Body), "ShopStorage", fmt.Sprint("ShopStorage", n))
-			artifacts = append(artifacts, fmt.Sprintf(stackArtifact, name, ""))
-		}
+	for n, u := range updates {
+		base := *u.base
+		base.Name = fmt.Sprint(prefix, n)
+		aws.CloudFormation.Declare(&base)
+		text, err := os.ReadFile(u.head.TemplateFile)
+		must(b, err)
+		files[base.Name+".template.json"] = string(text)
+		artifacts = append(artifacts, fmt.Sprintf(stackArtifact, base.Name, ""))
 	}
 	files["manifest.json"] = `{"version": "48.0.0", "artifacts": {` + strings.Join(artifacts, ",") + "}}"
 	dir := b.TempDir()

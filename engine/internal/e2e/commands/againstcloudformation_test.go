@@ -35,11 +35,12 @@ const (
 		"Parameters": {"Stage": {"Type": "String", "Default": "prod"}, "Image": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/ami"},
 			"BootstrapVersion": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/cdk"}},
 		"Mappings": {"Names": {"us-east-1": {"Queue": "east"}, "eu-west-1": {"Queue": "west"}}},
-		"Conditions": {"IsProd": {"Fn::Equals": [{"Ref": "Stage"}, "prod"]}, "Audited": {"Fn::Not": [{"Fn::Not": [{"Condition": "IsProd"}]}]}},
+		"Conditions": {"HasImage": {"Fn::Equals": [{"Ref": "Image"}, "ami-1"]},
+			"IsProd": {"Fn::Equals": [{"Ref": "Stage"}, "prod"]}, "Audited": {"Fn::Not": [{"Fn::Not": [{"Condition": "IsProd"}]}]}},
 		"Resources": {` + cfnNested + `
 			"Source": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "source", "DisplayName": "Café 注文 🙂", "Tags": [{"Key": "b", "Value": "Zürich"}]}},
 			"Mapped": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::FindInMap": ["Names", {"Ref": "AWS::Region"}, "Queue"]}}},
-			"Labels": {"Type": "Custom::Labels", "Properties": {"ServiceToken": "arn", "Text": {"注文": "orders", "在庫": "stock"}}},
+			"Labels": {"Type": "Custom::Labels", "Condition": "HasImage", "Properties": {"ServiceToken": "arn", "Text": {"注文": "orders", "在庫": "stock"}}},
 			"Audit": {"Type": "AWS::S3::Bucket", "Condition": "Audited"},
 			"Vendor": {"Type": "AWS::CloudFormation::Stack", "Properties": {"TemplateURL": "https://vendor/1.yaml"}},
 			"Orders": {"Type": "AWS::DynamoDB::Table", "DeletionPolicy": "Retain", "Properties": {"TableName": "orders", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}}}`
@@ -105,11 +106,12 @@ func TestPlanAgainstCloudFormation(t *testing.T) {
 	}{
 		{"question marks are no change", "?", "?", "", 0, "the expansion of AWS::SecretsManager-2020-07-23 in Shop/Data", "BootstrapVersion"},
 		{"text that moved is recovered", `[{"Key": "b"`, `[{"Key": "a", "Value": "1"}, {"Key": "b"`, "update Source", 0, "SSM parameter behind Image", "Z?rich"},
-		{"a mapping feeds a name", `"east"`, `"north"`, "may-replace Mapped", 1, `"east" → "north"`, ""},
+		{"a mapping feeds a name", `"east"`, `"north"`, "replace Mapped", 1, `"east" → "north"`, ""},
 		{"another region's entry", `"west"`, `"north"`, "", 0, "No changes", ""},
 		{"a default feeds a condition", `"Default": "prod"`, `"Default": "dev"`, "update Audit", 1, "may be deleted", ""},
-		{"a new condition", `"Mapped": {`, `"Mapped": {"Condition": "IsProd", `, "update Mapped", 1, "may be deleted", ""},
-		{"a removed condition", `, "Condition": "Audited"`, ``, "update Audit", 0, "may create the resource", ""},
+		{"a new condition that holds", `"Mapped": {`, `"Mapped": {"Condition": "IsProd", `, "", 0, "No changes", ""},
+		{"a new, unknown condition", `"Mapped": {`, `"Mapped": {"Condition": "HasImage", `, "update Mapped", 1, "may be deleted", ""},
+		{"a removed, unknown condition", `, "Condition": "HasImage"`, ``, "update Labels", 0, "may create the resource", ""},
 		{"an update policy", `"Mapped": {`, `"Mapped": {"UpdatePolicy": {"A": 1}, `, "update Mapped", 0, "UpdatePolicy", ""},
 		{"a nested update leaves its readers alone", `"DelaySeconds": 1`, `"DelaySeconds": 2`, "update Data, update Jobs", 0, "1 → 2", ""},
 		{"a replacement passes through a nested stack", `"source"`, `"origin"`, "update Data, may-replace Reader, replace Source, may-replace Jobs", 3, "parameter Name", "hunter2"},
@@ -118,7 +120,7 @@ func TestPlanAgainstCloudFormation(t *testing.T) {
 		{"a template outside the assembly", "1.yaml", "2.yaml", "update Vendor", 0, "nested stack Shop/Vendor", "Remote::"},
 		{"a renamed table", `"Orders"`, `"Sales"`, "create Sales, retain Orders", 1, "replaced by an empty one", "mapping"},
 		{"a named table's key", `"id"`, `"pk"`, "replace Orders", 1, "keeps its custom name", "force-stateful"},
-		{"a changed transform", "2020-07-23", "2024-09-16", "", 0, "this plan omits", "No destructive"},
+		{"a changed transform", "2020-07-23", "2024-09-16", "update Data", 0, "this plan omits", "No destructive"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			run := diffCloudFormation(t, engine.Config{AWS: cloud.Config()}, cfnApp(t, c.old, c.new))

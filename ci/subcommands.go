@@ -188,7 +188,7 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: StateShow, MinStacks: 1, MaxStacks: 1,
-		Description: "Show a stack's state and lock.",
+		Description: "Show a stack's resources, outputs and lock.",
 		examples:    []string{"Api"}},
 	{Name: StateRows, MaxStacks: 1,
 		Description: "List resources, or find the stack of one. Without a stack, it covers all stacks in state.",

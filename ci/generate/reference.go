@@ -32,7 +32,7 @@ The CLI's flags have the same names as the Action's inputs, so these two example
 cdkd-action deploy Shop --behavior-version 4
 ` + "```" + `
 
-The command line also accepts --profile NAME to select an AWS profile.
+An input that is marked "Action only" has no flag. The command line also accepts --profile NAME to select an AWS profile.
 
 An input takes text, unless its entry states another type. A boolean is true or false, or on or off, and it is false unless its entry states another default.
 
@@ -132,7 +132,39 @@ func commandsOf(in ci.Input) string {
 
 func inputLink(in ci.Input) string { return fmt.Sprintf("[`%s`](#%[1]s)", in.Name) }
 
-// writeCommands describes each command and lists its inputs by section. The headings include the
+// isShared reports whether an input is listed once for all commands, instead of under each of them.
+// That applies to the inputs of most commands, and to those of every command that runs the app.
+// Positional arguments stay with their commands.
+func isShared(in ci.Input) bool {
+	if in.Name == "command" || in.Name == "stacks" {
+		return false
+	}
+	ofMostCommands := strings.HasPrefix(commandsOf(in), "all")
+	configuresSynthesis := in.Section == "Synthesis" && in.Of(ci.Synth)
+	return ofMostCommands || configuresSynthesis
+}
+
+// writeSharedInputs writes one row for each set of commands that has shared inputs.
+func writeSharedInputs(b *strings.Builder) {
+	var rows []string
+	links := map[string][]string{}
+	for _, in := range ci.Table() {
+		if !isShared(in) {
+			continue
+		}
+		commands := commandsOf(in)
+		if links[commands] == nil {
+			rows = append(rows, commands)
+		}
+		links[commands] = append(links[commands], inputLink(in))
+	}
+	b.WriteString("\n### Shared inputs\n\nMany commands accept these inputs. Each command below lists only its other inputs.\n\n| Inputs | Commands |\n| --- | --- |\n")
+	for _, commands := range rows {
+		fmt.Fprintf(b, "| %s | %s |\n", strings.Join(links[commands], ", "), commands)
+	}
+}
+
+// writeCommands describes each command and lists its own inputs by section. The headings include the
 // program's name, so that an anchor such as #rollback leads to the input.
 func writeCommands(b *strings.Builder) {
 	var links []string
@@ -140,6 +172,7 @@ func writeCommands(b *strings.Builder) {
 		links = append(links, fmt.Sprintf("[`%s`](#cdkd-action-%s)", c.Name, strings.ReplaceAll(string(c.Name), " ", "-")))
 	}
 	fmt.Fprintf(b, "%s\n", strings.Join(links, " · "))
+	writeSharedInputs(b)
 	for _, c := range ci.Commands() {
 		fmt.Fprintf(b, "\n### `cdkd-action %s`\n\n%s", c.Name, c.Description)
 		if c.TerminalOnly {
@@ -149,7 +182,7 @@ func writeCommands(b *strings.Builder) {
 		section := ""
 		for _, in := range ci.Table() {
 			unusable := in.ActionOnly && c.TerminalOnly && in.Name != "stacks"
-			if !in.Of(c.Name) || in.Name == "command" || unusable {
+			if !in.Of(c.Name) || in.Name == "command" || unusable || isShared(in) {
 				continue
 			}
 			separator := ","
@@ -158,6 +191,6 @@ func writeCommands(b *strings.Builder) {
 			}
 			b.WriteString(separator + " " + inputLink(in))
 		}
-		b.WriteString("\n")
+		b.WriteString("\n- [Shared inputs](#shared-inputs)\n")
 	}
 }

@@ -100,5 +100,6 @@ func edited(p plan.PropertyChange) bool {
 		return false
 	}
 	// An expression that stays the same can still select another literal, as a changed mapping does.
-	return !value.Equal(p.Old, p.New) || slices.ContainsFunc(p.Branches, func(b plan.PropertyChange) bool { return b.HasNew && !b.Unresolved })
+	isLiteral := func(b plan.PropertyChange) bool { return b.HasNew && !b.Unresolved }
+	return !value.Equal(p.Old, p.New) || p.Branches != nil && slices.ContainsFunc(*p.Branches, isLiteral)
 }

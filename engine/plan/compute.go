@@ -29,6 +29,7 @@ type row struct {
 	want   *Resource
 	shape  *schema.Type
 	record *state.Resource
+	rules  Rules
 
 	oldForm, newForm *value.Object // the properties, normalized for comparison
 }
@@ -96,7 +97,7 @@ func (c *computation) desiredRow(want *Resource) *row {
 			Desired:        withoutAbsent(want.Properties),
 			DeletionPolicy: want.DeletionPolicy, UpdateReplacePolicy: want.UpdateReplacePolicy,
 		},
-		want: want, record: record, shape: c.in.schemaOf(want.Type),
+		want: want, record: record, shape: c.in.schemaOf(want.Type), rules: c.in.Rules,
 	}
 	switch {
 	case record == nil:
@@ -193,7 +194,7 @@ func (r *row) difference(name string) (PropertyChange, bool) {
 			return p, false
 		}
 	}
-	v := judge(r.Type, r.shape, name, old, new)
+	v := r.judgeEdit(name, old, new)
 	p.Incomparable = slices.Contains(r.want.Supplied, name) && r.incomparable(name, old, new, equal || v != replaces)
 	switch {
 	case p.Incomparable:

@@ -55,7 +55,7 @@ func (r *row) propagateFrom(producer *row) bool {
 			r.setPredicted(property, predicted)
 			continue
 		}
-		v := judgeDependent(r.Type, r.shape, property, written.Value(property), producer.Change)
+		v := r.judgeReference(property, written.Value(property), producer)
 		if producer.Action != Replace {
 			v = min(v, mayReplace)
 		}
@@ -71,6 +71,9 @@ func (r *row) propagateFrom(producer *row) bool {
 		} else if p := &r.Properties[i]; !p.Propagated && !p.Carried {
 			r.setPredicted(property, predicted)
 			p.New, p.Unresolved, p.Stale = predicted, p.Unresolved || Unresolved(predicted), p.Stale || !whole
+			if v == replaces && r.rules != OwnRules && !p.Replaces && producer.getsNewIdentity() {
+				p.Replaces, p.MayReplace, changed = true, false, true
+			}
 			if v >= mayReplace && !p.Replaces && !p.MayReplace {
 				p.MayReplace, changed = true, true
 			}
@@ -156,7 +159,7 @@ func (c *Change) Moves(attribute string) bool {
 		return false
 	case catalog.IsCustom(c.Type):
 		return true
-	case c.Type == "AWS::CloudFormation::Stack", remote.Is(c.Type):
+	case c.Type == "AWS::CloudFormation::Stack", c.Type == "AWS::Serverless::Application", remote.Is(c.Type):
 		return strings.HasPrefix(attribute, "Outputs.") && !slices.Contains(c.Steady, attribute)
 	case revisionAttribute.MatchString(attribute), slices.Contains(catalog.Of(c.Type).RevisionAttributes, attribute):
 		return true

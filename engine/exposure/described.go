@@ -12,7 +12,7 @@ import (
 // package understands them.
 func Describes(c *plan.Change, p plan.PropertyChange) bool {
 	hidden := p.Secret || p.NoEcho
-	outdated := p.Propagated || p.Carried || p.Stale || p.Uncertain || p.Unread
+	outdated := p.Propagated || p.Carried || p.Stale || p.Uncertain || p.Unread || p.Inputs != ""
 	if hidden || outdated || !p.HasNew {
 		return false
 	}

@@ -29,13 +29,13 @@ func Effects(p *plan.Plan) (all []Effect) {
 		var was, is, certain []Effect
 		switch {
 		case c.Action == plan.Delete:
-			was = separate(c, c.Recorded, removedRules(p, c))
+			was = separate(c, c.Recorded, removedRules(p, c, c.Recorded))
 		case c.Action != plan.NoChange && c.Desired != nil:
 			before, after := sides(c)
 			fillInKnownReferences(c, after)
 			old, current := rulesOfSides(c, before, after)
 			was, is = separate(c, before, old), separate(c, after, current)
-			certain = separate(c, after, slices.Concat(dependentRules(p, c), roleAndAuthChanges(c), openRoute(p, c)))
+			certain = separate(c, after, slices.Concat(indirectRules(p, c), openRoute(p, c), lostDefaultEgress(p, c)))
 		}
 		all = append(all, gains(was, is)...)
 		all = append(all, certain...)

@@ -4,7 +4,8 @@
 // network ACL entries. It compares statements individually, so reordering is not a change. It does
 // not evaluate policies: an added statement may grant access that a wildcard already granted. [Of]
 // returns whole rules, for approvals; [Effects] reduces them to what a reader needs. The
-// package is pure, and shows anything that it cannot interpret instead of omitting it.
+// package is pure, and shows anything that it cannot interpret instead of omitting it. An Fn::If is
+// judged on each of its branches.
 package exposure
 
 import (
@@ -51,7 +52,7 @@ type Rule struct {
 	statement      *value.Object // nil unless the rule is a policy statement
 	allows         *allowance    // nil unless the rule is a plain Allow statement
 	external       bool          // Who describes someone outside the account
-	alreadyAllowed bool          // the added rule only narrows or regroups earlier statements
+	alreadyAllowed bool          // the change only narrows or regroups earlier rules
 }
 
 // key returns a form of the rule for use as a map key. Rules that list the same principals,
@@ -85,7 +86,7 @@ func (r Rule) Public() bool {
 func (r Rule) restricted() bool {
 	for test, v := range r.Condition.All() {
 		switch values := strings.Split(texts(v), ", "); strings.ToLower(test) {
-		case "bool aws:securetransport":
+		case "bool aws:securetransport", templateCondition, changedInput:
 		case "ipaddress aws:sourceip":
 			if !slices.Contains(values, "0.0.0.0/0") && !slices.Contains(values, "::/0") {
 				return true
@@ -104,14 +105,19 @@ func Of(p *plan.Plan) []Rule {
 	for _, c := range p.Changes {
 		switch {
 		case c.Action == plan.Delete:
-			out = append(out, removedRules(p, c)...)
+			out = append(out, removedRules(p, c, c.Recorded)...)
 		case c.Action != plan.NoChange && c.Desired != nil:
-			out = append(out, slices.Concat(difference(c), dependentRules(p, c), roleAndAuthChanges(c))...)
+			out = append(out, slices.Concat(difference(c), indirectRules(p, c))...)
 		}
 	}
 	out = slices.DeleteFunc(out, func(r Rule) bool { return r.Who == accountEndpointPrefix+p.Account })
 	slices.SortStableFunc(out, func(a, b Rule) int { return cmp.Compare(rank(a), rank(b)) })
 	return out
+}
+
+// indirectRules returns the access that c may grant although the text of its rules stays the same.
+func indirectRules(p *plan.Plan, c *plan.Change) []Rule {
+	return slices.Concat(dependentRules(p, c), rulesOfChangedInputs(c), rulesOfChangedCondition(p, c), roleAndAuthChanges(p, c))
 }
 
 // Beyond returns the rules in p that grant more access and that an earlier plan for the same stack
@@ -143,13 +149,13 @@ func Broadens(p *plan.Plan) bool {
 // removedRules returns the rules that disappear when c's resource is deleted. A deny rule is
 // included only if the resource that it applies to remains, such as a bucket whose policy is
 // deleted.
-func removedRules(p *plan.Plan, c *plan.Change) (out []Rule) {
+func removedRules(p *plan.Plan, c *plan.Change, properties *value.Object) (out []Rule) {
 	stays := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(p.Changes, func(o *plan.Change) bool { return o != c && o.Action == plan.Delete && o.PhysicalID == id })
 	}
-	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attachedIdentities(c, c.Recorded)+", "+policyTargets(c.Recorded), ", "), stays) ||
-		stays(cmp.Or(c.Recorded.String("SubnetId"), c.Recorded.String("NetworkAclId")))
-	for _, r := range rules(c, c.Recorded) {
+	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attachedIdentities(c, properties)+", "+policyTargets(properties), ", "), stays) ||
+		stays(cmp.Or(properties.String("SubnetId"), properties.String("NetworkAclId")))
+	for _, r := range rules(c, properties) {
 		if r.Change = c; !r.Deny || guards {
 			out = append(out, r)
 		}
@@ -201,9 +207,15 @@ var roles = []string{"Role", "RoleArn", "TaskRoleArn", "ExecutionRoleArn", "Serv
 // roleAndAuthChanges returns the access that is gained when an existing resource switches to
 // another IAM role or stops requiring authorization. A switch to a role that the same plan creates
 // needs no rule here, because that role's own change lists its permissions.
-func roleAndAuthChanges(c *plan.Change) (out []Rule) {
+func roleAndAuthChanges(stack *plan.Plan, c *plan.Change) (out []Rule) {
 	for _, p := range c.Properties {
 		to, known := p.New.(string)
+		if stack.FromTemplates && opaque(p.New) && slices.Contains(roles, p.Path) {
+			to = plan.Readable(p.New)
+			known = !slices.ContainsFunc(stack.Changes, func(role *plan.Change) bool {
+				return role.Action == plan.Create && slices.Contains([]string{"${" + role.LogicalID + "}", "${" + role.LogicalID + ".Arn}"}, to)
+			})
+		}
 		// An instance profile has only one role, so treat its Roles list like a Role property.
 		if c.Type == "AWS::IAM::InstanceProfile" && p.Path == "Roles" {
 			p.Path, to, known = "Role", texts(p.New), true
@@ -212,7 +224,7 @@ func roleAndAuthChanges(c *plan.Change) (out []Rule) {
 		case c.Action == plan.Create || p.Secret || p.NoEcho || p.Propagated || p.Carried || c.KeepsValue(p):
 		case slices.Contains(roles, p.Path) && known:
 			out = append(out, Rule{Change: c, Added: true, Kind: Permission, Who: "${" + c.LogicalID + "}"}.with(Policy, to))
-		case p.Path == "AuthorizationType" && p.HasOld && p.Old != "NONE" && (!p.HasNew || to == "NONE"):
+		case p.Path == "AuthorizationType" && p.HasOld && p.Old != "NONE" && (!p.HasNew || mayBe(p.New, "NONE")):
 			out = append(out, Rule{Change: c, Added: true, Kind: Network, Who: "*", What: unauthenticated})
 		}
 	}
@@ -237,7 +249,7 @@ func sides(c *plan.Change) (before, after *value.Object) {
 			continue
 		}
 		if p.HasOld {
-			before.Set(p.Path, p.Old)
+			before.Set(p.Path, separateChangedConditions(p))
 		} else {
 			before.Delete(p.Path)
 		}
@@ -263,9 +275,9 @@ func sides(c *plan.Change) (before, after *value.Object) {
 
 // rulesOfSides returns the rules of the properties that [sides] returned.
 func rulesOfSides(c *plan.Change, before, after *value.Object) (was, is []Rule) {
-	is = rules(c, after)
+	was, is = rulesOfBranches(c, before, after)
 	if before != nil {
-		return rules(c, before), is
+		return was, is
 	}
 	// A new bucket has no existing access to take away, so its deny rules are not reported.
 	if c.Type == "AWS::S3::Bucket" {
@@ -289,7 +301,9 @@ func difference(c *plan.Change) []Rule {
 			if same[r.key()] {
 				continue
 			}
-			r.alreadyAllowed = added && r.allowedBy(others)
+			if added && r.allowedBy(others) {
+				r.alreadyAllowed = true
+			}
 			if r.hiddenDetails = ""; added && alike[r.key()] && r.Conditions != "" {
 				r.Conditions += " (values changed)"
 			}
@@ -302,8 +316,17 @@ func difference(c *plan.Change) []Rule {
 	return out
 }
 
-// rules lists what the properties of a resource allow and forbid.
+// rules lists what the properties of a resource allow and forbid, on any branch.
 func rules(c *plan.Change, properties *value.Object) []Rule {
+	_, all := rulesOfBranches(c, nil, properties)
+	return all
+}
+
+// rulesAsWritten lists the rules of properties that have no Fn::If.
+func rulesAsWritten(c *plan.Change, properties *value.Object) []Rule {
+	if properties.Len() == 0 {
+		return nil
+	}
 	var out []Rule
 	resourceType, identity := c.Type, attachedIdentities(c, properties)
 	for name, v := range properties.All() {
@@ -322,10 +345,21 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 			out = append(out, Rule{Kind: Permission, Deny: true, Who: identity}.with(Boundary, plan.Readable(v)))
 		case name == "Policies" && strings.HasPrefix(resourceType, "AWS::IAM::"):
 			for _, p := range list(v) {
-				out = append(out, statements(identity, object(p).Value("PolicyDocument"))...)
+				if opaque(p) {
+					out = append(out, unknownRule(Permission, identity, p))
+				}
+				out = append(out, documents(identity, "PolicyDocument", object(p).Value("PolicyDocument"))...)
+			}
+		case name == "Policies" && strings.HasPrefix(resourceType, "AWS::Serverless::"):
+			for _, p := range list(v) { // a document, a managed policy or one of SAM's policy templates
+				found := statements(identity, p)
+				if found == nil {
+					found = []Rule{Rule{Kind: Permission, Who: identity}.with(Policy, plan.Readable(p))}
+				}
+				out = append(out, found...)
 			}
 		default:
-			out = append(out, documents(identity, v)...)
+			out = append(out, documents(identity, name, v)...)
 		}
 	}
 	for i := range out {
@@ -337,20 +371,32 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 	return out
 }
 
-// documents returns the rules of all policy documents in v, at any depth.
-func documents(identity string, v any) []Rule {
+// policyProperty matches the names of properties that hold a policy document.
+var policyProperty = regexp.MustCompile(`PolicyDocument$|^(AccessPolicies|(FileSystem|Inline|Key|Resource)?Policy|RepositoryPolicyText)$`)
+
+// documents returns the rules of all policy documents in v, at any depth. name is the property that
+// holds v.
+func documents(identity, name string, v any) []Rule {
 	out := statements(identity, v)
+	if out == nil && opaque(v) && policyProperty.MatchString(name) && strings.HasPrefix(plan.Readable(v), "${") {
+		return []Rule{unknownRule(Permission, identity, v)}
+	}
 	if out != nil || plan.Intrinsic(v) {
 		return out
 	}
-	members, _ := v.([]any)
-	for _, member := range object(v).All() {
-		members = append(members, member)
+	elements, _ := v.([]any)
+	for _, element := range elements {
+		out = append(out, documents(identity, "", element)...)
 	}
-	for _, member := range members {
-		out = append(out, documents(identity, member)...)
+	for name, member := range object(v).All() {
+		out = append(out, documents(identity, name, member)...)
 	}
 	return out
+}
+
+// unknownRule stands for the rules in a value that cannot be interpreted.
+func unknownRule(kind Kind, who string, v any) Rule {
+	return Rule{Kind: kind, Who: cmp.Or(who, "(unknown)"), What: "(known after deploy)", hiddenDetails: plan.Readable(v)}
 }
 
 var policyText = regexp.MustCompile(`(?s)^\s*\$?\{.*"Statement\\?"`)
@@ -364,16 +410,20 @@ func statements(identity string, document any) []Rule {
 	if text, ok := document.(string); ok && policyText.MatchString(text) {
 		var err error
 		if document, err = value.Parse([]byte(text)); err != nil {
-			return []Rule{{Kind: Permission, Who: cmp.Or(identity, "(unknown)"), What: "(known after deploy)", hiddenDetails: text}}
+			return []Rule{unknownRule(Permission, identity, text)}
 		}
 	}
 	var out []Rule
 	for _, s := range list(object(document).Value("Statement")) {
 		o := object(s)
+		if opaque(s) {
+			out = append(out, unknownRule(Permission, identity, s))
+		}
 		if !o.Has("Effect") {
 			continue
 		}
 		r := Rule{Kind: Permission, Deny: o.String("Effect") == "Deny", statement: o}
+		r.hiddenDetails = expressions(o.Value("Effect"), o.Value("Condition"))
 		for operator, keys := range o.Object("Condition").All() {
 			for key, v := range object(keys).All() {
 				r.require(operator+" "+key, v)
@@ -426,7 +476,7 @@ func principals(statement *value.Object, name, prefix string) string {
 // resource-based policy.
 func attachedIdentities(c *plan.Change, properties *value.Object) string {
 	switch c.Type {
-	case "AWS::IAM::Role", "AWS::IAM::User", "AWS::IAM::Group", "AWS::SSO::PermissionSet":
+	case "AWS::IAM::Role", "AWS::IAM::User", "AWS::IAM::Group", "AWS::SSO::PermissionSet", "AWS::Serverless::Function", "AWS::Serverless::StateMachine":
 		return "${" + c.LogicalID + "}"
 	}
 	var all []string
@@ -469,6 +519,16 @@ func (r *Rule) require(test string, v any) {
 	for _, one := range list(v) {
 		r.hiddenDetails += ", " + test + "=" + plan.Readable(one)
 	}
+}
+
+// expressions returns the text of the values that are unknown, so that a change to one changes its rule.
+func expressions(values ...any) (text string) {
+	for _, v := range values {
+		if opaque(v) {
+			text += plan.Readable(v)
+		}
+	}
+	return text
 }
 
 func object(v any) *value.Object {

@@ -28,12 +28,12 @@ func network(resourceType string, p *value.Object) []Rule {
 	case "AWS::EC2::SecurityGroupEgress":
 		out = append(out, traffic(p, Outbound, plan.Readable(p.Value("GroupId"))))
 	case "AWS::Lambda::Url":
-		if p.String("AuthType") == "NONE" {
-			out = append(out, Rule{Kind: Network, Who: "*", What: unauthenticated, On: plan.Readable(p.Value("TargetFunctionArn"))})
+		if auth := p.Value("AuthType"); mayBe(auth, "NONE") {
+			out = append(out, Rule{Kind: Network, Who: "*", What: unauthenticated, On: plan.Readable(p.Value("TargetFunctionArn")), hiddenDetails: expressions(auth)})
 		}
 	case "AWS::ElasticLoadBalancingV2::LoadBalancer":
-		if p.String("Scheme") == "internet-facing" {
-			out = append(out, Rule{Kind: Network, Who: "the internet", external: true, What: "connections to its listeners"})
+		if scheme := p.Value("Scheme"); mayBe(scheme, "internet-facing") {
+			out = append(out, Rule{Kind: Network, Who: "the internet", external: true, What: "connections to its listeners", hiddenDetails: expressions(scheme)})
 		}
 	case "AWS::EC2::Route":
 		to := p.String("DestinationCidrBlock") + p.String("DestinationIpv6CidrBlock")
@@ -62,15 +62,18 @@ func network(resourceType string, p *value.Object) []Rule {
 		if who, what := acl(p.String("AccessControl")); who != "" {
 			out = append(out, Rule{Kind: Permission, Who: who, What: what})
 		}
+		if canned := p.Value("AccessControl"); opaque(canned) {
+			out = append(out, unknownRule(Permission, "", canned))
+		}
 		block := p.Object(publicAccess)
 		for _, name := range blocks {
-			if text, _ := value.Text(block.Value(name)); text == "true" {
-				out = append(out, Rule{Kind: Permission, Deny: true, Who: "*", What: "bypass " + name})
+			if blocked := block.Value(name); mayBe(blocked, "true") {
+				out = append(out, Rule{Kind: Permission, Deny: true, Who: "*", What: "bypass " + name, hiddenDetails: expressions(blocked)})
 			}
 		}
 	}
-	if text, _ := value.Text(p.Value("PubliclyAccessible")); text == "true" {
-		out = append(out, Rule{Kind: Network, Who: "the internet", external: true, What: "connections"})
+	if public := p.Value("PubliclyAccessible"); mayBe(public, "true") {
+		out = append(out, Rule{Kind: Network, Who: "the internet", external: true, What: "connections", hiddenDetails: expressions(public)})
 	}
 	return out
 }
@@ -122,6 +125,9 @@ func (r Rule) isPlaceholder() bool {
 var peers = []string{"CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "DestinationSecurityGroupId", "SourcePrefixListId", "DestinationPrefixListId"}
 
 func traffic(r *value.Object, direction Form, group string) Rule {
+	if opaque(r) {
+		return unknownRule(Network, "", r)
+	}
 	out := Rule{Kind: Network, On: group}
 	for _, name := range peers {
 		if r.Has(name) {

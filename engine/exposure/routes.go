@@ -13,12 +13,13 @@ const unauthenticated = "calls without authentication"
 // preflight routes, to which browsers send no credentials.
 func openRoute(p *plan.Plan, c *plan.Change) []Rule {
 	isRoute := c.Type == "AWS::ApiGateway::Method" || c.Type == "AWS::ApiGatewayV2::Route"
-	if !isRoute || c.Action != plan.Create {
+	mayCreate := c.Action == plan.Create || conditionChange(c).Old != ""
+	if !isRoute || !mayCreate {
 		return nil
 	}
 	route := c.Desired
 	method, _, _ := strings.Cut(route.String("HttpMethod")+route.String("RouteKey"), " ")
-	authorized := route.Has("AuthorizationType") && route.String("AuthorizationType") != "NONE"
+	authorized := route.Has("AuthorizationType") && !mayBe(route.Value("AuthorizationType"), "NONE")
 	if authorized || method == "OPTIONS" {
 		return nil
 	}

@@ -103,6 +103,20 @@ var deliveryActive = &provider.Waiter{
 	},
 }
 
+// readDeletedDelivery reads the state of a stream after a delete call. For a while, Firehose can still
+// report the failure of an earlier delete, so a failure counts only if it lasts.
+func readDeletedDelivery(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+	for pause := time.Second; ; pause *= 2 {
+		state, detail, err = deliveryActive.Read(ctx, r)
+		if state != string(types.DeliveryStreamStatusDeletingFailed) || pause > 16*time.Second {
+			return state, detail, err
+		}
+		if err := provider.Sleep(ctx, r.Draining, pause); err != nil {
+			return "", "", err
+		}
+	}
+}
+
 var deliveryEncrypted = &provider.Waiter{
 	What: "the encryption change", OK: []string{"ENABLED", "DISABLED"}, Failed: []string{"ENABLING_FAILED", "DISABLING_FAILED"},
 	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
@@ -203,7 +217,7 @@ func deliveryStream() provider.Resource {
 		Gone:   []string{"ResourceNotFoundException"},
 		Wait:   deliveryActive,
 		DeleteWait: &provider.Waiter{
-			From: provider.WaitNone, What: "the delivery stream to be deleted", First: 500 * time.Millisecond, Read: deliveryActive.Read,
+			From: provider.WaitNone, What: "the delivery stream to be deleted", First: 500 * time.Millisecond, Read: readDeletedDelivery,
 			Failed: []string{string(types.DeliveryStreamStatusDeletingFailed)},
 		},
 		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {

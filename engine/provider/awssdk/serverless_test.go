@@ -135,12 +135,18 @@ func TestEventBridgeUpdatesSendTheExpectedAPICalls(t *testing.T) {
 // Declaring a stream's default values changes nothing. A Firehose update fails if encryption cannot
 // be enabled.
 func TestKinesisUpdatesSendTheExpectedAPICalls(t *testing.T) {
+	const deletingFailed = `{"DeliveryStreamDescription": {"DeliveryStreamStatus": "DELETING_FAILED"}}`
 	runAPICases(t, map[string]apiCase{
 		"explicit defaults": {typ: "Kinesis::Stream", old: `{}`, new: `{"ShardCount": 1, "StreamModeDetails": {"StreamMode": "PROVISIONED"}}`,
 			responses: responses{"DescribeStreamSummary": {`{"StreamDescriptionSummary": {"StreamStatus": "ACTIVE", "OpenShardCount": 1}}`}}, calls: "DescribeStreamSummary"},
 		"encryption that fails later": {typ: "KinesisFirehose::DeliveryStream", old: `{}`, new: `{"DeliveryStreamEncryptionConfigurationInput": {"KeyType": "AWS_OWNED_CMK"}}`,
 			responses: responses{"DescribeDeliveryStream": {`{"DeliveryStreamDescription": {"DeliveryStreamEncryptionConfiguration": {"Status": "ENABLING_FAILED"}}}`}},
 			calls:     "StartDeliveryStreamEncryption DescribeDeliveryStream", err: "ENABLING_FAILED"},
+		"the failure of an earlier delete": {typ: "KinesisFirehose::DeliveryStream", old: `{}`,
+			responses: responses{"DescribeDeliveryStream": {deletingFailed, deletingFailed, "!ResourceNotFoundException"}},
+			calls:     "DeleteDeliveryStream DescribeDeliveryStream"},
+		"a delete that fails": {typ: "KinesisFirehose::DeliveryStream", old: `{}`, responses: responses{"DescribeDeliveryStream": {deletingFailed}},
+			calls: "DeleteDeliveryStream DescribeDeliveryStream", err: "DELETING_FAILED"},
 	})
 }
 

@@ -43,6 +43,18 @@ A test generates this page by setting every property and looking for its value i
 
 `
 
+const resourceTypesTail = `
+## EBS volumes
+
+An ` + "`AWS::EC2::Volume`" + ` has no SDK provider, so Cloud Control deletes it. AWS's handler has been seen to take a snapshot
+that nobody requested, and to leave the volume in the ` + "`deleting`" + ` state for more than 15 minutes. The cause is unknown.
+If a delete is that slow, look for the snapshot afterwards, because it costs money until you delete it:
+
+` + "```" + `sh
+aws ec2 describe-snapshots --owner-ids self --filters Name=volume-id,Values=VOLUME_ID
+` + "```" + `
+`
+
 // If a provider accepted a property without sending it to AWS, the user's setting would be silently
 // ignored. This test also generates docs/resource-types.md.
 func TestEveryPropertyIsSent(t *testing.T) {
@@ -130,7 +142,7 @@ func TestEveryPropertyIsSent(t *testing.T) {
 		"\n## Properties that route a resource to Cloud Control\n\nThe SDK providers do not support the following properties, so a resource that sets one is deployed through Cloud Control. If Cloud Control does not support the type either, the plan fails.\n\n" + left.String() +
 		"\nThe same applies to these properties, which AWS added after the SDK provider was written:\n\n" + newer.String() +
 		"\n## Types that cannot use Cloud Control\n\n[`via-cc-api`](cloud-control.md#bypassing-a-provider) rejects these types:\n\n" + sdkOnly.String() +
-		"\nIt accepts the following types only if CloudFormation's registry reports that Cloud Control supports them:\n\n" + byRegistry.String()
+		"\nIt accepts the following types only if CloudFormation's registry reports that Cloud Control supports them:\n\n" + byRegistry.String() + resourceTypesTail
 	golden(t, "../../../docs/resource-types.md", text)
 }
 

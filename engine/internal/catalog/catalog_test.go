@@ -57,6 +57,20 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 	}
 }
 
+func TestMeasuredFactsNameOnlyPathsInTheSchemas(t *testing.T) {
+	for _, typ := range schema.Names() {
+		paths := slices.Clone(catalog.NowUpdatable(typ))
+		for _, refused := range catalog.RefusedReads(typ) {
+			paths = append(paths, refused.Property)
+		}
+		for _, path := range paths {
+			if shape, _ := schema.Lookup(typ); shape.At(path) == nil {
+				t.Errorf("%s has no property %s", typ, path)
+			}
+		}
+	}
+}
+
 func TestResourceTypesWithBackupsAreMarkedAsHoldingData(t *testing.T) {
 	for typ, entry := range catalog.All() {
 		if (entry.FinalSnapshot || entry.Replicas != "" || entry.Retention.Property != "") && entry.Data == 0 && strings.HasPrefix(typ, "AWS::") {

@@ -72,11 +72,12 @@ func init() {
 				// which disconnects clients.
 				"VpcSecurityGroupIds": kept(Unverified),
 			},
-			PassedRoles:       []string{"DomainIAMRoleName"},
-			Data:              Durable,
-			FinalSnapshot:     true,
-			Retention:         Retention{Property: "BackupRetentionPeriod", Default: 1},
-			Replacement:       Replacement{NotOnRemoval: []string{"GlobalClusterIdentifier"}},
+			PassedRoles:   []string{"DomainIAMRoleName"},
+			Data:          Durable,
+			FinalSnapshot: true,
+			Retention:     Retention{Property: "BackupRetentionPeriod", Default: 1},
+			// CloudFormation's handler accepts other AvailabilityZones, and leaves the cluster in its zones.
+			Replacement:       Replacement{Never: []string{"AvailabilityZones"}, NotOnRemoval: []string{"GlobalClusterIdentifier"}},
 			Credentials:       []string{"MasterUserPassword"},
 			SnapshotByDefault: true,
 

@@ -119,6 +119,12 @@ func TestDBClusterChangesAreAppliedAndAwaited(t *testing.T) {
 			typ: "RDS::DBCluster", before: `{"Port": 1}`, after: `{"Port": 2}`,
 			responses: responses{"DescribeDBClusters": {idle, idle, idle, clusterRead(`"Status": "modifying"`), clusterRead(`"Port": 2`)}},
 		},
+		"other zones only give a notice": {
+			typ: "RDS::DBCluster", before: `{"AvailabilityZones": ["a"]}`, after: `{"AvailabilityZones": ["a", "b"]}`,
+			responses: reads,
+			has:       []string{"stays in its Availability Zones"},
+			lacks:     []string{"Modify"},
+		},
 		"Data API on": {
 			typ: "RDS::DBCluster", before: `{}`, after: `{"EnableHttpEndpoint": true}`,
 			responses: reads,

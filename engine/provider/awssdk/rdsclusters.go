@@ -214,7 +214,7 @@ func dbCluster() provider.Resource {
 		Name:    "DBClusterIdentifier",
 		Inputs:  inputs.all(),
 		Updates: []provider.Input{modifyDBClusterInput},
-		Handled: []string{"DeleteAutomatedBackups"},
+		Handled: []string{"AvailabilityZones", "DeleteAutomatedBackups"},
 
 		FinalSnapshot: true,
 		Satellites:    []provider.Satellite{clusterRoles()},

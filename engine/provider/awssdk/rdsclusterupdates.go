@@ -22,6 +22,9 @@ func updateDBCluster(modify *provider.Binding[rds.ModifyDBClusterInput]) func(co
 		if err != nil {
 			return provider.Updated{}, err
 		}
+		if d.Changed("AvailabilityZones") {
+			r.Notice("the cluster stays in its Availability Zones: AvailabilityZones applies only when a cluster is created")
+		}
 		modified := d.Properties()
 		// ModifyDBCluster can turn the Data API on or off only for Aurora Serverless v1. Other
 		// clusters need EnableHttpEndpoint or DisableHttpEndpoint.

@@ -96,7 +96,8 @@ func (u *update) apply(ctx context.Context) error {
 }
 
 // correct resends a patch that failed with err, if the live model may be the cause. It first removes
-// the values that the error names. Failing that, it tries once without what the service added.
+// the values that the error names, and then those that the service is known to refuse. Failing that, it
+// tries once without what the service added.
 func (u *update) correct(ctx context.Context, err error) error {
 	reason := invalidReason(err)
 	if reason == "" {
@@ -110,14 +111,18 @@ func (u *update) correct(ctx context.Context, err error) error {
 			return err
 		}
 	}
-	if !u.diff.omitEmptied(reason) && added == nil {
+	if !u.diff.omitEmptied(reason) && added == nil && !u.correctRefusedReads(live) {
 		return u.retryWithoutAdditions(ctx, live, err)
 	}
 	for _, path := range added {
-		notice(u.r, fmt.Sprintf("%s (%s): retrying without %s, which AWS rejects and the template does not declare", u.r.LogicalID, u.r.Type, strings.Join(path, ".")))
-		u.corrections = append(u.corrections, value.NewObject("op", "remove", "path", pointer(path)))
+		u.removeRejected(path)
 	}
 	return afterRejection(err, u.correct(ctx, u.send(ctx)))
+}
+
+func (u *update) removeRejected(path []string) {
+	notice(u.r, fmt.Sprintf("%s (%s): retrying without %s, which AWS rejects and the template does not declare", u.r.LogicalID, u.r.Type, strings.Join(path, ".")))
+	u.corrections = append(u.corrections, value.NewObject("op", "remove", "path", pointer(path)))
 }
 
 func (u *update) send(ctx context.Context) (err error) {

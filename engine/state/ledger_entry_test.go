@@ -183,10 +183,10 @@ func TestRetriedCreateIsTaggedLikeTheFirstAttempt(t *testing.T) {
 }
 
 func TestErrorOfAFailedCreateShowsWhetherTheResourceMayExist(t *testing.T) {
-	answered := func(status int, code string) error {
+	answered := func(status int, code string, message ...string) error {
 		return &awshttp.ResponseError{ResponseError: &smithyhttp.ResponseError{
 			Response: &smithyhttp.Response{Response: &http.Response{StatusCode: status}},
-			Err:      &smithy.GenericAPIError{Code: code},
+			Err:      &smithy.GenericAPIError{Code: code, Message: strings.Join(message, "")},
 		}}
 	}
 	for _, tt := range []struct {
@@ -199,6 +199,10 @@ func TestErrorOfAFailedCreateShowsWhetherTheResourceMayExist(t *testing.T) {
 		{"refused, wrapped", fmt.Errorf("create queue: %w", answered(403, "AccessDenied")), FateNothing},
 		{"throttled", answered(400, "ThrottlingException"), FateUnknown},
 		{"throttled by status", answered(429, "X"), FateUnknown},
+		{"over a quota", answered(400, "LimitExceededException", "Resource limit exceeded."), FateNothing},
+		{"over a quota of API Gateway", answered(429, "LimitExceededException", "Maximum number of Resources for this API has been reached."), FateNothing},
+		{"over a rate limit", answered(400, "LimitExceededException", "Rate exceeded for stream s"), FateUnknown},
+		{"over a quota, after an attempt that failed", errors.Join(answered(400, "LimitExceededException"), answered(500, "InternalError")), FateUnknown},
 		{"timed out by status", answered(408, "RequestTimeout"), FateUnknown},
 		{"the service failed", answered(500, "InternalError"), FateUnknown},
 		{"no answer", errors.New("connection reset by peer"), FateUnknown},

@@ -9,8 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	awsretry "github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/smithy-go"
+
+	"github.com/org/cdkd-action/engine/retry"
 )
 
 // A Fate is the outcome of a create.
@@ -49,12 +51,12 @@ func definitelyRejected(err error) bool {
 		if re, ok := err.(interface{ HTTPStatusCode() int }); ok {
 			answered = true
 			switch s := re.HTTPStatusCode(); {
-			case s < 400, s >= 500, s == http.StatusRequestTimeout, s == http.StatusTooManyRequests:
+			case s < 400, s >= 500, s == http.StatusRequestTimeout, s == http.StatusTooManyRequests && !overQuota(err):
 				open = true
 			}
 		}
 		if api, ok := err.(smithy.APIError); ok {
-			if _, throttled := retry.DefaultThrottleErrorCodes[api.ErrorCode()]; throttled {
+			if _, throttled := awsretry.DefaultThrottleErrorCodes[api.ErrorCode()]; throttled && !overQuota(err) {
 				open = true
 			}
 		}
@@ -74,6 +76,13 @@ func definitelyRejected(err error) bool {
 	}
 	walk(err)
 	return answered && !open
+}
+
+// overQuota reports whether a service refused a request because of a quota. Services use the same code
+// for rate limits, and API Gateway also uses their status, so only the message tells them apart.
+func overQuota(err error) bool {
+	api, ok := errors.AsType[smithy.APIError](err)
+	return ok && api.ErrorCode() == "LimitExceededException" && retry.Classifier{}.Of(api) != retry.Throttle
 }
 
 // A Settlement describes how a run's creates ended, so that [Ledger.Settle] can update the

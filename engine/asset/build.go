@@ -1,7 +1,6 @@
 package asset
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,22 +18,6 @@ import (
 
 // defaultBuilds is the default number of concurrent image builds.
 const defaultBuilds = 4
-
-// A BuilderError means that the container builder was not found.
-type BuilderError struct {
-	Program string
-	Err     error
-}
-
-func (e *BuilderError) Error() string { return fmt.Sprintf("run %s: %v", e.Program, e.Err) }
-
-func (e *BuilderError) Unwrap() error { return e.Err }
-
-// Remedy returns advice for the user.
-func (e *BuilderError) Remedy() string {
-	return "if the workflow uses the slim action, remove /slim from its `uses` line; otherwise set CDK_DOCKER to another builder, " +
-		"or publish the images in an earlier step with `npx cdk-assets publish`"
-}
 
 // A ContainerError means that the container builder failed.
 type ContainerError struct {
@@ -128,21 +111,6 @@ func (p *Publisher) build(ctx context.Context, i *Image) error {
 	return nil
 }
 
-// builder is the program that builds images.
-func builder(env []string) string { return cmp.Or(getenv(env, "CDK_DOCKER"), "docker") }
-
-// Builder returns the name of the container builder, and an error if it or its daemon does not
-// respond.
-func (p *Publisher) Builder(ctx context.Context) (string, error) {
-	env, tail := p.env(), &secret.Tail{}
-	// Use a Publisher without a Log, to keep the output of this check out of the log.
-	quiet := Publisher{Secrets: p.Secrets}
-	// Leave stdout out of the error message, because the client prints its own version there even
-	// if the daemon is down.
-	c := child.Command{Args: []string{builder(env), "version"}, Env: env, Stderr: maskingWriter{&quiet, tail}}
-	return builder(env), runBuilder(ctx, &c, tail)
-}
-
 // docker runs the container builder.
 func (p *Publisher) docker(ctx context.Context, dir string, env []string, stdin *strings.Reader, args ...string) error {
 	tail := &secret.Tail{}
@@ -157,7 +125,7 @@ func (p *Publisher) docker(ctx context.Context, dir string, env []string, stdin 
 func runBuilder(ctx context.Context, c *child.Command, tail *secret.Tail) error {
 	err := c.Run(ctx)
 	if errors.Is(err, exec.ErrNotFound) {
-		return &BuilderError{c.Args[0], err}
+		return missingBuilder(c.Env, err)
 	}
 	if exit, ok := errors.AsType[*child.ExitError](err); ok {
 		return &ContainerError{Did: c.Args[0] + " " + c.Args[1], Status: exit.Status, Tail: tail.String()}

@@ -58,6 +58,9 @@ type Publisher struct {
 	tasks  tasks     // deduplicates uploads by URL, and logins by registry
 	images Artifacts // holds the image builds if Artifacts is nil
 
+	builderChecked sync.Once
+	builderErr     error // why no image can be built, or nil
+
 	mu     sync.Mutex
 	logins map[string]string // temporary docker configuration directories, by registry
 

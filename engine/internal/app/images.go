@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/asset"
+	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -45,4 +46,27 @@ func (t *Target) deployedImages(ctx context.Context, store *state.Store, image *
 		}
 	}
 	return urls
+}
+
+// lacksImage reports whether a resource of the stack uses an image that its state does not have. It is
+// false if the state cannot be read.
+func (t *Target) lacksImage(ctx context.Context, env *run.Env, image *asset.Image) bool {
+	uses := func(v any) bool { return len(asset.Needed([]*asset.Image{image}, v)) > 0 }
+	store, err := env.Store(ctx)
+	if err != nil {
+		return false
+	}
+	for id, nested := range t.Nested {
+		if t.Child(id, nested, nil, nil).lacksImage(ctx, env, image) {
+			return true
+		}
+	}
+	if t.Template == nil || !uses(t.Template.Body.Object("Resources")) {
+		return false
+	}
+	record, _, err := store.Stack(t.Name, t.Region).Read(ctx)
+	if err != nil || record == nil {
+		return err == nil
+	}
+	return !slices.ContainsFunc(record.LogicalIDs(), func(id string) bool { return uses(record.Row(id).Properties) })
 }

@@ -17,7 +17,7 @@ type Publication struct {
 	assets    []asset.Asset
 }
 
-// NewPublication selects the assets that a plan needs and checks their destinations.
+// NewPublication selects the assets that a plan needs, and checks their destinations and builder.
 func NewPublication(ctx context.Context, publisher *asset.Publisher, t *Target, p *plan.Plan) (*Publication, error) {
 	all, err := asset.All(t.Assets, asset.Environment{Stack: t.Name, AccountID: publisher.AccountID, Region: t.Region})
 	if err != nil {
@@ -37,6 +37,9 @@ func NewPublication(ctx context.Context, publisher *asset.Publisher, t *Target, 
 		err = publisher.CheckBuckets(ctx, all)
 	} else {
 		err = t.storage.verify(ctx, t.Assets)
+	}
+	if err == nil {
+		err = publisher.CheckBuilder(ctx, all, func(*asset.Image) bool { return true })
 	}
 	return &Publication{publisher, all}, err
 }

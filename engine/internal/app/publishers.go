@@ -62,6 +62,21 @@ func (p *Publishers) worked(start time.Time, took time.Duration) {
 // Work returns the time spans of the builds and uploads. Call it after Close.
 func (p *Publishers) Work() []result.Span { return p.work }
 
+// CheckBuilder fails if an image cannot be built that a target's state does not use yet, so that no
+// stack changes before a later one fails. Each stack checks again with the images that its plan needs.
+func (p *Publishers) CheckBuilder(ctx context.Context, targets []*Target) error {
+	for _, t := range targets {
+		env := p.stacks.AccountOf(t).Env
+		publisher := p.Of(env)
+		// The stack's deploy reports an invalid manifest.
+		assets, _ := asset.All(t.Assets, asset.Environment{Stack: t.Name, AccountID: publisher.AccountID, Region: t.Region})
+		if err := publisher.CheckBuilder(ctx, assets, func(i *asset.Image) bool { return t.lacksImage(ctx, env, i) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Build starts building the unpublished images and zip files of all targets, so that no build has
 // to wait for another stack's deploy. Each stack publishes its assets later, once its plan is
 // accepted.

@@ -141,6 +141,11 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 		}()
 		if !opt.SkipAssets {
 			deployable := slices.DeleteFunc(slices.Clone(stacks.Targets()), func(t *app.Target) bool { return gate.stopped[t] != nil })
+			if len(deployable) > 1 {
+				if err := publishers.CheckBuilder(ctx, deployable); err != nil {
+					return err
+				}
+			}
 			if err := publishers.Build(ctx, deployable); err != nil {
 				return err
 			}

@@ -3,6 +3,7 @@ package catalog
 func init() {
 	register(entries{
 		"AWS::SNS::Subscription": {
+			Keys:   []Key{{Property: "Endpoint", Scope: []string{"TopicArn", "Protocol"}, Idempotent: true}},
 			Resend: "the same endpoint is not subscribed twice",
 			Part:   true,
 			Removals: Removals{

@@ -1,46 +1,111 @@
 package appdiff
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/constraint"
+	"github.com/org/cdkd-action/engine/internal/stackdiff"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
 )
+
+// A resource is one resource of the app, changed or not.
+type resource struct {
+	stackdiff.Resource
+	owner *stack
+}
+
+func resourcesOf(stacks ...*stack) (all []*resource) {
+	for _, s := range stacks {
+		for _, r := range s.diff.Resources() {
+			all = append(all, &resource{r, s})
+		}
+	}
+	return all
+}
+
+// label names the resource in a message.
+func (r *resource) label() string {
+	return cmp.Or(strings.TrimSuffix(r.Path, "/Resource"), r.Location().String())
+}
+
+// written reports whether the deploy is certain to create or update the resource.
+func (r *resource) written() bool {
+	return r.New != nil && (r.Action == plan.Create || r.Old != nil && len(r.Properties) > 0)
+}
 
 // predictFailures lists the changes that the deploy is likely to fail on. The stacks are those of one
 // account and region, in assembly order.
 func (c *comparison) predictFailures(stacks []*stack) {
-	if c.rules != plan.CloudFormationRules {
-		return
+	all := resourcesOf(stacks...)
+	rejected := map[*resource]bool{}
+	for _, r := range all {
+		for _, v := range c.updateViolations(r) {
+			c.likelyToFail(r, v)
+			rejected[r] = true
+		}
 	}
-	for _, s := range stacks {
-		for _, nested := range s.diff.Tree() {
-			for _, change := range nested.Plan.Changes {
-				if message, remedy := rejection(change); change.Action == plan.Replace && message != "" {
-					s.result.Risks = append(s.result.Risks, result.Risk{
-						Kind: result.LikelyToFail, Stack: nested.Plan.Stack, LogicalID: change.LogicalID, Type: change.Type, Path: change.Path, Message: message, Remedy: remedy,
-					})
-				}
+	// A stack that left the app stays deployed, and keeps its names.
+	left := slices.DeleteFunc(compared(c.removed), func(s *stack) bool { return s.environment() != stacks[0].environment() })
+	c.checkKeys(slices.DeleteFunc(slices.Clone(all), func(r *resource) bool { return rejected[r] || !r.written() }), append(all, resourcesOf(left...)...))
+	c.checkLimits(all)
+}
+
+func (c *comparison) likelyToFail(r *resource, v constraint.Violation) {
+	r.owner.result.Risks = append(r.owner.result.Risks, result.Risk{
+		Kind: result.LikelyToFail, Stack: r.Location().Stack, LogicalID: r.LogicalID, Type: r.Type, Path: r.Path,
+		Message: c.env.Mask(v.Message), Remedy: c.env.Mask(v.Remedy),
+	})
+}
+
+// updateViolations explains why a resource cannot go from its old declaration to its new one.
+func (c *comparison) updateViolations(r *resource) []constraint.Violation {
+	if !r.written() || r.Action == plan.Create {
+		return nil
+	}
+	byCloudFormation := c.rules == plan.CloudFormationRules
+	switch unchangeable, _ := r.Unchangeable(); {
+	case r.Action == plan.Update:
+		return constraint.UpdateViolations(r.Type, r.Old, r.New, byCloudFormation)
+	case r.Action != plan.Replace || !byCloudFormation:
+	case r.Retyped != "": // aws/aws-sam-cli#6786
+		return []constraint.Violation{{Message: "CloudFormation cannot change the type of a resource", Remedy: "revert the change, or give the construct another ID" + r.dataNote()}}
+	case unchangeable != nil: // see the type's catalog entry
+		return []constraint.Violation{{Message: "CloudFormation cannot change " + strings.Join(unchangeable, ", "), Remedy: "revert the change, or declare another resource" + r.dataNote()}}
+	}
+	return nil
+}
+
+// dataNote ends a remedy that leads to a new resource.
+func (r *resource) dataNote() string {
+	if r.HoldsData() {
+		return "; a new resource has none of the old one's data"
+	}
+	return ""
+}
+
+// checkLimits reports the size limits that the new templates exceed. Packages are not measured.
+func (c *comparison) checkLimits(all []*resource) {
+	var changed []*stackdiff.Comparison
+	tallies := map[*stackdiff.Comparison]*constraint.Tally[*resource]{}
+	for _, r := range all {
+		if r.written() && tallies[r.In] == nil {
+			changed, tallies[r.In] = append(changed, r.In), &constraint.Tally[*resource]{}
+		}
+	}
+	for _, r := range all {
+		if tally := tallies[r.In]; tally != nil && r.New != nil {
+			for _, u := range constraint.Usages(r.Type, r.New) {
+				tally.Add(r, value.NewObject("Ref", r.LogicalID), r.written(), u)
 			}
 		}
 	}
-}
-
-// rejection explains why CloudFormation fails a replacement, or returns "".
-func rejection(c *plan.Change) (message, remedy string) {
-	const loses = "; a new resource has none of the old one's data"
-	if c.Retyped != "" {
-		return "CloudFormation cannot change the type of a resource", "revert the change, or give the construct another ID" + loses
+	for _, in := range changed {
+		for r, v := range tallies[in].Exceeded() {
+			c.likelyToFail(r, v)
+		}
 	}
-	if properties, _ := c.Unchangeable(); properties != nil {
-		return "CloudFormation cannot change " + strings.Join(properties, ", "), "revert the change, or declare another resource" + loses
-	}
-	rule, named := plan.NameRuleOf(c.Type)
-	renamed := slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == rule.Property })
-	if named && !renamed && c.Desired.Has(rule.Property) && restype.IDIsName(c.Type, rule.Property) {
-		return "CloudFormation cannot replace a resource that keeps its custom name", "revert the change, or also change " + rule.Property + loses
-	}
-	return "", ""
 }

@@ -33,6 +33,9 @@ type Key struct {
 	// Excludes, if set, reports whether two resources conflict even though their keys differ, as a
 	// CNAME and an A record with the same name do.
 	Excludes func(a, b *value.Object) bool
+	// Upserts, if set, reports whether CloudFormation may create a resource by overwriting the
+	// existing one that it conflicts with.
+	Upserts func(created, existing *value.Object) bool
 }
 
 // ShareAddresses reports whether two CIDR blocks overlap.
@@ -79,4 +82,11 @@ func incompatibleRecords(a, b *value.Object) bool {
 		return a.Has("SetIdentifier") != b.Has("SetIdentifier")
 	}
 	return a.String("Type") == "CNAME" || b.String("Type") == "CNAME"
+}
+
+// upsertsRecord is true except for address records and records that Route 53 cannot exchange.
+// CloudFormation fails on an existing address record (aws/aws-cdk#12564), but takes over a CNAME or NS
+// record (aws-cloudformation/cloudformation-coverage-roadmap#330 and #364).
+func upsertsRecord(created, existing *value.Object) bool {
+	return created.String("Type") != "A" && created.String("Type") != "AAAA" && !incompatibleRecords(created, existing)
 }

@@ -16,7 +16,7 @@ func init() {
 			DNSNames: []string{"Name"},
 		},
 		"AWS::Route53::RecordSet": {
-			Keys:    []Key{{Property: "Name", Scope: []string{"HostedZoneId", "HostedZoneName", "Type", "SetIdentifier"}, Overlaps: ShareDomain, Excludes: incompatibleRecords}},
+			Keys:    []Key{{Property: "Name", Scope: []string{"HostedZoneId", "HostedZoneName", "Type", "SetIdentifier"}, Overlaps: ShareDomain, Excludes: incompatibleRecords, Upserts: upsertsRecord}},
 			IDScope: []string{"SetIdentifier"},
 			Removals: Removals{
 				"*": cleared(Unverified),

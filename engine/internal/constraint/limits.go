@@ -1,24 +1,20 @@
-package probe
+package constraint
 
 import (
 	"fmt"
+	"iter"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
 )
 
 // A Limit is a size quota that cannot be increased.
 type Limit struct {
-	Max        int64
-	what, unit string
-	Remedy     string
-}
-
-// Exceeded returns the message for a size that is above the limit.
-func (l Limit) Exceeded(size int64) string {
-	return fmt.Sprintf("%s at least %d %s; the limit is %d", l.what, size, l.unit, l.Max)
+	max                int64
+	what, unit, remedy string
 }
 
 // These limits are from the AWS documentation pages "IAM and AWS STS quotas" and "Lambda quotas".
@@ -34,9 +30,9 @@ var (
 		typ, list, name string
 		limit           Limit
 	}{
-		{roleType, "Roles", "RoleName", inlineLimit("role", 10240)},
-		{groupType, "Groups", "GroupName", inlineLimit("group", 5120)},
-		{userType, "Users", "UserName", inlineLimit("user", 2048)},
+		{"AWS::IAM::Role", "Roles", "RoleName", inlineLimit("role", 10240)},
+		{"AWS::IAM::Group", "Groups", "GroupName", inlineLimit("group", 5120)},
+		{"AWS::IAM::User", "Users", "UserName", inlineLimit("user", 2048)},
 	}
 )
 
@@ -62,7 +58,7 @@ type Usage struct {
 // not known yet count as empty.
 func Usages(typ string, properties *value.Object) (all []Usage) {
 	switch typ {
-	case policyType:
+	case "AWS::IAM::ManagedPolicy":
 		return []Usage{{Limit: managedPolicyLimit, Size: policySize(properties)}}
 	case "AWS::Lambda::LayerVersion":
 		return []Usage{{Limit: packageLimit, Asset: properties.Object("Content").String("S3Key")}}
@@ -92,6 +88,65 @@ func Usages(typ string, properties *value.Object) (all []Usage) {
 	return all
 }
 
+// A Tally adds up how much the resources of a stack use of each limit. R identifies a resource. The
+// zero value is ready to use.
+type Tally[R any] struct {
+	quotas []*quota[R]
+	index  map[quotaKey]*quota[R]
+}
+
+// A quota is a limit as it applies to one resource, the owner. Several resources may count against it,
+// as inline policies do against their role's.
+type quota[R any] struct {
+	limit       Limit
+	parts       map[string]int64
+	lastChanged *R
+}
+
+type quotaKey struct {
+	limit Limit
+	owner string
+}
+
+// Add counts a usage of resource r. ref is the value by which other resources refer to r.
+func (t *Tally[R]) Add(r R, ref any, changed bool, u Usage) {
+	if u.Of != nil {
+		ref = u.Of
+	}
+	key := quotaKey{u.Limit, value.JSON(ref)}
+	q := t.index[key]
+	if q == nil {
+		if t.index == nil {
+			t.index = map[quotaKey]*quota[R]{}
+		}
+		q = &quota[R]{limit: u.Limit, parts: map[string]int64{}}
+		t.quotas, t.index[key] = append(t.quotas, q), q
+	}
+	if q.parts[u.Part] = u.Size; changed {
+		q.lastChanged = &r
+	}
+}
+
+// Exceeded yields a violation for each exceeded limit, with the last changed resource that counts
+// against it. A limit against which no changed resource counts is left out.
+func (t *Tally[R]) Exceeded() iter.Seq2[R, Violation] {
+	return func(yield func(R, Violation) bool) {
+		for _, q := range t.quotas {
+			var total int64
+			for _, size := range q.parts {
+				total += size
+			}
+			if q.lastChanged == nil || total <= q.limit.max {
+				continue
+			}
+			message := fmt.Sprintf("%s at least %d %s; the limit is %d", q.limit.what, total, q.limit.unit, q.limit.max)
+			if !yield(*q.lastChanged, Violation{message, q.limit.remedy}) {
+				return
+			}
+		}
+	}
+}
+
 // policySize returns the number of characters in a policy document. Like IAM, it does not count
 // white space.
 func policySize(policy *value.Object) (size int64) {
@@ -117,12 +172,28 @@ func knownPart(v any) any {
 	case *value.Object:
 		object := &value.Object{}
 		for name, member := range v.All() {
-			object.Set(name, knownPart(member))
+			if choice, _ := member.(*value.Object); !choice.Has("Fn::If") { // it may omit the member
+				object.Set(name, knownPart(member))
+			}
 		}
 		return object
 	}
-	if v == nil || hasSecret(v) {
+	if v == nil || isSecret(v) {
 		return ""
 	}
 	return v
+}
+
+// isSecret reports whether v is text that stands for a value of another length.
+func isSecret(v any) bool {
+	text, _ := v.(string)
+	return text == secret.Masked || strings.Contains(text, "{{resolve:")
+}
+
+// document returns a JSON property as text.
+func document(v any) string {
+	if text, ok := v.(string); ok {
+		return text
+	}
+	return value.JSON(v)
 }

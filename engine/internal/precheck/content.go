@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/asset"
+	"github.com/org/cdkd-action/engine/internal/constraint"
 	"github.com/org/cdkd-action/engine/internal/probe"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -47,45 +48,38 @@ func (s *pass) checkPatchable(r *resource) {
 	}
 }
 
-// A quota is an AWS limit as it applies to one resource, the owner. Several resources may count
-// against it, as inline policies do against their role's size limit.
-type quota struct {
-	limit        probe.Limit
-	stack, owner string
+// checkUpdate warns of an update that the service rejects. The planner has refused those that it can
+// rehearse with an SDK provider.
+func (s *pass) checkUpdate(r *resource) {
+	uncertain := slices.ContainsFunc(r.Properties, func(p plan.PropertyChange) bool { return p.Uncertain })
+	if !r.written() || r.Action != plan.Update || r.TakesBack() || uncertain {
+		return
+	}
+	for _, v := range constraint.UpdateViolations(r.Type, r.old, r.new, r.Route.ProvisionedBy != state.BySDK) {
+		s.likelyToFail(r, v.Message, v.Remedy)
+	}
 }
 
-// checkLimits warns of each AWS limit that the plan exceeds. The warning names the last changed
-// resource that counts against the limit.
+// checkLimits warns of each AWS limit that the plan exceeds.
 func (s *pass) checkLimits() {
-	parts, lastChanged, packageSize := map[quota]map[string]int64{}, map[quota]*resource{}, s.packageSizes()
-	for _, r := range s.resources {
-		for _, u := range probe.Usages(r.Type, r.new) {
-			if staterow.HasSecret(u.Of) {
+	packageSize := s.packageSizes()
+	for _, p := range s.top.Tree() {
+		var tally constraint.Tally[*resource]
+		for _, r := range s.resources {
+			if r.plan != p {
 				continue
 			}
-			q := quota{u.Limit, r.plan.Plan.Stack, value.JSON(u.Of)}
-			if u.Of == nil {
-				q.owner = value.JSON(r.ref())
-			}
-			if r.written() {
-				lastChanged[q], u.Size = r, u.Size+packageSize(u.Asset)
-				if u.Asset != "" {
-					u.Size += r.layerSize(packageSize)
+			for _, u := range constraint.Usages(r.Type, r.new) {
+				if r.written() && u.Asset != "" {
+					u.Size += packageSize(u.Asset) + r.layerSize(packageSize)
+				}
+				if !staterow.HasSecret(u.Of) {
+					tally.Add(r, r.ref(), r.written(), u)
 				}
 			}
-			if parts[q] == nil {
-				parts[q] = map[string]int64{}
-			}
-			parts[q][u.Part] = u.Size
 		}
-	}
-	for q, r := range lastChanged {
-		var total int64
-		for _, size := range parts[q] {
-			total += size
-		}
-		if total > q.limit.Max {
-			s.likelyToFail(r, q.limit.Exceeded(total), q.limit.Remedy)
+		for r, v := range tally.Exceeded() {
+			s.likelyToFail(r, v.Message, v.Remedy)
 		}
 	}
 }

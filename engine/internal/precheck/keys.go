@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/app"
-	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/probe"
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -63,9 +62,10 @@ func (s *pass) collides(r *resource, key probe.Key) bool {
 // in the new template.
 func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, wants bool) {
 	subject, change := key.Property+" "+key.Text(r.new), "choose another "+key.Property+ifName(r, key, advice.RenameEffect)
+	identical := plan.Equal(nil, r.new, other.old) || wants && plan.Equal(nil, r.new, other.new)
 	switch {
 	case key.Adopts, other.Refused != "", key.FreedEarly && other.Action == plan.Delete:
-	case key.Idempotent && r.created() && plan.Equal(nil, r.new, other.old):
+	case key.Idempotent && r.created() && identical:
 	case wants, other.Action == plan.NoChange:
 		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s", subject, other.location()), change)
 	case other.deletedFirst(), other.follows((*resource).deletedFirst), !key.IsName && s.followsHandler(r):
@@ -89,10 +89,9 @@ func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, want
 	}
 }
 
-// ifName returns text if key is the name of r. Other keys, such as a listener's port, can often
-// change without a replacement.
+// ifName returns text if key is the name of r.
 func ifName(r *resource, key probe.Key, text string) string {
-	if key.IsName || key.Property == catalog.Of(r.Type).Name.Property {
+	if key.Names(r.Type) {
 		return text
 	}
 	return ""

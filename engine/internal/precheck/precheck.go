@@ -108,6 +108,7 @@ func (s *pass) predict(ctx context.Context) {
 		s.checkDelete(ctx, r)
 		s.checkDefinition(ctx, r)
 		s.checkPatchable(r)
+		s.checkUpdate(r)
 	}
 	s.checkReferences(ctx)
 	s.checkLimits()

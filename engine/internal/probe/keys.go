@@ -1,11 +1,8 @@
 package probe
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/internal/constraint"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -14,7 +11,7 @@ import (
 // A Key is a property whose value must be unique, such as a name, together with a way to find the
 // AWS resource that already has a given value.
 type Key struct {
-	catalog.Key
+	constraint.Key
 	// Adopts is true if a create takes over an existing resource with the same value instead of
 	// failing.
 	Adopts bool
@@ -80,71 +77,19 @@ func KeyOf(router *provider.Router, typ, provisionedBy string, properties *value
 			k.IsName, k.Adopts = false, provisionedBy == state.BySDK
 		}
 	} else if shape, known := router.Schema(typ); known && provisionedBy == state.ByCloudControl {
-		k = identifierKey(typ, shape.PrimaryIdentifier, properties)
+		k = Key{Key: constraint.IdentifierKey(typ, shape.PrimaryIdentifier, properties), search: search{lookUp: byIdentifier(shape.PrimaryIdentifier)}}
 	}
-	return k, k.Property != "" && !plan.Unset(k.of(properties))
+	return k, k.SetIn(properties)
 }
 
 func sdkKey(res provider.Resource, properties *value.Object) Key {
-	if keys := catalog.Of(res.Type).Keys; keys != nil {
-		declared := slices.IndexFunc(keys, func(k catalog.Key) bool { return properties.Has(k.Property) })
-		return Key{Key: keys[max(declared, 0)], search: searches[res.Type]}
+	if key, listed := constraint.ListedKey(res.Type, properties); listed {
+		return Key{Key: key, search: searches[res.Type]}
 	}
 	if res.Lookup != nil || res.Holder != nil {
-		return nameKey(catalog.Of(res.Type).Name.Property, nil, byHolder)
+		return Key{Key: constraint.NameKey(catalog.Of(res.Type).Name.Property), search: search{lookUp: byHolder}}
 	}
 	return Key{}
-}
-
-func nameKey(property string, scope []string, find lookup) Key {
-	return Key{Key: catalog.Key{Property: property, Scope: scope, IsName: true}, search: search{lookUp: find}}
-}
-
-// identifierKey derives the unique key of a Cloud Control type from its primary identifier. The
-// template must set every part of the identifier, and one part must be the resource's own name. A
-// policy or setting that is identified only by its parent gets no key, because reading it can
-// succeed before it is created.
-func identifierKey(typ string, identifier []string, properties *value.Object) Key {
-	kind := typ[strings.LastIndex(typ, ":")+1:]
-	own := slices.IndexFunc(identifier, func(part string) bool {
-		stem, named := strings.CutSuffix(part, "Name")
-		return named && (strings.HasSuffix(kind, stem) || strings.HasSuffix(stem, kind)) || part == kind || part == kind+"Identifier" || part == kind+"Id"
-	})
-	if own < 0 || slices.ContainsFunc(identifier, func(part string) bool { return !properties.Has(part) }) {
-		return Key{}
-	}
-	return nameKey(identifier[own], slices.Delete(slices.Clone(identifier), own, own+1), byIdentifier(identifier))
-}
-
-func (k Key) of(properties *value.Object) any { return catalog.At(properties, k.Property) }
-
-// Values returns the value of the key's property, followed by the values of its Scope properties.
-func (k Key) Values(properties *value.Object) []any {
-	all := []any{k.of(properties)}
-	for _, name := range k.Scope {
-		all = append(all, properties.Value(name))
-	}
-	return all
-}
-
-// Text returns the key's value for a message.
-func (k Key) Text(properties *value.Object) string {
-	return strings.Join(texts(k.of(properties)), ", ")
-}
-
-// Conflicts reports whether two resources cannot exist at the same time.
-func (k Key) Conflicts(a, b *value.Object) bool {
-	differs := func(name string) bool { return !plan.Equal(nil, a.Value(name), b.Value(name)) }
-	return !slices.ContainsFunc(k.Scope, differs) && k.Shared(a, b) || k.Excludes != nil && k.Excludes(a, b)
-}
-
-// Shared reports whether two resources have equal or overlapping values for the key. Unlike
-// Conflicts, it ignores the Scope properties.
-func (k Key) Shared(a, b *value.Object) bool {
-	if k.Overlaps != nil {
-		return k.Overlaps(k.of(a), k.of(b))
-	}
-	return plan.Equal(nil, k.of(a), k.of(b))
 }
 
 // elements returns v if it is a list, and wraps any other non-nil value in a list.

@@ -34,15 +34,21 @@ func ShopEdits(t testing.TB) (names []string) {
 // all that are not cached. The directories are shared and must not be changed.
 func ShopAssemblies(t testing.TB, variants ...string) map[string]string {
 	t.Helper()
+	return variantAssemblies(t, shopSource, variants)
+}
+
+// variantAssemblies synthesizes the variants of an app that takes the same arguments as the shop.
+func variantAssemblies(t testing.TB, app []byte, variants []string) map[string]string {
+	t.Helper()
 	modules, out := Modules(t), t.TempDir()
-	key := func(variant string) []byte { return slices.Concat(shopSource, []byte(modules+variant)) }
+	key := func(variant string) []byte { return slices.Concat(app, []byte(modules+variant)) }
 	missing := slices.DeleteFunc(slices.Clone(variants), func(variant string) bool {
 		_, filled := cacheEntry(t, key(variant))
 		return filled
 	})
 	if len(missing) > 0 {
 		env := []string{"PATH=" + os.Getenv("PATH"), "NODE_PATH=" + modules, "CDK_VALIDATION=false", "CDK_DISABLE_STACK_TRACE=1"}
-		check(t, os.WriteFile(filepath.Join(out, "app.js"), shopSource, 0o644))
+		check(t, os.WriteFile(filepath.Join(out, "app.js"), app, 0o644))
 		execute(t, out, env, "node", append([]string{"app.js", out}, missing...)...)
 	}
 	dirs := map[string]string{}

@@ -118,7 +118,7 @@ func TestPlanAgainstCloudFormation(t *testing.T) {
 		{"a nested NoEcho value", "hunter2", "hunter3", "update Data", 0, "hidden", "hunter"},
 		{"a removed nested stack", cfnNested, "", "delete Data, delete Reader, delete Jobs", 3, "may contain data", "hunter2"},
 		{"a template outside the assembly", "1.yaml", "2.yaml", "update Vendor", 0, "nested stack Shop/Vendor", "Remote::"},
-		{"a renamed table", `"Orders"`, `"Sales"`, "create Sales, retain Orders", 1, "replaced by an empty one", "mapping"},
+		{"a renamed table", `"Orders"`, `"Sales"`, "create Sales, retain Orders", 1, "conflicts with Shop.Orders, which stays in AWS", "mapping"},
 		{"a named table's key", `"id"`, `"pk"`, "replace Orders", 1, "keeps its custom name", "force-stateful"},
 		{"a changed transform", "2020-07-23", "2024-09-16", "update Data", 0, "this plan omits", "No destructive"},
 	} {

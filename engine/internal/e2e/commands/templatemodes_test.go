@@ -186,8 +186,7 @@ func TestEveryModeGivesTheSameVerdictOnAnEdit(t *testing.T) {
 		{name: "an export in use gets a new value", edits: []string{`"DeletionProtectionEnabled": false, `, otherKey}, verdict: "fails", says: "gets a new value"},
 		{name: "an exported table is updated", edits: []string{`Enabled": false`, `Enabled": true`}, verdict: "changes"},
 		{name: "an import is removed", edits: dropImport[:2], verdict: "changes"},
-		{name: "a renamed stack", edits: renameData, verdict: "destructive", says: "its data stays in the stack Data",
-			deviations: []deviation{{state, "fails", "state shows that the queues' names are taken"}}},
+		{name: "a renamed stack", edits: renameData, verdict: "fails", says: "its data stays in the stack Data"}, // two queues have fixed names
 		{name: "an importer is removed", edits: []string{apiArtifact, ""}, verdict: "same",
 			deviations: []deviation{{assemblies, "changes", "only the base assembly reveals the stack"}}},
 		{name: "termination protection ends", edits: []string{`"terminationProtection": true`, `"terminationProtection": false`}, verdict: "same", says: "turns off the stack's termination protection",

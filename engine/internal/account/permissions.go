@@ -201,7 +201,7 @@ func (b *policyBuilder) addStack(ctx context.Context, t *app.Target) error {
 	}
 	// A first deploy checks for a CloudFormation stack of the same name, and so does its plan.
 	if b.opt.For == permission.Deploy || b.opt.For == permission.Plan {
-		b.policy.Allow("Stacks", []string{"cloudformation:DescribeStacks"}, b.place(t).ARN("cloudformation", "stack/"+t.Name+"/*"))
+		b.optional.Allow("Stacks", []string{"cloudformation:DescribeStacks"}, b.place(t).ARN("cloudformation", "stack/"+t.Name+"/*"))
 		// The app may gain a property that is newer than this release.
 		b.unchecked.Allow("", []string{"cloudformation:DescribeType"}, permission.Anything)
 	}

@@ -38,10 +38,10 @@ func (b *policyBuilder) addPrecheckReads(ctx context.Context, region string, typ
 	b.optional, b.notes = reads.policy, reads.notes
 }
 
-// optionalActions lists actions that a run uses only to explain a failure or to improve a rollback.
-// They are reported as optional if the caller lacks them.
-var optionalActions = strings.Fields(`cloudformation:CancelUpdateStack ec2:DescribeNetworkInterfaces
-	ecs:DescribeTaskDefinition lambda:ListVersionsByFunction logs:GetLogEvents`)
+// optionalActions lists actions that a run uses only to confirm a setting, explain a failure or improve a
+// rollback. They are reported as optional if the caller lacks them.
+var optionalActions = strings.Fields(`cloudformation:CancelUpdateStack dynamodb:DescribeContributorInsights
+	ec2:DescribeNetworkInterfaces ecs:DescribeTaskDefinition lambda:ListVersionsByFunction logs:GetLogEvents`)
 
 // splitMissing separates the denied actions that a run needs from those that it can skip.
 func splitMissing(denied []string, required []permission.Statement) (missing, optional []string) {

@@ -99,18 +99,22 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 				// A plan reads a resource in full only if its create could overwrite or take over
 				// an existing resource, as with a bucket policy, or if its attributes can change
 				// without an update and so cannot be taken from state.
-				if entry := catalog.Of(r.Type); !entry.Slot.Defined() && (!entry.Identical.Rejected || entry.CapturesContent) && !entry.VolatileAttributes {
+				entry, policy := catalog.Of(r.Type), &b.policy
+				if !entry.Slot.Defined() && (!entry.Identical.Rejected || entry.CapturesContent) && !entry.VolatileAttributes {
 					break
 				}
+				if entry.Slot.Defined() && !entry.VolatileAttributes { // the plan warns if this read is denied
+					policy = &b.optional
+				}
 				actions, _ := awssdk.ActionsOf(r.Type)
-				b.policy.Allow("", readActions(actions.Deploy), permission.Anything)
+				policy.Allow("", readActions(actions.Deploy), permission.Anything)
 			}
 			if driver, ok := decision.Provider.(*provider.Driver); ok && driver.Resource().Read == nil {
 				read[r.Type] = true
 			}
 		}
 		if b.opt.For == permission.Deploy || b.opt.For == permission.Drift {
-			b.policy.Allow("", catalog.AuditOf(r.Type).Actions, permission.Anything)
+			b.optional.Allow("", catalog.AuditOf(r.Type).Actions, permission.Anything)
 		}
 		if err == nil && b.opt.For == permission.Deploy {
 			b.policy.Dependent(r.Type, r.Properties)

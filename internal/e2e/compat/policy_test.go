@@ -41,6 +41,8 @@ func testPolicies(t *testing.T, r release, b behavior) {
 			stdout, _ := a.run("permissions --all --app shop/cdk.out --json --for " + purpose)
 			return stdout
 		}), &role))
+		a.Deny(role.lacks(t, a, purpose)...)
+		a.wantExit(0, "permissions --all --app shop/cdk.out --check --for "+purpose)
 		server := httptest.NewServer(role.enforce(t, a.Sandbox))
 		t.Cleanup(server.Close)
 		endpoints[purpose] = server.URL
@@ -66,6 +68,27 @@ type role struct {
 	Policies []struct {
 		Statement []struct{ Action, Resource []string }
 	}
+}
+
+// lacks returns the actions that this release prints for a purpose, and that the role does not have.
+func (ro role) lacks(t *testing.T, a *account, purpose string) (actions []string) {
+	var current role
+	stdout, _ := a.run("permissions --all --app shop/cdk.out --json --for " + purpose)
+	check(t, json.Unmarshal(stdout, &current))
+	granted := ro.actions()
+	for _, action := range ro.actions() { // the sandbox's made-up handler permissions once began with Read
+		granted = append(granted, strings.Replace(action, ":Read", ":Get", 1))
+	}
+	return slices.DeleteFunc(current.actions(), func(action string) bool { return matchesAny(granted, action) })
+}
+
+func (ro role) actions() (all []string) {
+	for _, policy := range ro.Policies {
+		for _, s := range policy.Statement {
+			all = append(all, s.Action...)
+		}
+	}
+	return all
 }
 
 func (ro role) enforce(t *testing.T, next http.Handler) http.HandlerFunc {

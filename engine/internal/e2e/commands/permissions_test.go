@@ -169,6 +169,21 @@ func TestPermissionCheckListsMissingActions(t *testing.T) {
 	}
 }
 
+func TestPermissionCheckDoesNotRequireTheReadsOfOptionalDriftChecks(t *testing.T) {
+	t.Parallel()
+	e, aws := enginetest.NewEngine(t)
+	dir := t.TempDir()
+	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Bucket": {"Type": "AWS::S3::Bucket"}`})
+	aws.Deny("s3:GetBucketPolicy")
+	for _, purpose := range []permission.Purpose{permission.Deploy, permission.Drift} {
+		p := enginetest.Must(e.Permissions(t.Context(), engine.PermissionsOptions{Selection: engine.Selection{Assembly: dir}, For: purpose, Check: true}))
+		_, printed := enginetest.AllowedActions(p)["s3:GetBucketPolicy"]
+		if len(p.Missing) > 0 || !printed || !slices.Contains(p.Notes, "some checks and diagnostics are skipped without s3:GetBucketPolicy") {
+			t.Errorf("%s: missing %q, printed %v, notes %q", purpose, p.Missing, printed, p.Notes)
+		}
+	}
+}
+
 func TestPermissionCheckDoesNotRequireActionsThatPlanUsesOnlyForDiagnostics(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)

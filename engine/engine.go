@@ -104,7 +104,7 @@ func (e *Engine) ConfigIn(account, region string) aws.Config {
 
 // Aim completes the cdkd-action commands that appear in text, such as the advice for an error. It
 // adds this run's app, role, bucket and prefix flags, so that a user who copies a command acts on
-// the same state. A command must be in backticks, on its own line after two spaces, or the whole text.
+// the same state. A command that is not in backticks ends at punctuation or a line break.
 func (e *Engine) Aim(text string) string {
-	return e.env.Aim(text)
+	return e.env.AimProse(text)
 }

@@ -11,7 +11,9 @@ import (
 	"strings"
 )
 
-var plain = regexp.MustCompile(`^(?:[\w./:@+=,-][\w./:@+=,~-]*)?[\w/=-]$`)
+const plainWord = `(?:[\w./:@+=,-][\w./:@+=,~-]*)?[\w/=-]`
+
+var plain = regexp.MustCompile(`^` + plainWord + `$`)
 
 // Command returns a command line, such as Command("state orphan", stack, "--resource", id).
 func Command(name string, args ...string) string { return "cdkd-action " + name + Words(args...) }

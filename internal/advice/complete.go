@@ -120,10 +120,14 @@ func (in Inputs) Complete(text string) string {
 			b.WriteString(part.String())
 			continue
 		}
-		command, withheld := in.AddFlags(in.masked(part.Text))
-		b.WriteString(offer(Part{part.Kind, command}, withheld))
+		b.WriteString(in.completePart(part))
 	}
 	return b.String()
+}
+
+func (in Inputs) completePart(part Part) string {
+	command, withheld := in.AddFlags(in.masked(part.Text))
+	return offer(Part{part.Kind, command}, withheld)
 }
 
 // Offer returns a command for a line of its own. If the command lacks withheld flags or has a masked

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strconv"
@@ -52,8 +53,15 @@ func (s *step) adviceInputs(account string) advice.Inputs {
 		inAccount := func(role string) bool { return account != "" && strings.Contains(role, ":"+account+":") }
 		flags = append(flags, [2]string{"--role-arn", roles[max(0, slices.IndexFunc(roles, inAccount))]})
 	}
-	if s.in.StateBucket != "" && account == "" {
-		flags = append(flags, [2]string{"--state-bucket", s.in.StateBucket})
+	var bucket string
+	if account == "" {
+		bucket = s.in.StateBucket
+	}
+	if len(s.in.RoleARNs) > 0 && s.omitsRole() { // the bucket then identifies the account
+		bucket = cmp.Or(bucket, s.engine.StateBucket(account))
+	}
+	if bucket != "" {
+		flags = append(flags, [2]string{"--state-bucket", bucket})
 	}
 	if s.in.StatePrefix != state.DefaultPrefix {
 		flags = append(flags, [2]string{"--state-prefix", s.in.StatePrefix})

@@ -56,6 +56,7 @@ type Config struct {
 	// --context, --parameters or a masked value is described instead of printed.
 	AppFlags [][2]string
 	// OmitRoleInAdvice keeps RoleARN out of suggested commands, because their readers cannot assume it.
+	// The commands name the state bucket instead.
 	OmitRoleInAdvice bool
 
 	// Environ is the unfiltered environment for programs that build assets.

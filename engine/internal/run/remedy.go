@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -73,18 +74,28 @@ func (*RemedyError) HistoryName() string { return "*engine.keptError" }
 func (e *Env) Aim(text string) string { return e.aimIn("", text) }
 
 // aimIn is like [Env.Aim], and also adds a stack's region to suggested AWS CLI commands.
-func (e *Env) aimIn(region, text string) string {
+func (e *Env) aimIn(region, text string) string { return e.adviceInputs(region).Complete(text) }
+
+// AimProse is like [Env.Aim], and also completes the commands that text does not delimit.
+func (e *Env) AimProse(text string) string { return e.adviceInputs("").CompleteProse(text) }
+
+func (e *Env) adviceInputs(region string) advice.Inputs {
 	in := advice.Inputs{Flags: slices.Clip(e.Config.AppFlags), Region: region, Mask: e.Mask}
-	if e.Config.RoleARN != "" && !e.Config.OmitRoleInAdvice {
+	bucket := e.Config.Bucket.Input
+	switch {
+	case e.Config.RoleARN == "":
+	case e.Config.OmitRoleInAdvice: // the bucket then identifies the account
+		bucket = cmp.Or(bucket, e.BucketChoice().Bucket)
+	default:
 		in.Flags = append(in.Flags, [2]string{"--role-arn", e.Config.RoleARN})
 	}
-	if e.Config.Bucket.Input != "" {
-		in.Flags = append(in.Flags, [2]string{"--state-bucket", e.Config.Bucket.Input})
+	if bucket != "" {
+		in.Flags = append(in.Flags, [2]string{"--state-bucket", bucket})
 	}
 	if e.Config.Prefix != state.DefaultPrefix {
 		in.Flags = append(in.Flags, [2]string{"--state-prefix", e.Config.Prefix})
 	}
-	return in.Complete(text)
+	return in
 }
 
 // Printable masks text and completes the commands that it suggests. It masks before, because a flag

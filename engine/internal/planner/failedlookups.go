@@ -4,10 +4,11 @@ import (
 	"fmt"
 
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// refuseAfterFailedLookup refuses removals and replacements while a lookup of another stack in the
+// refuseAfterFailedLookup refuses destructive changes while a lookup of another stack in the
 // same Stage has failed. The app may have derived them from the lookup's dummy value.
 func (p *Plan) refuseAfterFailedLookup(changes ...*plan.Change) {
 	const reason = "a failed lookup in another stack may have caused this change"
@@ -15,10 +16,15 @@ func (p *Plan) refuseAfterFailedLookup(changes ...*plan.Change) {
 	if failed == nil {
 		return
 	}
+	judged := &plan.Plan{Changes: changes}
+	destructive := loss.Destructive(judged, loss.ForAlert)
+	for _, l := range loss.Of(judged) { // a create can shorten the retention of existing logs
+		destructive[l.Change] = nil
+	}
 	for _, c := range changes {
-		if c.Gone() || mayReplace(c) {
+		if _, risky := destructive[c]; risky || c.Gone() || mayReplace(c) {
 			p.Refuse(c, reason, &run.RemedyError{
-				Next: "make the lookup succeed, or add its key to cdk.context.json; until then, this stack can only create and update resources",
+				Next: "make the lookup succeed, or add its key to cdk.context.json; until then, this stack cannot remove or replace resources, or make changes that can lose data",
 				Err:  fmt.Errorf("%s: %w", reason, failed),
 			})
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestStackBesideAFailedLookupOnlyCreatesAndUpdates(t *testing.T) {
+func TestStackBesideAFailedLookupMakesNoDestructiveChange(t *testing.T) {
 	t.Parallel()
 	const manifest = `{"version": "48.0.0", "missing": [{"key": "k", "provider": "ssm"}], "artifacts": {
 		"Slow": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "Slow.template.json"}},
@@ -52,10 +52,29 @@ func TestStackBesideAFailedLookupOnlyCreatesAndUpdates(t *testing.T) {
 			t.Errorf("%s: got %s; want a refusal before any change", name, got)
 		}
 	}
+	logs := func(days string) string {
+		return `, "Logs": {"Type": "AWS::Logs::LogGroup", "Properties": {"RetentionInDays": ` + days + `}}`
+	}
+	secret := func(text string) string {
+		return `, "Key": {"Type": "AWS::SecretsManager::Secret", "Properties": {"SecretString": "` + text + `"}}`
+	}
+	deploy(result.Success, topic("A", "a")+logs("30")+secret("prod"), topic("B", "b")+logs("365"))
+	deploy(result.Success, topic("A", "a")+logs("365")+secret("prod"), topic("B", "b")+logs("365"))
+	s.ClearLog()
+	for name, app := range map[string][2]string{
+		"shorter retention":        {logs("1") + secret("prod"), logs("365")},
+		"nested shorter retention": {logs("365") + secret("prod"), logs("1")},
+		"overwritten secret":       {logs("365") + secret("dummy"), logs("365")},
+	} {
+		got := enginetest.Failures(deploy(result.Failed, topic("A", "a")+app[0], topic("B", "b")+app[1]))
+		if !strings.Contains(got, "a failed lookup") || s.CountRequests("PutRetentionPolicy")+s.CountRequests("UpdateSecret")+s.CountRequests("PutSecretValue") > 0 {
+			t.Errorf("%s: got %s; want a refusal before any change", name, got)
+		}
+	}
 	if _, err := s.Process().Engine.Destroy(t.Context(), engine.DestroyOptions{Selection: opt.Selection, ResourceTimeout: time.Minute}); !errors.As(err, new(*assembly.MissingError)) {
 		t.Errorf("destroy: got %v", err)
 	}
 
 	s.Write("manifest.json", strings.Replace(manifest, `{"key": "k", "provider": "ssm"}`, "", 1))
-	deploy(result.Success, topic("C", "c"), topic("B", "d"))
+	deploy(result.Success, topic("C", "c")+logs("1")+secret("dev"), topic("B", "d"))
 }

@@ -35,3 +35,6 @@ func describeDestructive(run *result.Run, rule loss.Rule) (lines []string) {
 	}
 	return lines
 }
+
+// label names a danger's action. A resource without one is undecided, and may be deleted.
+func (d danger) label() string { return cmp.Or(labelsOf[d.change.Action], "undecided") }

@@ -14,8 +14,8 @@ import (
 func BroadeningChanges(run *result.Run) (lines []string) {
 	for _, s := range run.Stacks {
 		eachPlan(s.Plan, func(p *plan.Plan) {
-			rules := exposure.Of(p)
-			for _, c := range p.Changes {
+			rules := slices.Concat(exposure.Of(p), exposure.Of(&plan.Plan{Account: p.Account, Changes: p.Possible}))
+			for _, c := range slices.Concat(p.Changes, p.Possible) {
 				if c.Untold || slices.ContainsFunc(rules, func(r exposure.Rule) bool { return r.Change == c && r.Broadens() }) {
 					lines = append(lines, oneLine(fmt.Sprintf("%s.%s (%s)", p.Stack, c.LogicalID, c.Type)))
 				}

@@ -137,7 +137,7 @@ func (p *page) destructive(o *outline) {
 	if len(dangers) > 0 {
 		p.alert("CAUTION", alertItems(len(dangers), "lists below", func(i int) string {
 			d := dangers[i]
-			return strings.TrimSuffix("- **"+labelsOf[d.change.Action]+"** "+o.subject(d.in, d.change)+": "+o.harm(d), ": ") + "\n"
+			return strings.TrimSuffix("- **"+d.label()+"** "+o.subject(d.in, d.change)+": "+o.harm(d), ": ") + "\n"
 		}))
 	}
 }

@@ -154,7 +154,7 @@ func (t *layout) destructive() string {
 		if len(names) == 1 {
 			names[0] = t.subject(first.in, first.change)
 		}
-		b.WriteString(t.fill("  ", "    ", strings.TrimSuffix(labelsOf[first.change.Action]+" "+strings.Join(names, ", ")+": "+why, ": ")))
+		b.WriteString(t.fill("  ", "    ", strings.TrimSuffix(first.label()+" "+strings.Join(names, ", ")+": "+why, ": ")))
 	}
 	if more := len(dangers) - maxDangers; more > 0 {
 		fmt.Fprintf(&b, "  and %d more, in the lists above\n", more)

@@ -3,9 +3,8 @@ package loss
 import (
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/secretedit"
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // A Rule selects the changes that count as destructive.
@@ -64,6 +63,13 @@ func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
 			}
 		}
 	}
+	for _, possible := range p.Possible {
+		c := p.Change(possible.LogicalID)
+		why, listed := all[c]
+		if actionIsReason := listed && why == nil; rule == ForAlert && possible.Action == plan.Delete && c != nil && !actionIsReason {
+			all[c] = append(why, deletedIfUndecided)
+		}
+	}
 	for _, c := range p.Cleanup {
 		if rule == ForAlert && c.Action == plan.Delete && !plan.IsRevision(c.Type) {
 			all[c] = nil
@@ -76,30 +82,8 @@ func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
 // needs no approval, and plan comments of earlier releases must match them.
 func updateReasons(c *plan.Change) []string {
 	why := reasons(c)
-	if reason := overwriteReason(c); reason != "" && !slices.Contains(why, overwrittenInTakeBack) {
+	if reason := secretedit.Describe(c); reason != "" && !slices.Contains(why, overwrittenInTakeBack) {
 		why = append(why, reason)
 	}
 	return why
-}
-
-// overwriteReason says how an edit of the template overwrites the value of a secret, or returns "".
-func overwriteReason(c *plan.Change) string {
-	entry := catalog.Of(c.Type)
-	for _, p := range c.Properties {
-		if entry.WritesValue(p.Path) && entry.IsCredential(p.Path) && edited(p) {
-			return "the changed " + p.Path + " overwrites the secret's current value"
-		}
-	}
-	return ""
-}
-
-// edited reports whether the template gives a property another value. A value that is only sent again,
-// or that follows a reference, is not edited.
-func edited(p plan.PropertyChange) bool {
-	if !p.HasNew || p.NoEcho || p.Carried || p.Propagated {
-		return false
-	}
-	// An expression that stays the same can still select another literal, as a changed mapping does.
-	isLiteral := func(b plan.PropertyChange) bool { return b.HasNew && !b.Unresolved }
-	return !value.Equal(p.Old, p.New) || p.Branches != nil && slices.ContainsFunc(*p.Branches, isLiteral)
 }

@@ -35,6 +35,7 @@ func Of(p *plan.Plan) (all []Loss) {
 
 const (
 	deletedByCondition    = "may be deleted, because its condition changes"
+	deletedIfUndecided    = "may be deleted, because its condition is unknown until earlier stacks are deployed"
 	overwrittenInTakeBack = "a value that was rotated or set outside the app may be overwritten"
 )
 

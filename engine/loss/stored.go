@@ -39,6 +39,12 @@ func dataReasons(p *plan.Plan, c *plan.Change) []string {
 	if slices.ContainsFunc(c.Attributes, plan.AttributeChange.MayRemove) && deletesData(p, c) {
 		why = append(why, deletedByCondition)
 	}
+	undecided := func(possible *plan.Change) bool {
+		return possible.LogicalID == c.LogicalID && possible.Action == plan.Delete
+	}
+	if slices.ContainsFunc(p.Possible, undecided) && deletesData(p, c) {
+		why = append(why, deletedIfUndecided)
+	}
 	return why
 }
 

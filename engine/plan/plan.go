@@ -94,6 +94,9 @@ type Plan struct {
 	// are deployed. Changes neither creates nor deletes them, but the deploy may. In a
 	// comparison of templates, it lists the changed loops and transforms.
 	Undecided []string `json:",omitempty"`
+	// Possible has the creates and deletes that the conditions of Undecided may cause. They are not
+	// part of the digest, and need consent and approval only once they are certain.
+	Possible []*Change `json:"-"`
 	// FromTemplates marks a comparison of two unevaluated templates, made without state.
 	// Such a plan cannot be approved.
 	FromTemplates bool

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"context"
+	"fmt"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -29,6 +31,30 @@ func (p *Plan) EmptyStores() (stores []plan.Location) {
 		}
 	}
 	return stores
+}
+
+// warnOfDestroyedStores warns of the data stores that start empty in a stack that a destroy left in
+// part. State does not record a destroy, so it reads the run history, which is best effort.
+func (p *Plan) warnOfDestroyedStores(ctx context.Context) {
+	if p.target.Parent != nil || len(p.compared.LogicalIDs()) == 0 {
+		return
+	}
+	var warnings []string
+	for _, planned := range p.Tree() {
+		for _, c := range planned.Plan.Changes {
+			_, hasOriginal := planned.lastRetained[c.LogicalID]
+			if c.Action == plan.Create && planned.startsEmpty(c) && !hasOriginal && !planned.mayExist(c) {
+				warnings = append(warnings, fmt.Sprintf("%s (%s) starts empty: the stack's last run was a destroy, and a deploy does not restore deleted data",
+					plan.Location{Stack: planned.Plan.Stack, LogicalID: c.LogicalID}, c.Type))
+			}
+		}
+	}
+	if warnings == nil {
+		return
+	}
+	if runs, _ := p.stack.Objects.Runs(ctx, nil); len(runs) > 0 && runs[0].Command == "destroy" {
+		p.warnings = append(p.warnings, warnings...)
+	}
 }
 
 // mayExist reports whether the resource of a create may already exist.

@@ -114,8 +114,10 @@ func (pl *Planner) Plan(ctx context.Context, record *state.Record) (*Plan, error
 		return nil, err
 	}
 	p.refuseUnmappedMoves()
-	p.noteUndecided()
+	p.noteUndecided(ctx)
 	p.refuseAfterFailedLookup(p.Plan.Changes...)
+	p.warnOfOverwrittenSecrets(pl.dryRun())
+	p.warnOfDestroyedStores(ctx)
 	if pl.stack.Target.Features.RejectHelperScripts {
 		if err := lint.CheckHelperScripts(ctx, p.Desired); err != nil {
 			return nil, err

@@ -33,8 +33,8 @@ func TestDataLossBetweenTemplates(t *testing.T) {
 			resource = `, "R": {` + resource + `}`
 		}
 		parsed, err := template.Parse("App", []byte(`{"Parameters": {"P": {"Type": "String"}, "Key": {"Type": "String", "NoEcho": true}},
-			"Mappings": {"M": {"a": {"b": "` + mapped + `"}}}, "Conditions": {"On": {"Fn::Equals": [{"Ref": "P"}, "on"]}},
-			"Resources": {"Other": {` + topic + `}` + resource + `}}`))
+			"Mappings": {"M": {"a": {"b": "`+mapped+`"}}}, "Conditions": {"On": {"Fn::Equals": [{"Ref": "P"}, "on"]}},
+			"Resources": {"Other": {`+topic+`}`+resource+`}}`))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
@@ -59,4 +61,37 @@ func TestUndecidedResourceIsNotDeletedWithoutConsentAndApproval(t *testing.T) {
 			a.wantOrder("PutParameter /shop/topic")
 		})
 	}
+}
+
+func TestUndecidedResourceCountsForFailOn(t *testing.T) {
+	const role = `"Admin": {"Type": "AWS::IAM::Role", "Condition": "Wanted", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",
+		"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "arn:aws:iam::999999999999:root"}}]}}},
+		"Topic": {"Type": "AWS::SNS::Topic", "Condition": "Wanted"},
+		"Kept": {"Type": "AWS::SQS::Queue", "Condition": "Wanted", "DeletionPolicy": "Retain"},`
+	a := startLinkedApp(t, role+conditionalReader, linkedWriter("old"))
+	check := func(want map[ci.FailCondition]string, shown string) {
+		t.Helper()
+		run := enginetest.Must(a.engine().Diff(t.Context(), engine.DiffOptions{Selection: a.opt.Selection, StackConcurrency: 1}))
+		for condition, names := range want {
+			findings := strings.Join(condition.Findings(run), " ")
+			got := slices.DeleteFunc([]string{"Admin", "Topic", "Kept", "Queue"}, func(id string) bool {
+				return !strings.Contains(findings, run.Stacks[0].Name+"."+id+" ")
+			})
+			if strings.Join(got, " ") != names {
+				t.Errorf("%s: got %q, want %s", condition, findings, names)
+			}
+		}
+		if text := strings.Join(strings.Fields(report.Text(run)), " "); !strings.Contains(text, shown) {
+			t.Errorf("the plan lacks %q:\n%s", shown, report.Text(run))
+		}
+		p := run.Stacks[0].Plan
+		digest := p.Digest()
+		if p.Possible = nil; p.Digest() != digest {
+			t.Error("possible changes are part of the digest")
+		}
+	}
+	check(map[ci.FailCondition]string{ci.FailBroadening: "Admin", ci.FailDestructive: ""}, "999999999999")
+	a.deploy(result.Success, result.Success)
+	a.write(role+conditionalReader, linkedWriter("none"))
+	check(map[ci.FailCondition]string{ci.FailBroadening: "", ci.FailDestructive: "Admin Topic Queue", ci.FailDataLoss: "Queue"}, "may be deleted, because its condition is unknown")
 }

@@ -1,0 +1,68 @@
+package commands_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func TestEditedSecretFailsTheCheckAndWarnsADeploy(t *testing.T) {
+	t.Parallel()
+	const secret = `"Key": {"Type": "AWS::SecretsManager::Secret", "Properties": {"Description": "first", "SecretString": "{\"apiKey\":\"TODO\"}"}},
+		"Passed": {"Type": "AWS::SecretsManager::Secret", "Properties": {"SecretString": {"Ref": "Token"}}},
+		"Setting": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}`
+	s := enginetest.StartStack(t, `{"Parameters": {"Token": {"Type": "String", "NoEcho": true}}, "Resources": {`+secret+`}}`)
+	opt := enginetest.DeployAll(t, s.Dir)
+	opt.Parameters = map[string]string{"Token": "correct-horse-battery"}
+	dryRun := opt
+	dryRun.DryRun = true
+	enginetest.WantOutcomes(t, s.Sandbox, opt, result.Success)
+	for _, edit := range []struct {
+		old, new   string
+		overwrites bool
+	}{
+		{"first", "second", false},
+		{`"one"`, `"two"`, false},
+		{`TODO\"`, `TODO\",\"other\":\"TODO\"`, true},
+	} {
+		s.Edit(edit.old, edit.new)
+		planned := enginetest.WantOutcomes(t, s.Sandbox, dryRun, result.Success)
+		for _, condition := range []ci.FailCondition{ci.FailDestructive, ci.FailDataLoss} {
+			if got := fmt.Sprint(condition.Findings(planned)); strings.Contains(got, "Slow.Key") != edit.overwrites || strings.Contains(got, "Passed") || strings.Contains(got, "Setting") {
+				t.Errorf("%s, %s: got %s", edit.new, condition, got)
+			}
+		}
+		warnings := fmt.Sprint(enginetest.WantOutcomes(t, s.Sandbox, opt, result.Success).Stacks[0].Warnings)
+		if strings.Contains(warnings, "overwrites the secret's current value") != edit.overwrites || strings.Contains(warnings, "TODO") {
+			t.Errorf("%s: got the warnings %s", edit.new, warnings)
+		}
+	}
+}
+
+func TestPlanAfterAPartialDestroyNamesTheStoresThatStartEmpty(t *testing.T) {
+	t.Parallel()
+	const topic, orders, later = `"Topic": {"Type": "AWS::SNS::Topic"}`, `"Orders": {"Type": "AWS::SQS::Queue"}`, `"Later": {"Type": "AWS::SQS::Queue"}`
+	s := enginetest.StartStack(t, "{}")
+	dryRun := enginetest.DeployAll(t, s.Dir)
+	dryRun.DryRun = true
+	warnings := func() string {
+		return fmt.Sprint(enginetest.WantOutcomes(t, s.Sandbox, dryRun, result.Success).Stacks[0].Warnings)
+	}
+	s.Declare(topic, orders)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Service: "sns", Action: "DeleteTopic", Status: 403, Code: "AuthorizationError"})
+	s.Want(s.Process().Destroy(), result.Partial)
+	if got := warnings(); !strings.Contains(got, "Slow.Orders (AWS::SQS::Queue) starts empty") {
+		t.Errorf("after the destroy: got %s", got)
+	}
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(topic, orders, later)
+	if got := warnings(); strings.Contains(got, "starts empty") {
+		t.Errorf("after a deploy: got %s", got)
+	}
+}

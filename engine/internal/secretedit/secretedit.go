@@ -1,0 +1,34 @@
+// Package secretedit finds the edits of a template that overwrite the value of a secret, which is often
+// set outside the app.
+package secretedit
+
+import (
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// Describe says how an edit of the template overwrites the value of a secret, or returns "".
+func Describe(c *plan.Change) string {
+	entry := catalog.Of(c.Type)
+	for _, p := range c.Properties {
+		if entry.WritesValue(p.Path) && entry.IsCredential(p.Path) && edited(p) {
+			return "the changed " + p.Path + " overwrites the secret's current value"
+		}
+	}
+	return ""
+}
+
+// edited reports whether the template gives a property another value. A value that is only sent again,
+// or that follows a reference, is not edited.
+func edited(p plan.PropertyChange) bool {
+	if !p.HasNew || p.NoEcho || p.Carried || p.Propagated {
+		return false
+	}
+	// An expression that stays the same can still select another literal, as a changed mapping does.
+	isLiteral := func(b plan.PropertyChange) bool { return b.HasNew && !b.Unresolved }
+	selectsLiteral := p.Branches != nil && slices.ContainsFunc(*p.Branches, isLiteral)
+	return !value.Equal(p.Old, p.New) || selectsLiteral
+}

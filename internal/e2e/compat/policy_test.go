@@ -42,7 +42,11 @@ func testPolicies(t *testing.T, r release, b behavior) {
 			return stdout
 		}), &role))
 		a.Deny(role.lacks(t, a, purpose)...)
-		a.wantExit(0, "permissions --all --app shop/cdk.out --check --for "+purpose)
+		exit := 0
+		if r == secondRelease && purpose != "plan" {
+			exit = 1 // it lacks the reads that recover an interrupted run or find a bucket's required encryption
+		}
+		a.wantExit(exit, "permissions --all --app shop/cdk.out --check --for "+purpose)
 		server := httptest.NewServer(role.enforce(t, a.Sandbox))
 		t.Cleanup(server.Close)
 		endpoints[purpose] = server.URL

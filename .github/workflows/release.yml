@@ -57,6 +57,9 @@ jobs:
             echo "::error::v$VERSION is released: building it again would move the tag of its image, and action.yml names the old one"
             exit 1
           fi
+      - name: Refuse to start without the App that pushes the tags
+        if: vars.RELEASE_APP_ID == ''
+        run: echo "::error::set the repository variable RELEASE_APP_ID; see Releasing in CONTRIBUTING.md" && exit 1
       - name: Refuse outdated resource schemas
         run: bash .ci/schemas check
       - name: Check the version and the changelog
@@ -191,17 +194,30 @@ jobs:
     timeout-minutes: 10
     environment: release
     permissions:
-      contents: write # the tags and the release
+      contents: read
       packages: write # the tags that move
     env:
       MAJOR: ${{ needs.version.outputs.major }}
       IMAGE: ${{ needs.version.outputs.image }}
-      GH_TOKEN: ${{ github.token }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - run: gh auth setup-git # git reads GH_TOKEN to push the tags
+      # GitHub refuses a tag from GITHUB_TOKEN if its workflow files match no branch's tip, as happens
+      # when a change to a workflow is merged during the release.
+      - id: app
+        uses: actions/create-github-app-token@67018539274d69449ef7c02e8e71183d1719ab42 # v2.1.4
+        with:
+          app-id: ${{ vars.RELEASE_APP_ID }}
+          private-key: ${{ secrets.RELEASE_APP_KEY }}
+          permission-contents: write # the tags and the release
+          permission-workflows: write
+      - name: Let git and gh use the App's token
+        env:
+          GH_TOKEN: ${{ steps.app.outputs.token }}
+        run: |
+          echo "GH_TOKEN=$GH_TOKEN" >>"$GITHUB_ENV"
+          gh auth setup-git
       - uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
         with:
           go-version-file: go.mod

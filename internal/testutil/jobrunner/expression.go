@@ -13,7 +13,7 @@ import (
 
 var (
 	workflowExpression = regexp.MustCompile(`\$\{\{ .*? }}`)
-	workflowOperand    = regexp.MustCompile(`'[^']*'|\w+(\.[\w-]+)+`)
+	workflowOperand    = regexp.MustCompile(`'[^']*'|\w+(\.[\w*-]+)+`)
 )
 
 // Interpolate evaluates the ${{ }} expressions of our workflows and composite actions. It parses them
@@ -33,9 +33,19 @@ func Interpolate(t testing.TB, text string, contexts map[string]string) string {
 	})
 }
 
-// Holds evaluates the condition of a step, none of whose predecessors has failed.
+// Holds evaluates the condition of a step or job, none of whose predecessors has failed.
 func Holds(t testing.TB, condition string, contexts map[string]string) bool {
-	return condition == "" || truthy(Interpolate(t, "${{ "+strings.ReplaceAll(condition, "failure()", "'false'")+" }}", contexts))
+	return condition == "" || holds(t, condition, contexts, "'false'")
+}
+
+// HoldsAfterFailure is like [Holds], after a predecessor has failed.
+func HoldsAfterFailure(t testing.TB, condition string, contexts map[string]string) bool {
+	checksStatus := strings.Contains(condition, "failure()") || strings.Contains(condition, "always()")
+	return checksStatus && holds(t, condition, contexts, "'true'")
+}
+
+func holds(t testing.TB, condition string, contexts map[string]string, failure string) bool {
+	return truthy(Interpolate(t, "${{ "+strings.NewReplacer("failure()", failure, "always()", "'true'").Replace(condition)+" }}", contexts))
 }
 
 func truthy(v string) bool { return v != "" && v != "false" }

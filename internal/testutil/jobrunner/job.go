@@ -10,13 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/org/cdkd-action/internal/testutil/actionrunner"
 )
 
 // A Runner runs jobs in a workspace that the test prepares.
@@ -27,6 +28,8 @@ type Runner struct {
 	Store     string   // the directory that keeps caches and artifacts between jobs
 	Env       []string // of every script
 	Skip      []string // names of steps
+	Program   string   // the command that stands in for the slim action's container; "" skips those steps
+	Outages   []string // emulated actions that fail, such as actions/cache/save
 }
 
 // A Result says what a job did.
@@ -41,6 +44,7 @@ type Result struct {
 type step struct {
 	ID, Name, Uses, If, Run string
 	Dir                     string `yaml:"working-directory"`
+	ContinueOnError         string `yaml:"continue-on-error"`
 	With, Env               map[string]string
 }
 
@@ -72,6 +76,7 @@ func (r *Runner) Run(t testing.TB, workflow, id string, contexts map[string]stri
 	j.github = map[string]string{"runner.temp": j.temp, "runner.os": "Linux", "runner.arch": "X64", "github.workspace": r.Workspace,
 		"github.event_name": "push", "github.ref": "refs/heads/main", "github.path": j.temp + "/path", "github.output": j.temp + "/output"}
 	maps.Copy(j.github, contexts)
+	j.check(os.WriteFile(j.github["github.path"], nil, 0o600))
 	var env []string
 	for name, text := range j.github {
 		if !strings.HasPrefix(name, "inputs.") && name != "github.token" {
@@ -93,10 +98,14 @@ func (r *Runner) Run(t testing.TB, workflow, id string, contexts map[string]stri
 
 func (j *job) steps(steps []step, contexts map[string]string, inherited []string) {
 	for _, s := range steps {
-		if j.Err != nil || slices.Contains(j.Skip, s.Name) || !Holds(j.t, s.If, contexts) {
+		earlier, applies := j.Err, Holds
+		if earlier != nil {
+			applies = HoldsAfterFailure
+		}
+		if slices.Contains(j.Skip, s.Name) || !applies(j.t, s.If, contexts) {
 			continue
 		}
-		j.current = s.Name
+		j.current, j.Err = s.Name, nil
 		env := slices.Clone(inherited)
 		for name, text := range j.expandAll(s.Env, contexts) {
 			env = append(env, name+"="+text)
@@ -106,6 +115,13 @@ func (j *job) steps(steps []step, contexts map[string]string, inherited []string
 		switch dir, ours := strings.CutPrefix(action, "org/cdkd-action/"); {
 		case action == "":
 			outputs = j.script(Interpolate(j.t, s.Dir, contexts), s.Run, env...)
+		case slices.Contains(j.Outages, action):
+			j.Err = fmt.Errorf("%s is unavailable", action)
+		case ours && dir == "slim" && j.Program != "":
+			for name, text := range j.expandAll(s.With, contexts) {
+				env = append(env, "INPUT_"+strings.ToUpper(name)+"="+text)
+			}
+			outputs = j.script(".", j.Program, env...)
 		case ours:
 			j.composite(dir, j.expandAll(s.With, contexts), env)
 		default:
@@ -113,6 +129,10 @@ func (j *job) steps(steps []step, contexts map[string]string, inherited []string
 		}
 		for name, text := range outputs {
 			contexts["steps."+s.ID+".outputs."+name] = text
+		}
+		contexts["steps."+s.ID+".outcome"] = map[bool]string{true: "success", false: "failure"}[j.Err == nil]
+		if earlier != nil || truthy(Interpolate(j.t, s.ContinueOnError, contexts)) {
+			j.Err = earlier
 		}
 	}
 }
@@ -139,12 +159,11 @@ func (j *job) composite(name string, with map[string]string, env []string) {
 	j.steps(action.Runs.Steps, contexts, append(env, "GITHUB_ACTION_PATH="+dir))
 }
 
-var outputEntry = regexp.MustCompile(`(?m)^([\w-]+)(?:=(.*)|<<END_OF_OUTPUT\n((?s).*?)\nEND_OF_OUTPUT)$`)
-
 // script runs a script and returns its outputs.
 func (j *job) script(dir, script string, env ...string) map[string]string {
 	j.check(os.WriteFile(j.github["github.output"], nil, 0o600))
-	added, _ := os.ReadFile(j.github["github.path"]) // absent until a step adds a directory
+	added, err := os.ReadFile(j.github["github.path"])
+	j.check(err)
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(j.Workspace, dir)
 	}
@@ -154,16 +173,12 @@ func (j *job) script(dir, script string, env ...string) map[string]string {
 	j.Log += string(log)
 	if err != nil {
 		j.Err = fmt.Errorf("%s: %w\n%s", script, err, j.Log)
-		return nil
+	} else {
+		j.CPU[j.current] += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
-	j.CPU[j.current] += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	text, err := os.ReadFile(j.github["github.output"])
 	j.check(err)
-	outputs := map[string]string{}
-	for _, m := range outputEntry.FindAllStringSubmatch(string(text), -1) {
-		outputs[m[1]] = m[2] + m[3]
-	}
-	return outputs
+	return maps.Collect(actionrunner.Entries(string(text)))
 }
 
 func (j *job) expandAll(values, contexts map[string]string) map[string]string {

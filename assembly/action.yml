@@ -43,4 +43,4 @@ runs:
       shell: bash
       env:
         OUTPUT: ${{ inputs.working-directory || '.' }}/cdk.out
-      run: mkdir -p -- "$OUTPUT" && tar -xpf "$RUNNER_TEMP/assembly.tar" -C "$OUTPUT"
+      run: bash "$GITHUB_ACTION_PATH/unpack.sh"

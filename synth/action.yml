@@ -25,6 +25,7 @@ runs:
   using: composite
   # actions/cache itself is not used: in nested composite actions, its post step gets the wrong inputs.
   # https://github.com/actions/runner/issues/2030
+  # A cache only saves time, so none of its steps may fail the job.
   steps:
     - name: Inspect the project
       id: project
@@ -39,18 +40,22 @@ runs:
     - name: Look for a package cache
       id: cache
       if: steps.project.outputs.cache-key
+      continue-on-error: true
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         key: ${{ steps.project.outputs.cache-key }}
         path: ${{ steps.project.outputs.cache-paths }}
         lookup-only: ${{ steps.project.outputs.restore != 'true' }}
     - name: Fetch packages without running their scripts
+      id: fetch
       if: steps.project.outputs.save == 'before' && steps.cache.outputs.cache-hit != 'true'
+      continue-on-error: true
       shell: bash
       working-directory: ${{ steps.project.outputs.install-directory }}
       run: npm ci --ignore-scripts
     - name: Save the packages
-      if: steps.project.outputs.save == 'before' && steps.cache.outputs.cache-hit != 'true'
+      if: steps.fetch.outcome == 'success'
+      continue-on-error: true
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         key: ${{ steps.project.outputs.cache-key }}
@@ -61,7 +66,7 @@ runs:
       shell: bash
       working-directory: ${{ steps.project.outputs.install-directory }}
       env:
-        SYNTH_INSTALLER: ${{ steps.project.outputs.installer }}
+        SYNTH_INSTALLER: ${{ steps.fetch.outcome == 'failure' && 'npm' || steps.project.outputs.installer }}
         SYNTH_INSTALL: ${{ inputs.install }}
       run: bash "$GITHUB_ACTION_PATH/install.sh"
     - name: Build
@@ -91,6 +96,7 @@ runs:
 
     - name: Save the downloads for this pull request
       if: steps.project.outputs.save == 'after' && steps.cache.outputs.cache-hit != 'true'
+      continue-on-error: true
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         key: ${{ steps.project.outputs.cache-key }}

@@ -32,39 +32,53 @@ src/*/*.?sproj .nuget/packages
 
 # cache_downloads WHEN selects the downloads of the project's package managers as the cache.
 cache_downloads() {
-	local row file files=() paths=()
+	local row file hash files=() paths=()
 	while read -ra row; do
 		if file=$(nearest "${row[0]}") && [[ -f $file ]]; then
 			files+=("$file") paths+=("${row[@]:1}")
 		fi
 	done <<<"$downloads"
 	((${#files[@]})) || return 0
-	output cache-key "cdkd-packages-$RUNNER_OS-$RUNNER_ARCH-$(cat "${files[@]}" | checksum)"
+	hash=$(cat "${files[@]}" | checksum) || return 0
+	output cache-key "cdkd-packages-$RUNNER_OS-$RUNNER_ARCH-$hash"
 	output cache-paths "$(printf '%s\n' "${paths[@]}" | sort -u | sed 's,^,~/,')"
 	output save "$1"
 }
 
-# cache_modules selects node_modules as the cache. Restoring it is faster than npm ci.
+# cache_modules selects node_modules as the cache, because restoring it is faster than npm ci. It fails
+# if a copy would be incomplete, or if it cannot compute a key.
 cache_modules() {
 	local path=$PWD/node_modules hash
+	[[ $installer == npm && ! -f npm-shrinkwrap.json && $(query modules-are-copyable) == true ]] || return
 	hash=$({
 		cat package-lock.json package.json
 		[[ ! -f .npmrc ]] || cat .npmrc
 		# Variables such as NODE_ENV also decide which packages npm installs.
 		npm config get omit include legacy-peer-deps install-strategy bin-links os cpu libc
-	} | checksum)
+	} | checksum) || return
 	output cache-key "cdkd-modules-$RUNNER_OS-$RUNNER_ARCH-$(node --version)-$hash"
 	output cache-paths "${path#"$GITHUB_WORKSPACE"/}"
 	output save before
 }
 
-modules_are_copyable() {
-	[[ $installer == npm && ! -f npm-shrinkwrap.json && $(query modules-are-copyable) == true ]]
+# npm_workspace_root prints the root of the npm workspace that the current directory is a member of.
+npm_workspace_root() {
+	local dir root
+	while IFS= read -r dir; do
+		if [[ $dir != "$PWD" ]] && grep -qs '"workspaces"' "$dir/package.json"; then
+			root=${root:-$(npm prefix 2>/dev/null)}
+			if [[ $dir -ef $root ]]; then
+				echo "$dir"
+				return
+			fi
+		fi
+	done <<<"$(ancestors)"
+	return 1
 }
 
 # choose_installer sets installer, and changes to the directory where it runs.
 choose_installer() {
-	local file
+	local file root
 	case $SYNTH_INSTALL in
 	false) installer=none ;;
 	'' | true)
@@ -78,6 +92,11 @@ choose_installer() {
 		package.json) installer=npm-unlocked ;;
 		*) installer=npm ;;
 		esac
+		# npm ignores the lock file of a workspace's member, such as the one that cdk init wrote.
+		if [[ $installer == npm ]] && root=$(npm_workspace_root); then
+			cd "$root"
+			choose_installer
+		fi
 		;;
 	*) installer=custom ;;
 	esac
@@ -98,8 +117,7 @@ choose_installer
 
 if before_merge; then
 	output restore true
-	if modules_are_copyable; then
-		cache_modules
+	if cache_modules; then
 		installer=npm-scripts
 	elif in_open_pull_request; then
 		# Tools such as Maven download while the app runs. Only this pull request can read what it saves.
@@ -109,7 +127,7 @@ if before_merge; then
 	fi
 elif [[ $GITHUB_EVENT_NAME == schedule && $installer == npm ]]; then
 	# A pull request's first push finds only the default branch's cache.
-	if modules_are_copyable; then cache_modules; else cache_downloads before; fi
+	cache_modules || cache_downloads before
 fi
 
 output installer "$installer"

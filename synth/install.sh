@@ -18,6 +18,38 @@ run_npm_scripts() {
 	fi
 }
 
+# lend_manager PROGRAM DIRECTORY installs a package manager in DIRECTORY/node_modules/.bin.
+lend_manager() {
+	local package=bun
+	mkdir -p "$2/node_modules/.bin"
+	if [[ $1 != bun ]]; then
+		corepack enable --install-directory "$2/node_modules/.bin" "$1" && return
+		package=corepack
+	fi
+	npm install --prefix "$2" "$package"
+}
+
+# run_custom_command runs the install input. Package managers that it names and the runner lacks go last
+# on the PATH, and not in a global directory, because the command may install its own.
+run_custom_command() {
+	local program directory lent=()
+	for program in pnpm yarn bun; do
+		if grep -qw "$program" <<<"$SYNTH_INSTALL" && ! command -v "$program" >/dev/null; then
+			directory=$(mktemp -d "$RUNNER_TEMP/$program.XXXXXX")
+			lend_manager "$program" "$directory" || continue
+			PATH=$PATH:$directory/node_modules/.bin
+			lent+=("$directory/node_modules/.bin/$program")
+		fi
+	done
+	bash -eo pipefail -c "$SYNTH_INSTALL"
+	for program in ${lent[@]+"${lent[@]}"}; do
+		# The build and the app may need it too, unless the command has provided one for later steps.
+		if [[ $(PATH=$(tr '\n' : <"$GITHUB_PATH")$PATH command -v "${program##*/}") == "$program" ]]; then
+			echo "${program%/*}" >>"$GITHUB_PATH"
+		fi
+	done
+}
+
 case $SYNTH_INSTALLER in
 npm) npm ci ;;
 npm-scripts) run_npm_scripts ;;
@@ -40,7 +72,7 @@ bun)
 	bun install --frozen-lockfile
 	;;
 custom)
-	bash -eo pipefail -c "$SYNTH_INSTALL"
+	run_custom_command
 	if programs=$(nearest .venv/bin); then
 		echo "$programs" >>"$GITHUB_PATH"
 	fi

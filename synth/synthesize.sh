@@ -37,10 +37,19 @@ if before_merge && npx=$(command -v npx); then
 	PATH=$shortcut:$PATH
 fi
 
+# The CDK records where each construct was created, but Node's default of 10 frames often ends before the
+# app's own line. A limit in the user's options comes later, so it wins.
+export NODE_OPTIONS="--stack-trace-limit=40${NODE_OPTIONS:+ $NODE_OPTIONS}"
+
 parse_context
 rm -f cdk.out/manifest.json # an earlier assembly must not pass for the new one
 "${cdk[@]}" synth "${selection[@]}" --quiet --output cdk.out ${context_flags[@]+"${context_flags[@]}"}
 [[ -f cdk.out/manifest.json ]] || fail "'${cdk[*]} synth' wrote no assembly to cdk.out. Check that this command runs the CDK's CLI."
 
+# The assembly action prints this file, and does not unpack it.
+directory=${PWD#"$GITHUB_WORKSPACE"}/
+commit=$(git rev-parse --verify --quiet HEAD 2>/dev/null) || commit=unknown
+echo "${directory#/}cdk.json at commit $commit" >"$RUNNER_TEMP/cdkd-action-origin.txt"
+
 # An artifact would lose file modes and links.
-tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out .
+tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out . -C "$RUNNER_TEMP" cdkd-action-origin.txt

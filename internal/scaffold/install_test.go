@@ -211,3 +211,18 @@ func writeFiles(t testing.TB, dir string, pairs ...string) {
 		check(t, os.WriteFile(file, []byte(pairs[i+1]), 0o644))
 	}
 }
+
+func TestLeftoverLockFileOfAWorkspaceMemberIsIgnored(t *testing.T) {
+	a := newNPMApp(t, `"dependencies": {"client": "1.0.0"}`)
+	writeFiles(t, a.source, "package.json", `{"name": "root", "workspaces": ["infra"]}`, "schema", "")
+	a.shell(".", `cd "$ROOT" && npm install --package-lock-only --ignore-scripts`, "ROOT="+a.source)
+	for _, event := range []string{"pull_request", "schedule", "push"} {
+		wantText(t, a.run(synthJob("working-directory: infra"), event).Log, "ENOWORKSPACES", false)
+		a.shell(".", "test -f infra/package-lock.json && test -f node_modules/client/generated")
+	}
+
+	// A directory that the workspace does not list keeps its own lock file.
+	writeFiles(t, a.source, "package.json", `{"name": "root", "workspaces": ["site"]}`)
+	a.run(synthJob("working-directory: infra"), "pull_request")
+	a.shell(".", "test -f infra/node_modules/client/generated && test ! -e node_modules")
+}

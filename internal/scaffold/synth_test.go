@@ -3,10 +3,14 @@ package scaffold
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"golang.org/x/tools/txtar"
 
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
@@ -145,4 +149,106 @@ func TestUnpinnedPNPMIsReportedUntilItIsPinned(t *testing.T) {
 	run(t, root, "sh", "-c", "pnpm() { echo 10.1.0; }; "+command)
 	wantText(t, readText(t, opt.Dir, "package.json"), `"pnpm@10.1.0"`, true)
 	wantText(t, initPipeline(t, opt), "packageManager", false)
+}
+
+func TestAssemblyNamesItsAppAndCommit(t *testing.T) {
+	r := withStubs(t, checkout(t, "my app/cdk.json", "my app/package.json"))
+	run(t, r.source, "git", "-c", "user.name=n", "-c", "user.email=e@example.com", "commit", "--allow-empty", "--message", "Start")
+	r.run(synthJob("working-directory: my app"), "push")
+	commit := strings.TrimSpace(r.shell(".", "git rev-parse HEAD"))
+	log := r.run(strings.Replace(synthJob(""), synthAction, assemblyAction, 1), "push").Log
+	wantText(t, log, "Unpacked the assembly of my app/cdk.json at commit "+commit+" into ./cdk.out.\n", true)
+	if files := r.files("cdk.out"); len(files) != 1 {
+		t.Errorf("want only the manifest, got %q", files)
+	}
+}
+
+// An approval can wait for 30 days, so a deploy may open the archive of an earlier release.
+func TestAssemblyOpensTheArchiveOfAnEarlierRelease(t *testing.T) {
+	const pack = `tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out .` // from c98e0975's synth/synthesize.sh
+	r := withStubs(t, checkout(t, "cdk.json"))
+	r.checkOut()
+	r.shell(".", `mkdir -p "$RUNNER_TEMP" cdk.out/asset && cd cdk.out && echo {} >manifest.json && echo run >asset/.bootstrap &&
+		chmod 755 asset/.bootstrap && ln -s .bootstrap asset/link && cd .. && `+pack, "RUNNER_TEMP="+r.Artifact("", "assembly"))
+	want := r.files("cdk.out")
+	log := r.run(strings.Replace(synthJob(""), synthAction, assemblyAction, 1), "push").Log
+	if diff := cmp.Diff(want, r.files("cdk.out")); diff != "" || log != "Unpacked the assembly into ./cdk.out.\n" {
+		t.Errorf("printed %q; files (-packed +unpacked):\n%s", log, diff)
+	}
+}
+
+func TestSynthActionKeepsTheUsersNodeOptions(t *testing.T) {
+	r := withStubs(t, checkout(t, "cdk.json", "package.json"))
+	r.stub("npx", `node -p '"frames " + Error.stackTraceLimit + ", " + process.title'; `+fakeSynth)
+	for options, want := range map[string]string{"": "frames 40,", "--title=mine": "frames 40, mine", "--stack-trace-limit=7": "frames 7,"} {
+		r.Env = append(r.Env, "NODE_OPTIONS="+options)
+		wantText(t, r.run(synthJob(""), "push").Log, want, true)
+	}
+}
+
+func TestACacheNeverFailsTheJob(t *testing.T) {
+	for name, c := range map[string]struct {
+		npm, outage, want string
+		saved             bool
+	}{
+		"no key":        {npm: `[ "$1" != config ]`, want: "npm ci\n", saved: true}, // the downloads
+		"failed fetch":  {npm: `[ "$2" != --ignore-scripts ]`, want: "npm ci\n"},
+		"no restore":    {outage: "actions/cache/restore", want: "npm ci --ignore-scripts\n", saved: true},
+		"no save":       {outage: "actions/cache/save", want: "npm ci --ignore-scripts\n"},
+		"no later save": {npm: `[ "$1" != config ]`, outage: "actions/cache/save", want: "npm ci\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := withStubs(t, checkout(t, "cdk.json", "package.json"))
+			writeFiles(t, r.source, "package-lock.json", `{"packages": {"": {}}}`)
+			r.stub("npm", c.npm)
+			r.Outages = strings.Fields(c.outage)
+			result := r.run(synthJob(""), "pull_request")
+			wantText(t, result.Log, c.want, true)
+			if result.Saved != c.saved {
+				t.Errorf("saved a cache: %t, want %t", result.Saved, c.saved)
+			}
+			r.run(synthJob("preview: Preview-"), "schedule")
+		})
+	}
+}
+
+func TestCustomInstallGetsThePackageManagerThatItNames(t *testing.T) {
+	// The stub of Corepack writes a program into the directory after --install-directory.
+	const corepack = `printf '#!/bin/sh\necho lent pnpm "$@"' >"$3/$4" && chmod +x "$3/$4"`
+	const own = `printf '#!/bin/sh\necho own pnpm \"$@\"' >$BIN/pnpm && chmod +x $BIN/pnpm && `
+	for before, want := range map[string]string{"": "lent pnpm install\nlent pnpm build\n", own: "own pnpm install\nown pnpm build\n"} {
+		r := withStubs(t, checkout(t, "cdk.json", "package.json"))
+		check(t, os.Remove(filepath.Join(r.bin, "pnpm")))
+		r.stub("corepack", corepack)
+		// Hide any pnpm of this machine.
+		for _, program := range strings.Fields("node bash cat chmod cp cut dirname grep mkdir mktemp rm tar touch tr") {
+			path, err := exec.LookPath(program)
+			check(t, err)
+			check(t, os.Symlink(path, filepath.Join(r.bin, program)))
+		}
+		r.Env = append(r.Env, "PATH="+r.bin, "BIN="+r.bin)
+		wantText(t, r.run(synthJob(`install: "`+before+`pnpm install", build: pnpm build`), "push").Log, want, true)
+	}
+}
+
+func TestReleasedWorkflowsHandTheirAssemblyToTheNextJob(t *testing.T) {
+	workflows := map[string]string{}
+	for _, name := range []string{"workflows.txtar", "workflows-previews.txtar"} {
+		archive, err := txtar.ParseFile("../e2e/compat/testdata/c98e0975/" + name)
+		check(t, err)
+		for _, file := range archive.Files {
+			workflows[file.Name] = string(file.Data)
+		}
+	}
+	for _, c := range []struct{ synth, workflow, job, event string }{
+		{"cdkd-synth.yml", "cdkd-diff.yml", "diff-aws", "pull_request"},
+		{"cdkd-previews.yml", "cdkd-previews.yml", "preview", "pull_request"},
+		{"cdkd-synth.yml", "cdkd-deploy.yml", "deploy-aws", "push"},
+	} {
+		r := withStubs(t, checkout(t, "cdk.json", "package-lock.json"))
+		r.run(workflows[c.synth], c.event)
+		r.checkOut()
+		check(t, r.Run(t, workflows[c.workflow], c.job, nil).Err)
+		r.shell(".", "test -f cdk.out/manifest.json")
+	}
 }

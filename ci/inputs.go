@@ -271,6 +271,7 @@ type Inputs struct {
 	Accounts      []string
 	DefaultBranch string
 	Previews      bool
+	CommentsOnly  bool
 
 	LegacyBucket string
 	NewBucket    string

@@ -9,7 +9,10 @@ import (
 )
 
 var (
-	runsCDK = regexp.MustCompile(`(?m)^[^#\n]*\bcdk(@\S+)?[ :-].*\b(deploy|synth|github-actions?)\b|cdkd-action/synth@`)
+	runsCDK                    = regexp.MustCompile(`(?m)^[^#\n]*\bcdk(@\S+)?[ :-].*\b(deploy|synth|github-actions?)\b|cdkd-action/synth@`)
+	deploysWithCDK             = regexp.MustCompile(`(?m)^[^#\n]*\bcdk(@\S+)?[ :-].*\b(deploy|github-actions?)\b`)
+	comparesWithCloudFormation = regexp.MustCompile(`(?m)^[^#\n]*\bagainst:? +["']?cloudformation`)
+	usesOurActions             = regexp.MustCompile(`(?m)^[^#\n]*uses: *["']?org/cdkd-action[/@]`)
 	// A workflow with AWS credentials may run the CDK through a script.
 	usesAWS = regexp.MustCompile(`configure-aws-credentials|AWS_ACCESS_KEY_ID`)
 	sweeps  = regexp.MustCompile(`command: *["']?sweep`)
@@ -35,6 +38,32 @@ func (p project) cdkWorkflows() string {
 	}
 	return ""
 }
+
+// deployingWorkflows names the other workflows that may deploy with the cdk CLI, or returns "".
+func (p project) deployingWorkflows() string {
+	files := slices.DeleteFunc(p.otherWorkflows(deploysWithCDK), p.isGenerated)
+	ours := p.otherWorkflows(usesOurActions)
+	for _, pattern := range []*regexp.Regexp{runsCDK, usesAWS} {
+		if len(files) == 0 {
+			files = slices.DeleteFunc(p.otherWorkflows(pattern), func(file string) bool { return slices.Contains(ours, file) })
+		}
+	}
+	return printable(strings.Join(files, " and "))
+}
+
+// isGenerated reports whether a workflow is from any form of init, for any app in the repository.
+func (p project) isGenerated(file string) bool {
+	text, _ := fs.ReadFile(os.DirFS(p.Root), file)
+	return strings.HasPrefix(file, ".github/workflows/cdkd-") && usesOurActions.Match(text)
+}
+
+// handwrittenPlans names the workflows, other than generated ones, that plan against CloudFormation.
+func (p project) handwrittenPlans() string {
+	return printable(strings.Join(slices.DeleteFunc(p.otherWorkflows(comparesWithCloudFormation), p.isGenerated), " and "))
+}
+
+// hasGenerated reports whether the file of a template exists.
+func (p project) hasGenerated(name string) bool { return exists(os.DirFS(p.Root), ".", p.file(name)) }
 
 // startingPoint tells the user where to find the app's build steps and variables.
 func (p project) startingPoint() string {

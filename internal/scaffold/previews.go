@@ -49,7 +49,7 @@ func (p project) readTrial() (*assembly.Assembly, error) {
 	if synthesizedAt(dir).Before(synthesizedAt(p.opt.assemblyDir())) {
 		return nil, nil
 	}
-	return readAssembly(dir)
+	return p.opt.readAssembly(dir)
 }
 
 // inspectPreview inspects app, which is the same as production unless there is a trial.

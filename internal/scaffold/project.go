@@ -24,6 +24,7 @@ type project struct {
 	stages    []stage
 	boundary  string // ARN of the permissions boundary in cdk.json, or ""
 	preview   preview
+	reads     reads
 	regions   []string        // of the stacks, other than opt.Region
 	ignored   []string        // files that the workflows need and git ignores
 	facts     map[string]bool // the conditions of [[If]] lines
@@ -47,6 +48,8 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 		return p, errors.New("no AWS region is configured; pass --region")
 	case !regionName.MatchString(opt.Region):
 		return p, fmt.Errorf("invalid region %q; pass --region with a name such as eu-west-1", opt.Region)
+	case opt.Previews && opt.Comments:
+		return p, errors.New("--comments cannot be combined with --previews; run init once for each")
 	case opt.Previews && len(opt.Accounts) != 1:
 		return p, errors.New("--previews requires exactly one --account; anyone who can push a branch can change that account, so use a separate one")
 	case opt.Previews && len(opt.Stacks) > 0:
@@ -61,6 +64,9 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 	if p.boundary, err = boundaryOf(opt.Context); err != nil {
 		return p, err
 	}
+	if opt.Comments {
+		opt.DefaultBranch = "HEAD" // neither the workflow nor the role names a branch
+	}
 	if p.repository, err = findRepository(ctx, opt.Dir, opt.DefaultBranch); err != nil {
 		return p, err
 	}
@@ -68,7 +74,7 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 		return p, err
 	}
 	p.toolchain.Runtimes = p.pinVersions(ctx, p.toolchain.Runtimes)
-	app, err := readAssembly(opt.assemblyDir())
+	app, err := opt.readAssembly(opt.assemblyDir())
 	if err != nil {
 		return p, err
 	}
@@ -87,6 +93,10 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 		for _, s := range p.stages {
 			stacks = append(stacks, s.stacks...)
 		}
+	}
+	if opt.Comments {
+		p.reads = p.findReads(ctx)
+		p.opt.Accounts = p.accountsToRead(stacks)
 	}
 	// Only a synthesized preview shows which of production's regions it uses.
 	if !p.preview.facts["production"] {
@@ -113,6 +123,7 @@ func (p project) findFacts(stacks []*assembly.Stack) map[string]bool {
 		"emulated":  slices.ContainsFunc(stacks, needsEmulation),
 	}
 	maps.Copy(facts, p.preview.facts)
+	maps.Copy(facts, p.commentsFacts())
 	return facts
 }
 
@@ -124,8 +135,13 @@ func buildsAssets(s *assembly.Stack) bool {
 
 // templates names the files that this form of init writes.
 func (p project) templates() []string {
-	if p.opt.Previews {
+	switch {
+	case p.opt.Previews:
 		return []string{"previews", "preview-role"}
+	case p.opt.Comments && len(p.opt.Accounts) == 0:
+		return []string{"comments"}
+	case p.opt.Comments:
+		return []string{"comments", "comments-role"}
 	}
 	return []string{"synth", "diff", "deploy", "drift", "manual", "roles"}
 }
@@ -134,7 +150,7 @@ func (p project) templates() []string {
 // directory, because each app in a repository has its own workflows, and its own roles that trust
 // only those workflows.
 func (p project) file(name string) string {
-	if name == "roles" || name == "preview-role" {
+	if name == "roles" || strings.HasSuffix(name, "-role") {
 		return ".github/" + slug("cdkd-"+name+"-"+p.Dir) + ".yml"
 	}
 	return ".github/workflows/" + slug("cdkd-"+name+"-"+p.Dir) + ".yml"

@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	include   = regexp.MustCompile(`\[\[Include (.+)]]\n`)
+	include   = regexp.MustCompile(`(\[\[If [^]]+]])?\[\[Include (.+)]]\n`)
 	ifLine    = regexp.MustCompile(`(?m)^\[\[If ([^]]+)]](.*\n)`)
 	stepMark  = regexp.MustCompile(`\[\[Step]]`)
 	eachStage = regexp.MustCompile(`(?s)\[\[EachStage]]\n(.*?)\[\[End]]\n`)
@@ -30,12 +30,16 @@ func (p project) render(name string) (string, error) {
 	lines, noLines := templates.ReadFile("templates/lines/" + p.toolchain.syntax.file)
 	err = cmp.Or(err, noLines)
 	text := include.ReplaceAllStringFunc(string(template), func(line string) string {
-		part, missing := templates.ReadFile("templates/" + include.FindStringSubmatch(line)[1])
+		m := include.FindStringSubmatch(line)
+		part, missing := templates.ReadFile("templates/" + m[2])
 		err = cmp.Or(err, missing)
+		if m[1] != "" && p.selectLines(m[1]+"\n") == "" {
+			return ""
+		}
 		return string(part)
 	})
 	text = numberSteps(p.fillPreview(p.selectLines(text), p.selectLines(string(lines))))
-	text = p.fillManual(text)
+	text = p.fillComments(p.fillManual(text))
 	text = eachStage.ReplaceAllStringFunc(text, func(block string) string {
 		var b strings.Builder
 		previous := "synth"
@@ -82,7 +86,7 @@ func (p project) render(name string) (string, error) {
 		"[[BootstrapFlags]]", p.bootstrapFlags(), "[[OtherRegions]]", p.bootstrapOtherRegions(), "[[StageNote]]", stageNote,
 		"[[RunnerWarnings]]", p.runnerWarnings(), "[[Emulator]]", p.emulatorStep(),
 		"[[Boundary]]", boundary, "[[BoundaryStep]]", boundaryStep, "[[PreviewWarnings]]", p.preview.warnings,
-		"[[OtherWorkflows]]", cmp.Or(p.cdkWorkflows(), "any other pipeline"),
+		"[[OtherWorkflows]]", cmp.Or(p.deployingWorkflows(), "any other pipeline"),
 		"[[Obstacles]]", indent(p.listObstacles(), 3),
 		"[[AllStacks]]", "'"+strings.Join(allStacks, "' '")+"'",
 	).Replace(text), err
@@ -139,7 +143,7 @@ func (p project) environmentsByAccount() (mappings, environments string) {
 		}
 		return `["` + cmp.Or(strings.Join(ids, `", "`), "(none)") + `"]`
 	}
-	if len(p.opt.Accounts) < 2 {
+	if len(p.opt.Accounts) < 2 || p.opt.Comments {
 		return "", list(p.accounts()[0])
 	}
 	mappings = "Mappings:\n  Accounts:\n"

@@ -40,6 +40,9 @@ type Options struct {
 	RequireReview bool
 	// Previews generates only the workflow and the role for pull request previews.
 	Previews bool
+	// Comments generates only the workflow that posts plans for stacks that CloudFormation deploys,
+	// and its role. Without Accounts, that workflow compares with the base branch and needs no role.
+	Comments bool
 }
 
 // Write creates the files that do not exist yet, and prints the next steps to out.
@@ -79,6 +82,8 @@ func Write(ctx context.Context, opt Options, out io.Writer) error {
 	const regenerate = "The roles and the workflows must match. To update them, delete all these files, run init again and restore your edits."
 	nextSteps := "preview-next.txt"
 	switch {
+	case opt.Comments:
+		nextSteps = "comments-next.txt"
 	case !opt.Previews:
 		nextSteps = "next.txt"
 	case p.previewsDeployElsewhere(root):
@@ -90,7 +95,7 @@ func Write(ctx context.Context, opt Options, out io.Writer) error {
 	if outdated && nextSteps != "preview-left.txt" {
 		fmt.Fprintln(out, regenerate)
 	}
-	if !opt.Previews && !p.callsSynth(root) {
+	if nextSteps == "next.txt" && !p.callsSynth(root) {
 		fmt.Fprintf(out, "Until then, the existing workflows do not call %s.\n", p.file("synth"))
 	}
 	next, err := p.render(nextSteps)

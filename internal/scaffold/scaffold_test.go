@@ -101,11 +101,13 @@ func TestGeneratedWorkflowsAndRolesPassLinters(t *testing.T) {
 	spanning.StateBucket = "state"
 	check(t, Write(t.Context(), spanning, io.Discard))
 	initPreviews(t, stages, devAccount)
+	initComments(t, stages, devAccount)
 	run(t, stages.Dir, "actionlint", ignore...)
-	roles := []string{filepath.Join(stages.Dir, ".github/cdkd-roles.yml"), filepath.Join(stages.Dir, ".github/cdkd-preview-role.yml")}
+	roles := []string{filepath.Join(stages.Dir, ".github/cdkd-comments-role.yml"), filepath.Join(stages.Dir, ".github/cdkd-roles.yml"), filepath.Join(stages.Dir, ".github/cdkd-preview-role.yml")}
 	for _, app := range apps {
-		root, workflows := generate(t, app.dir, app.command, app.files)
-		run(t, root, "actionlint", append(ignore, workflows...)...)
+		root, _ := generate(t, app.dir, app.command, app.files)
+		initComments(t, Options{Dir: filepath.Join(root, app.dir), App: app.command, Region: "eu-west-1"})
+		run(t, root, "actionlint", ignore...)
 		roles = append(roles, filepath.Join(root, project{repository: repository{Dir: app.dir}}.file("roles")))
 	}
 	run(t, ".", "cfn-lint", roles...)

@@ -49,11 +49,15 @@ func synthesizedAt(dir string) time.Time {
 }
 
 // readAssembly returns the cloud assembly in dir, or nil if there is none.
-func readAssembly(dir string) (*assembly.Assembly, error) {
+func (opt Options) readAssembly(dir string) (*assembly.Assembly, error) {
 	if synthesizedAt(dir).IsZero() {
 		return nil, nil
 	}
-	app, err := assembly.Read(dir)
+	read := assembly.Read
+	if opt.Comments {
+		read = assembly.ReadAsWritten
+	}
+	app, err := read(dir)
 	if err != nil {
 		return nil, fmt.Errorf("read the Stages; run cdk synth again or delete %s: %w", dir, err)
 	}

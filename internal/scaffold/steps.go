@@ -43,6 +43,7 @@ func (p project) inAppDirectory(inputs ...string) []string {
 }
 
 const (
+	checkoutAction = "actions/checkout@v5"
 	synthAction    = "org/cdkd-action/synth@v1"
 	assemblyAction = "org/cdkd-action/assembly@v1"
 	chosenCommit   = "ref: ${{ inputs.commit }}"
@@ -50,7 +51,7 @@ const (
 
 func checkoutSteps(inputs ...string) *steps {
 	s := &steps{}
-	s.usesBriefly("actions/checkout@v5", append([]string{"persist-credentials: false"}, inputs...)...)
+	s.usesBriefly(checkoutAction, append([]string{"persist-credentials: false"}, inputs...)...)
 	return s
 }
 
@@ -60,11 +61,20 @@ func (p project) synthSteps() string {
 	if p.opt.Previews {
 		s, input = checkoutSteps(), "preview: ${{ env.PREVIEW }}"
 	}
+	p.addSynthesis(s, nil, input)
+	return s.String()
+}
+
+// addSynthesis adds the steps that set up the app's runtimes and run the synth action. keys are
+// further keys of that step.
+func (p project) addSynthesis(s *steps, keys []string, inputs ...string) {
 	t := p.toolchain
 	for _, r := range t.Runtimes {
 		s.uses(r.action, r.inputs()...)
 	}
-	s.uses(synthAction, p.inAppDirectory(input)...)
+	s.add(0, "- uses: "+synthAction)
+	s.add(1, append(keys, "with:")...)
+	s.add(2, p.inAppDirectory(inputs...)...)
 	switch {
 	case t.Install == "":
 	case t.Install == noInstall, t.Dir == p.Dir:
@@ -78,7 +88,6 @@ func (p project) synthSteps() string {
 	}
 	s.add(2, build+" # EDIT: builds what the app deploys, such as a site or a binary",
 		"# context: KEY=VALUE # EDIT: one on each line. Commit cdk.context.json if the app uses lookups.")
-	return s.String()
 }
 
 // restoreSteps returns the YAML steps that check out the repository, for cdk.json and the mapping

@@ -79,6 +79,7 @@ func TestActionRunsInDocker(t *testing.T) {
 	t.Run("the example workflows", testWorkflows)
 	t.Run("setup and slim actions", testSetup)
 	t.Run("init to deploy", testInit)
+	t.Run("plan comments", testComments)
 	t.Run("previews", testPreviews)
 	t.Run("an existing repository", testExistingRepository)
 	t.Run("a pipeline across many runs", testPipeline)

@@ -1,0 +1,115 @@
+package scaffold
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/partition"
+)
+
+// This file has the values of init --comments.
+
+// acceptLabel is the pull request label that turns off the check's fail-on conditions.
+const acceptLabel = "accept-data-loss"
+
+const defaultAccountVariable = "CDK_DEFAULT_ACCOUNT"
+
+// accountsToRead returns the accounts that need a role: those that init was given, and then the others
+// that the stacks name.
+func (p project) accountsToRead(stacks []*assembly.Stack) []string {
+	var named []string
+	for _, s := range stacks {
+		if accountID.MatchString(s.AccountID) && !slices.Contains(named, s.AccountID) {
+			named = append(named, s.AccountID)
+		}
+	}
+	// The account of the credentials with which the owner synthesized may not be one of the app's.
+	fromCredentials := len(named) == 1 && slices.Contains(p.reads.variables, defaultAccountVariable)
+	if len(p.opt.Accounts) == 0 || fromCredentials {
+		return p.opt.Accounts
+	}
+	return slices.Concat(p.opt.Accounts, slices.DeleteFunc(named, func(id string) bool { return slices.Contains(p.opt.Accounts, id) }))
+}
+
+var lookupAccount = regexp.MustCompile(`:account=(\d{12}):`)
+
+// defaultAccount returns the account of the stacks that name none, or "" if it is unknown. The app finds
+// its cached lookups only if it gets the account for which they were made.
+func (p project) defaultAccount() string {
+	if len(p.opt.Accounts) > 0 {
+		return p.opt.Accounts[0]
+	}
+	text, _ := os.ReadFile(filepath.Join(p.opt.Dir, "cdk.context.json")) // absent without lookups
+	if accounts := captures(lookupAccount, string(text)); len(accounts) == 1 {
+		return accounts[0]
+	}
+	return ""
+}
+
+// commentsFacts returns the conditions of the [[If]] lines that concern plan comments.
+func (p project) commentsFacts() map[string]bool {
+	return map[string]bool{
+		"role":              len(p.opt.Accounts) > 0,
+		"accounts":          len(p.opt.Accounts) > 1,
+		"default-account":   p.defaultAccount() != "",
+		"stacks":            len(p.opt.Stacks) > 0,
+		"unsynthesized":     synthesizedAt(p.opt.assemblyDir()).IsZero(),
+		"lookups":           exists(os.DirFS(p.Root), p.Dir, "cdk.context.json"),
+		"unset":             p.unsetInputs() != "",
+		"handwritten":       p.handwrittenPlans() != "",
+		"has-comments":      p.hasGenerated("comments"),
+		"has-comments-role": p.hasGenerated("comments-role"),
+		"has-diff":          p.hasGenerated("diff"),
+	}
+}
+
+// fillComments fills in the placeholders that concern plan comments.
+func (p project) fillComments(text string) string {
+	role := p.prefixFor("-comments") + "-comments"
+	var arns, patterns []string
+	for _, account := range p.opt.Accounts {
+		arns = append(arns, fmt.Sprintf("arn:%s:iam::%s:role/%s", partition.Of(p.opt.Region), account, role))
+	}
+	for _, s := range p.stages {
+		patterns = append(patterns, s.patterns...)
+	}
+	return strings.NewReplacer(
+		// Each app's check has its own name, because GitHub identifies a required check by that name alone.
+		"[[Check]]", slug("cdk-plan-"+p.Dir), "[[Label]]", acceptLabel,
+		"[[CommentsFile]]", p.file("comments"), "[[CommentsRoleFile]]", p.file("comments-role"), "[[DiffFile]]", p.file("diff"),
+		"[[CommentsRole]]", role, "[[CommentsRoleArns]]", strings.Join(arns, ", "),
+		"[[CommentsAccounts]]", strings.Join(p.opt.Accounts, ", "), "[[DefaultAccount]]", p.defaultAccount(),
+		"[[CommentsStacks]]", strings.Join(patterns, ", "), "[[ContextFile]]", path.Join(p.Dir, "cdk.context.json"),
+		"[[SynthVersionSteps]]", p.synthVersionSteps(), "[[CompareSteps]]", p.compareSteps(),
+		"[[Unset]]", p.unsetInputs(), "[[HandwrittenPlans]]", p.handwrittenPlans(),
+	).Replace(text)
+}
+
+// synthVersionSteps returns the YAML steps that synthesize the merge commit or its first parent.
+func (p project) synthVersionSteps() string {
+	const isBase = "matrix.version == 'base'"
+	s := &steps{}
+	s.add(0, "- uses: "+checkoutAction, "  with: { persist-credentials: false, fetch-depth: 2 }")
+	s.add(0, "- if: "+isBase, "  run: git checkout HEAD^1 # the first parent of the merge commit")
+	// On the job, continue-on-error would still show a failed check.
+	p.addSynthesis(s, []string{"continue-on-error: ${{ " + isBase + " }}"}, "artifact: ${{ matrix.version }}", "retention-days: 1")
+	return s.String()
+}
+
+// compareSteps returns the YAML steps that download both assemblies and run the Action. The template
+// appends further inputs.
+func (p project) compareSteps() string {
+	s := &steps{}
+	s.add(0, "- uses: "+assemblyAction, "  with: { "+strings.Join(p.inAppDirectory("artifact: head"), ", ")+" }")
+	s.add(0, "- uses: "+assemblyAction, `  with: { artifact: base, working-directory: "`+path.Join(p.Dir, "base")+`" }`,
+		"  continue-on-error: true # the plan says so if the base is missing")
+	s.add(0, "- uses: "+slimAction, "  id: plan", "  with:")
+	s.add(2, p.inAppDirectory("behavior-version: 4")...)
+	return s.String()
+}

@@ -1,0 +1,48 @@
+# Posts what `cdk deploy` would change as a pull request comment. Make [[Check]] a required check.
+# From `cdkd-action init --comments`: https://github.com/org/cdkd-action/blob/main/docs/comments-only.md
+[[If role]]name: CDK plan[[Title]] # the role trusts this name
+[[If !role]]name: CDK plan[[Title]]
+on:
+  pull_request:
+    types: [opened, synchronize, reopened, labeled, unlabeled]
+  merge_group: # has no labels, so the jobs are skipped, which counts as passed
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event.action == 'synchronize' }}
+permissions:
+  contents: read
+env:
+  AWS_REGION: [[Region]]
+[[If default-account]]  CDK_DEFAULT_ACCOUNT: "[[DefaultAccount]]"
+
+jobs:
+  synth: # the app runs here, without id-token
+    if: github.event_name == 'pull_request'
+    strategy: { fail-fast: false, matrix: { version: [head, base] } }
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    # env: { NAME: "${{ vars.NAME }}" } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
+    steps:
+[[SynthVersionSteps]]
+
+  [[Check]]:
+    needs: synth
+    if: always() && github.event_name == 'pull_request' # must fail after a failed synth, and not be skipped
+    permissions:
+[[If role]]      id-token: write # to assume the role; a fork gets no token, and is compared with its base
+      pull-requests: write # to comment
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+[[CompareSteps]]
+          command: diff
+          against: cloudformation
+          app: cdk.out
+          base-app: base/cdk.out
+          only-new-changes: true
+          comment: ${{ !github.event.pull_request.merged }} # a later label must not replace the reviewed plan
+[[If stacks]]          stacks: "[[CommentsStacks]]"
+          fail-on: ${{ contains(github.event.pull_request.labels.*.name, '[[Label]]') && 'never' || 'data-loss, likely-to-fail' }}
+[[If role]]          role-arn: [[CommentsRoleArns]]
+      - if: failure() && steps.plan.outputs.failure-reason == 'input'
+        run: echo "::error::To accept the risks that fail-on reports, add the label [[Label]] to the pull request."

@@ -2,6 +2,7 @@ package doccheck
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -68,6 +69,66 @@ func checkSynthesis(t *testing.T, source, text string) {
 	}
 }
 
+var runsPackages = regexp.MustCompile(`\b(npm|npx|pnpm|yarn|bunx?|node|cdk|pip3?|python3?|uv|poetry|pipenv|mvnw?|gradlew?|go|dotnet|make)(\s|$)`)
+
+// jobsThatRunTheAppWithAToken returns the jobs of a workflow in which any dependency could assume the
+// roles that trust the repository.
+func jobsThatRunTheAppWithAToken(t *testing.T, text string) (names []string) {
+	t.Helper()
+	if !strings.Contains("\n"+text, "\njobs:") {
+		return nil
+	}
+	var workflow struct {
+		Permissions yaml.Node
+		Jobs        map[string]struct {
+			Permissions yaml.Node
+			Steps       []struct {
+				Uses, Run string
+				With      map[string]string
+			}
+		}
+	}
+	if err := yaml.Unmarshal([]byte(text), &workflow); err != nil {
+		t.Fatal(err)
+	}
+	for name, job := range workflow.Jobs {
+		granted := job.Permissions
+		if granted.IsZero() {
+			granted = workflow.Permissions
+		}
+		var scopes map[string]string
+		_ = granted.Decode(&scopes) // fails for the forms read-all and write-all
+		hasToken := granted.Value == "write-all" || scopes["id-token"] == "write"
+		checkedOut, runsApp := false, false
+		for _, s := range job.Steps {
+			checkedOut = checkedOut || strings.HasPrefix(s.Uses, "actions/checkout@")
+			// Unless it is given an assembly, the main action runs the app. The slim one cannot.
+			synthesizes := checkedOut && strings.HasPrefix(s.Uses, action+"@") && !strings.HasSuffix(s.With["app"], "cdk.out")
+			runsApp = runsApp || synthesizes || strings.HasPrefix(s.Uses, action+"/synth@") || runsPackages.MatchString(s.Run)
+		}
+		if hasToken && runsApp {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func TestAnAppBesideAnIDTokenIsFound(t *testing.T) {
+	const token, checkout = "permissions: {id-token: write}", "{uses: actions/checkout@v5}, "
+	for workflow, want := range map[string]bool{
+		token + "\njobs: {a: {steps: [{run: npm ci}]}}":                                                         true,
+		"permissions: write-all\njobs: {a: {steps: [{run: npx cdk synth}]}}":                                    true,
+		"jobs: {a: {" + token + ", steps: [{uses: " + action + "/synth@v1}]}}":                                  true,
+		token + "\njobs: {a: {steps: [" + checkout + "{uses: " + action + "@v1}]}}":                             true,
+		token + "\njobs: {a: {steps: [" + checkout + "{uses: " + action + "@v1, with: {app: cdk.out}}]}}":       false,
+		token + "\njobs: {a: {permissions: {contents: read}, steps: [{run: npm ci}]}, b: {steps: [{run: ls}]}}": false,
+	} {
+		if got := jobsThatRunTheAppWithAToken(t, workflow) != nil; got != want {
+			t.Errorf("got %t, want %t, for:\n%s", got, want, workflow)
+		}
+	}
+}
+
 func TestWorkflowExamplesUseValidInputs(t *testing.T) {
 	examples := map[string][]string{}
 	for _, name := range glob(t, "examples/workflows/*.yml") {
@@ -87,6 +148,9 @@ func TestWorkflowExamplesUseValidInputs(t *testing.T) {
 				t.Errorf("%s: %v", source, err)
 			}
 			checkSynthesis(t, source, text)
+			for _, job := range jobsThatRunTheAppWithAToken(t, text) {
+				t.Errorf("%s: job %s runs the app or its dependencies with id-token: write; synthesize in another job", source, job)
+			}
 			found := steps(t, &document)
 			if want := strings.Count(text, "uses: "+action); len(found) != want {
 				t.Errorf("%s: found %d steps, want %d", source, len(found), want)

@@ -154,12 +154,12 @@ func (c *comparer) memberOf(shape *schema.Property, at place, name string) place
 	return next
 }
 
-// replacesDeclared reports whether a property is an alternative to a declared one that is gone.
+// replacesDeclared reports whether a property is an alternative to a declared one that is gone or off.
 func (c *comparer) replacesDeclared(property string) bool {
 	alternatives := catalog.Of(c.typ.Name).Alternatives
 	return slices.Contains(alternatives, property) && slices.ContainsFunc(alternatives, func(other string) bool {
 		live := c.check.Live.Value(other)
-		gone := live == nil || isBlank(live)
+		gone := live == nil || isBlank(live) || equalScalars(live, false)
 		return gone && !meansUnset(c.declared.Value(other))
 	})
 }

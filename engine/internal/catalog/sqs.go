@@ -28,7 +28,7 @@ func init() {
 			ID:          QueueURL,
 			Harmless:    []string{"DelaySeconds", "MaximumMessageSize", "ReceiveMessageWaitTimeSeconds", "VisibilityTimeout"},
 
-			Alternatives: []string{"KmsMasterKeyId", "SqsManagedSseEnabled"},
+			Alternatives: []string{"KmsDataKeyReusePeriodSeconds", "KmsMasterKeyId", "SqsManagedSseEnabled"},
 		},
 		"AWS::SQS::QueuePolicy": {
 			Slot:     Slot{ID: []string{"Queues"}},

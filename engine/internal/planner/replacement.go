@@ -67,8 +67,22 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 	conflict = cmp.Or(conflict, p.checkRetainedName(c, properties, old))
 	if conflict != nil && refused != conflict {
 		refused.Next += "\nReplacing it needs a second change, because " + conflict.Because + ": " + conflict.Next
+	} else if refused.Needs == plan.ConsentToReplace {
+		refused.Next += ". To replace it, run " + advice.Code(p.consentCommand(c.LogicalID))
 	}
 	return false, refused
+}
+
+// consentCommand returns a deploy that may replace a data store. It repeats the run's choices about
+// replacements, so that consent to a second store does not withdraw that to the first.
+func (p *Plan) consentCommand(logicalID string) string {
+	chosen := p.target.Replacements
+	entries := append(slices.Clone(chosen.LoseData), p.target.Name+":"+logicalID)
+	args := []string{p.stack.Top().Target.Name, "--force-stateful-recreation", strings.Join(entries, ",")}
+	if chosen.DeleteFirst {
+		args = append(args, "--replace")
+	}
+	return advice.Command("deploy", args...)
 }
 
 // checkRetainedName reports that a replacement declares the name of the data store that the stack

@@ -36,6 +36,7 @@ func (c *comparison) accept(ctx context.Context) error {
 			row.Observed = c.recorded.Client.Storable(WithoutAttached(record.Resources, row, r.check.Accept(among(r.selected))), declared)
 			isDeclared := func(at drift.Path) bool { return drift.Declares(declared, at) }
 			row.Properties = r.host.withoutScaled(drift.Apply(declared, row.Observed, drift.Comparison{Differences: r.selected}, isDeclared))
+			noteAccepted(row, r.selected)
 		}
 		return len(accepted) > 0, nil
 	})

@@ -54,6 +54,7 @@ type baselineRead struct {
 	row      *state.Resource
 	observed *value.Object
 	audit    *state.Audit
+	accepted [][]string
 	err      error
 }
 
@@ -68,11 +69,15 @@ func (b *Baselines) read(ctx context.Context, id string, row *state.Resource) ba
 	var wg routine.Group
 	wg.Go(func() { r.audit = auditAfterDeploy(ctx, b.client, id, row) })
 	r.observed, r.err = readBaseline(ctx, b.client, id, row)
+	r.accepted = stillAccepted(b.stack.AsRead().Row(id), row, r.observed)
 	wg.Wait()
 	return r
 }
 
-func (r baselineRead) saveIn(row *state.Resource) { row.Observed, row.Audit = r.observed, r.audit }
+func (r baselineRead) saveIn(row *state.Resource) {
+	row.Observed, row.Audit = r.observed, r.audit
+	row.SetAccepted(r.accepted)
+}
 
 // conclusive reports whether retrying the read is pointless, because it succeeded, is unsupported,
 // was denied or found declared properties missing. "Not found" is not conclusive, because a new

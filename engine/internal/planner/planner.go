@@ -137,7 +137,7 @@ func (pl *Planner) report(p *Plan) {
 	for _, text := range p.notices {
 		pl.stack.Report.Notice("%s", text)
 	}
-	for _, text := range slices.Concat(p.warnings, p.dataLossWarnings, p.linted().Warnings(), p.staleVersions(), p.Limitations(false)) {
+	for _, text := range slices.Concat(p.warnings, p.dataLossWarnings, p.linted().Warnings(), p.staleVersions(), p.droppedAcceptedValues(), p.Limitations(false)) {
 		pl.stack.Report.Warn("%s", text)
 	}
 }

@@ -29,7 +29,8 @@ type account struct {
 	t      *testing.T
 	stacks map[string]string // resources by stack name
 	// modeled deploys every type through Cloud Control, so that a test can edit what AWS returns.
-	modeled bool
+	modeled  bool
+	warnings []string // of the latest deploy
 }
 
 func newAccount(t *testing.T, upstream sandbox.Upstream) *account {
@@ -72,6 +73,10 @@ func (a *account) redeploy() {
 		a.t.Fatalf("deploy: %v %s %s %+v", err, run.Message, enginetest.Failures(run), run.Stacks)
 	}
 	e.CaptureBaselines(ctx)
+	a.warnings = nil
+	for _, s := range run.Stacks {
+		a.warnings = append(a.warnings, s.Warnings...)
+	}
 }
 
 // refresh replaces the baselines of the stack Shop with what AWS returns now.

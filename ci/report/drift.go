@@ -24,7 +24,7 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 	}
 	subject := amount.Of(len(stacks), "stack")
 	if len(stacks) == 1 {
-		subject = "stack " + name(stacks[0].Name)
+		subject = "stack " + name(driftedStackName(stacks[0]))
 	}
 	found := run.Count(result.DriftFound, result.DriftDeleted)
 	settled, partly := 0, 0
@@ -33,12 +33,14 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 		partly += len(driftedWhere(s, func(r *result.DriftedResource) bool { return r.Partly }))
 	}
 	verb := map[result.DriftMode]string{result.DriftAccept: "accepted", result.DriftRevert: "reverted"}[run.Mode]
-	rest := ""
-	if found > settled {
-		rest = fmt.Sprintf("; %d unresolved", found-settled)
+	changed, rest := settled+partly, ""
+	if partly > 0 && settled == 0 {
+		verb = "partly " + verb
+	} else if partly > 0 {
+		rest = fmt.Sprintf(", %d of them only partly", partly)
 	}
-	if partly > 0 {
-		rest += fmt.Sprintf(", %d of them partly %s", partly, verb)
+	if found > changed {
+		rest += fmt.Sprintf("; %d unresolved", found-changed)
 	}
 	switch {
 	case run.Message != "" && run.Outcome == result.Cancelled:
@@ -52,9 +54,9 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 	case found == 0:
 		return "No drift was found in " + subject + ", but some resources could not be compared"
 	case verb != "" && run.DryRun:
-		return fmt.Sprintf("Drift would be %s for %d of %s in %s%s", verb, settled, amount.Of(found, "resource"), subject, rest)
+		return fmt.Sprintf("Drift would be %s for %d of %s in %s%s", verb, changed, amount.Of(found, "resource"), subject, rest)
 	case verb != "":
-		return fmt.Sprintf("Drift %s for %d of %s in %s%s", verb, settled, amount.Of(found, "resource"), subject, rest)
+		return fmt.Sprintf("Drift %s for %d of %s in %s%s", verb, changed, amount.Of(found, "resource"), subject, rest)
 	}
 	return fmt.Sprintf("%s %s drifted in %s", amount.Of(found, "resource"), amount.Form(found, "has", "have"), subject)
 }
@@ -74,6 +76,9 @@ func driftedWhere(s *result.DriftedStack, keep func(*result.DriftedResource) boo
 	return append(first, rest...)
 }
 
+// driftedStackName returns a nested stack's construct path, or else the stack's name.
+func driftedStackName(s *result.DriftedStack) string { return cmp.Or(s.Path, s.Name) }
+
 // driftedName returns a resource's construct path, or else its logical ID.
 func driftedName(r *result.DriftedResource) string { return cmp.Or(ConstructName(r.Path), r.LogicalID) }
 
@@ -91,7 +96,7 @@ func securityChanges(r *result.DriftedResource) (properties []string) {
 func securityDrift(run *result.DriftRun, name func(string) string) (all []string) {
 	for _, s := range run.Stacks {
 		for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return securityChanges(r) != nil }) {
-			where := name(cmp.Or(ConstructName(r.Path), s.Name+"."+r.LogicalID))
+			where := name(cmp.Or(ConstructName(r.Path), driftedStackName(s)+"."+r.LogicalID))
 			all = append(all, where+": "+name(strings.Join(securityChanges(r), ", ")))
 		}
 	}
@@ -269,7 +274,7 @@ func DriftedStackText(run *result.DriftRun, s *result.DriftedStack) string {
 }
 
 func (t *lines) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
-	name := oneLine(s.Name) + " in " + oneLine(s.Place())
+	name := oneLine(driftedStackName(s)) + " in " + oneLine(s.Place())
 	if s.Message != "" {
 		*t = append(*t, messageText(s.Message, s.Remedy, "Stack "+name+": ")...)
 		if s.Resources == nil {
@@ -363,7 +368,7 @@ func DriftMarkdown(run *result.DriftRun) string {
 	p.securityDrift(run)
 	for _, s := range run.Stacks {
 		if s.Drifted() || s.Incomparable() || len(run.Stacks) > 1 {
-			p.line("#### " + code(s.Name) + " in " + code(s.Place()))
+			p.line("#### " + code(driftedStackName(s)) + " in " + code(s.Place()))
 		}
 		p.driftedStack(run, s)
 		p.driftRemedies(run, s)

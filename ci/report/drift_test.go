@@ -126,6 +126,7 @@ func TestDriftTitleSummarizesTheOutcome(t *testing.T) {
 	clean := result.DriftedResource{Drift: result.InSync}
 	drifted := result.DriftedResource{Drift: result.DriftFound}
 	settled := result.DriftedResource{Drift: result.DriftFound, Settled: true}
+	partly := result.DriftedResource{Drift: result.DriftFound, Partly: true}
 	refused := result.DriftedResource{Drift: result.DriftRefused}
 	for _, tt := range []struct {
 		want string
@@ -139,6 +140,8 @@ func TestDriftTitleSummarizesTheOutcome(t *testing.T) {
 		{"Drift reverted for 1 of 2 resources in stack S; 1 unresolved", result.DriftRun{Outcome: result.Partial, Mode: result.DriftRevert}, []result.DriftedResource{drifted, settled}},
 		{"Drift would be accepted for 0 of 1 resource in stack S; 1 unresolved", result.DriftRun{Outcome: result.Partial, Mode: result.DriftAccept, DryRun: true}, []result.DriftedResource{drifted}},
 		{"Drift would be accepted for 1 of 1 resource in stack S", result.DriftRun{Outcome: result.Success, Mode: result.DriftAccept, DryRun: true}, []result.DriftedResource{settled}},
+		{"Drift partly reverted for 1 of 1 resource in stack S", result.DriftRun{Outcome: result.Partial, Mode: result.DriftRevert}, []result.DriftedResource{partly}},
+		{"Drift reverted for 2 of 3 resources in stack S, 1 of them only partly; 1 unresolved", result.DriftRun{Outcome: result.Partial, Mode: result.DriftRevert}, []result.DriftedResource{drifted, settled, partly}},
 		{"Stack S could not be compared", result.DriftRun{Outcome: result.Failed}, nil},
 		{"Stack S could not be compared", result.DriftRun{Outcome: result.Locked, Mode: result.DriftRevert}, nil},
 		{"Drift detection failed", result.DriftRun{Outcome: result.Failed, Message: "m"}, nil},
@@ -168,7 +171,7 @@ func driftRunFilledWith(text string) *result.DriftRun {
 	}}
 	r.NotChecked = &result.SkippedCheck{Check: "code", Reason: text}
 	effect := &result.DriftEffect{Action: result.AcceptDrift, Resources: []string{text}, Risks: []result.DriftRisk{{LogicalID: text, Message: text}}}
-	s := &result.DriftedStack{Name: text, Region: text, Outcome: result.Drifted, Message: text, Remedy: text, Remedies: []result.DriftRemedy{{Purpose: text, Command: text, Effect: effect}}}
+	s := &result.DriftedStack{Name: text, Path: text, Region: text, Outcome: result.Drifted, Message: text, Remedy: text, Remedies: []result.DriftRemedy{{Purpose: text, Command: text, Effect: effect}}}
 	for _, d := range []result.Drift{result.DriftFound, result.DriftDeleted, result.DriftUnsupported, result.DriftFailed} {
 		r.Drift = d
 		s.Resources = append(s.Resources, r)

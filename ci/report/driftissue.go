@@ -12,7 +12,7 @@ import (
 
 // DriftIssueTitle returns the title of the issue for a stack's drift.
 func DriftIssueTitle(s *result.DriftedStack) string {
-	return "Drift: " + oneLine(s.Name) + " in " + oneLine(s.Place()) + " has drifted"
+	return "Drift: " + oneLine(driftedStackName(s)) + " in " + oneLine(s.Place()) + " has drifted"
 }
 
 // DriftIssue renders the issue body for a drifted stack, or the closing comment if the stack is in
@@ -24,7 +24,7 @@ func DriftIssue(run *result.DriftRun, s *result.DriftedStack, runURL string) str
 	}
 	p := &page{}
 	if s.Outcome == result.NoChange || s.Outcome == result.Success {
-		p.line("Stack " + code(s.Name) + " in " + code(s.Place()) + " is in sync again" + by + ".")
+		p.line("Stack " + code(driftedStackName(s)) + " in " + code(s.Place()) + " is in sync again" + by + ".")
 		p.skippedChecks(s)
 		return strings.TrimSpace(p.b.String()) + "\n"
 	}

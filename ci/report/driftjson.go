@@ -32,6 +32,9 @@ func DriftJSON(run *result.DriftRun) (string, error) {
 
 func remedyNode(r result.DriftRemedy) *value.Object {
 	n := value.NewObject("purpose", r.Purpose, "command", r.Command)
+	if r.Effect != nil && r.Effect.Withheld != nil {
+		n.Set("withheld", list(r.Effect.Withheld, func(flag string) string { return flag }))
+	}
 	if r.Effect != nil && r.Effect.Risks != nil {
 		n.Set("risks", list(r.Effect.Risks, func(risk result.DriftRisk) *value.Object {
 			return value.NewObject("logicalId", risk.LogicalID, "message", risk.Message)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -22,17 +23,25 @@ func remedyRisks(s *result.DriftedStack, remedy result.DriftRemedy, name, text f
 	return all
 }
 
+// offeredRemedy returns a remedy's command, or describes it if pasting it would do something else.
+func offeredRemedy(remedy result.DriftRemedy) string {
+	if remedy.Effect == nil {
+		return remedy.Command
+	}
+	return advice.Offer(remedy.Command, remedy.Effect.Withheld...)
+}
+
 func driftRemediesText(s *result.DriftedStack) string {
 	var t lines
 	for i, remedy := range s.Remedies {
 		if i == 0 {
-			t.add("\nWhat to do for stack %s in %s:", oneLine(s.Name), oneLine(s.Place()))
+			t.add("\nWhat to do for stack %s in %s:", oneLine(driftedStackName(s)), oneLine(s.Place()))
 		}
 		t.add("  %s:", oneLine(remedy.Purpose))
 		for _, risk := range remedyRisks(s, remedy, oneLine, oneLine) {
 			t.add("    ! %s", risk)
 		}
-		t.add("    %s", Line(remedy.Command))
+		t.add("    %s", Line(offeredRemedy(remedy)))
 	}
 	return string(t)
 }
@@ -54,7 +63,7 @@ func (p *page) driftRemedies(run *result.DriftRun, s *result.DriftedStack) {
 		if run.ManualWorkflowURL != "" && remedy.Effect != nil {
 			p.line("- Workflow: " + manualForm(s, remedy.Effect))
 		}
-		p.line(adviceBlocks("", remedy.Command))
+		p.line(adviceBlocks("", offeredRemedy(remedy)))
 	}
 }
 
@@ -64,12 +73,16 @@ var manualCommands = map[result.DriftAction]string{
 	result.RevertUndeclared: "drift --revert (also undeclared)",
 	result.AcceptDrift:      "drift --accept",
 	result.RecreateDeleted:  "state orphan --resource",
+	result.FinishRecreating: "deploy",
 }
 
 // manualForm says what to enter in the manual workflow. Its drift commands select a top-level stack
 // of the app, with all nested ones.
 func manualForm(s *result.DriftedStack, effect *result.DriftEffect) string {
 	command, top := "command "+code(manualCommands[effect.Action]), code(stackname.Top(s.Name))
+	if effect.Action == result.FinishRecreating {
+		return command + ", stack " + top
+	}
 	if effect.Action == result.RecreateDeleted {
 		return command + ", stack " + code(s.Name) + ", resource " + code(strings.Join(effect.Resources, ",")) + "; then command `deploy`, stack " + top
 	}

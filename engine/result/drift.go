@@ -77,6 +77,7 @@ func (r *DriftRun) Changed() bool {
 type DriftedStack struct {
 	Name, Region string
 	Account      string // "" for the caller's account
+	Path         string // a nested stack's construct path, if the caller knows it
 	Outcome      Outcome
 	Reason       Reason
 	// Message and Remedy explain why the stack was not compared or not changed. Page is the URL of
@@ -99,6 +100,8 @@ type DriftEffect struct {
 	Action    DriftAction
 	Resources []string // logical IDs
 	Risks     []DriftRisk
+	// Withheld lists the flags of the run that the command needs but lacks, because their values may be secret.
+	Withheld []string
 }
 
 // A DriftAction is a way to resolve drift.
@@ -110,9 +113,10 @@ const (
 	RevertUndeclared             // reverts declared values too
 	AcceptDrift
 	RecreateDeleted
+	FinishRecreating // deploys deleted resources that are no longer in state
 )
 
-// A DriftRisk is something that the revert of a resource can cost.
+// A DriftRisk is something that a remedy can cost for a resource.
 type DriftRisk struct{ LogicalID, Message string }
 
 // Changed reports whether any drift was accepted or reverted, even in part.

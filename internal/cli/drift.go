@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func (s *step) drift(ctx context.Context) error {
@@ -53,26 +55,43 @@ func (s *step) drift(ctx context.Context) error {
 		opt.Consent = func(st *result.DriftedStack) bool {
 			s.nameConstructs(app, st)
 			s.surface.Print(report.DriftedStackText(&result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}, st))
-			return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(st.Name)), false)
+			return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(cmp.Or(st.Path, st.Name))), false)
 		}
 	}
 	run := s.engine.Drift(ctx, opt)
 	for _, st := range run.Stacks {
 		s.nameConstructs(app, st)
+		in := s.adviceInputs(st.Account)
 		for i, remedy := range st.Remedies {
-			st.Remedies[i].Command = s.adviceInputs(st.Account).Complete(remedy.Command)
+			if remedy.Effect == nil {
+				st.Remedies[i].Command = in.Complete(remedy.Command)
+			} else {
+				st.Remedies[i].Command, remedy.Effect.Withheld = in.AddFlags(s.secrets.Mask(remedy.Command))
+			}
 		}
 	}
 	return s.finishDrift(ctx, run)
 }
 
-// nameConstructs sets the construct paths of the resources that a stack's report names.
+// nameConstructs sets the construct paths of a nested stack, and of the resources that a stack's report names.
 func (s *step) nameConstructs(app func() []*assembly.Stack, st *result.DriftedStack) {
+	if parent, id, nested := stackname.Parent(st.Name); nested {
+		st.Path = nestedStackPath(s.constructPath(app(), state.Ref{Stack: parent, Region: st.Region}, id))
+	}
 	for i := range st.Resources {
 		if r := &st.Resources[i]; r.Drifted() || r.Excused != nil || r.NotChecked != nil {
 			r.Path = s.constructPath(app(), state.Ref{Stack: st.Name, Region: st.Region}, r.LogicalID)
 		}
 	}
+}
+
+// nestedStackPath returns the path of a nested stack's construct, given that of its resource in the
+// parent, such as Api/Jobs.NestedStack/Jobs.NestedStackResource.
+func nestedStackPath(resource string) string {
+	if !strings.HasSuffix(resource, ".NestedStackResource") {
+		return report.ConstructName(resource)
+	}
+	return strings.TrimSuffix(path.Dir(resource), ".NestedStack")
 }
 
 // finishDrift reports a drift check. GitHub is updated last, after the locks are released.
@@ -110,7 +129,7 @@ func (s *step) annotateDrift(run *result.DriftRun) {
 		explain("cdkd-action", run.Message, run.Remedy, run.Page)
 	}
 	for _, st := range run.Stacks {
-		title := "Stack " + st.Name + " (" + st.Place() + ")"
+		title := "Stack " + cmp.Or(st.Path, st.Name) + " (" + st.Place() + ")"
 		if st.Message != "" {
 			explain(title, st.Message, st.Remedy, st.Page)
 		} else if code := st.Outcome.ExitCode(); code != 0 {

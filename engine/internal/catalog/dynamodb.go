@@ -32,6 +32,7 @@ func init() {
 			Data:     Durable,
 			Expiry:   "TimeToLiveSpecification",
 			Replicas: "Replicas",
+			Restore:  restoreTable("Replicas."),
 		},
 		"AWS::DynamoDB::Table": {
 			RestoredFrom:     []string{"ImportSourceSpecification"},
@@ -69,6 +70,7 @@ func init() {
 				},
 			},
 			Unchangeable: Unchangeable{Properties: []string{"LocalSecondaryIndexes"}},
+			Restore:      restoreTable(""),
 		},
 	})
 }

@@ -98,11 +98,11 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	d.passSecretOutputs(ctx)
 	d.deliverOutputs(ctx)
 	reordered := d.updateDependencies(changed)
-	cp.Inventory.Apply(FinalReferences(d.plan.Evaluator()), inventory.CleanupHeld{For: d.hold.stored()})
+	cp.Inventory.Apply(FinalReferences(d.plan.Evaluator()), inventory.CleanupHeld{For: d.hold.stored()}, inventory.DeletedForgotten{})
 	reread := d.recordValuesRead(!d.keepsOldInstances())
 	dirty := reread || reordered || changed || d.initial() || d.plan.Readopted() || outputsDiffer(old, cp.Inventory.Header()) ||
 		!slices.Equal(d.before.Record.OutputReads, cp.Inventory.Header().OutputReads) || // old already has this run's OutputReads, so use d.before
-		d.before.Record.TerminationProtection != s.target.Protected
+		d.before.Record.TerminationProtection != s.target.Protected || d.before.Record.Deleted() != nil
 
 	var err error
 	if dirty {

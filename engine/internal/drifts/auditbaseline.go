@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // auditBaseline returns the baseline of a resource's optional check, or nil. A code hash counts only
@@ -51,12 +52,19 @@ func digest(parts ...string) string {
 // resource, or nil if it is unknown. It usually sends no request.
 func auditAfterDeploy(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) *state.Audit {
 	stack, kept := client.Stack(), auditBaseline(row)
+	previous := stack.AsRead().Row(logicalID)
+	created := !previous.Is(row) && !stack.Inventory.WasTakenBack(logicalID)
 	switch catalog.AuditOf(row.ResourceType).Check {
 	case catalog.CheckCode:
 		hash, uploaded := client.Audited(logicalID)
-		// Cloud Control sends the code with every update.
-		if kept != nil && !uploaded && row.ProvisionedBy != state.ByCloudControl {
-			return kept
+		if row.ProvisionedBy == state.ByCloudControl && previous.Is(row) {
+			// Every patch has the code, so an update can outdate a recorded hash. Only changed code is
+			// certain to be uploaded.
+			outdated := kept != nil && !value.Equal(previous.Properties, row.Properties)
+			uploaded = outdated || codeSource(previous) != codeSource(row)
+		}
+		if !uploaded && !created {
+			return kept // the running code may have been changed by hand
 		}
 		if hash != "" {
 			return codeBaseline(row, hash)
@@ -66,7 +74,7 @@ func auditAfterDeploy(ctx context.Context, client *cloud.Client, logicalID strin
 		if kept != nil {
 			return kept
 		}
-		if created := !stack.AsRead().Row(logicalID).Is(row) && !stack.Inventory.WasTakenBack(logicalID); created {
+		if created {
 			return &state.Audit{}
 		}
 		// An older policy is not new drift, but a deploy must not accept it either.

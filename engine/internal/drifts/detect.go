@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/awserror"
@@ -160,6 +161,7 @@ func (c *comparison) compare(ctx context.Context, record *state.Record, pending 
 	for i, r := range resources {
 		c.result.Resources, c.inspected[r.LogicalID] = append(c.result.Resources, r), inspected[i]
 	}
+	c.addNotRecreated(record)
 	if c.env.Config.Window.Interrupted() {
 		return run.ErrInterrupted
 	}
@@ -184,7 +186,8 @@ func (c *comparison) compareResource(ctx context.Context, logicalID string, row 
 		return r, nil
 	case errors.Is(err, provider.ErrNotFound):
 		r.Drift = result.DriftDeleted
-		return r, nil
+		deletion, _ := cloud.ReadWith(ctx, client, logicalID, row, awssdk.ReadDeletionDate) // it only adds detail
+		return r, &inspection{deletion: deletion}
 	case err != nil:
 		r.Drift, r.Reason = result.DriftFailed, c.env.Mask(err.Error())
 		return r, nil

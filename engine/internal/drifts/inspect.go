@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/cloud"
@@ -52,6 +53,8 @@ type inspection struct {
 	drift.Comparison
 	unread error // set if a stack that could not be read may own some of the differences
 	audit  audit
+
+	deletion time.Time // when AWS will delete a resource that already reads as deleted, if known
 }
 
 func (in inspector) inspect(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) (*inspection, error) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/result"
@@ -16,20 +17,28 @@ import (
 // that stack, and has this run's ignore patterns. Restoring comes first, because it has a deadline.
 func (c *comparison) remedies() (all []result.DriftRemedy) {
 	var changed []*result.DriftedResource
-	var deleted, restorable []string
+	var deleted, restorable, removed []string
 	for i := range c.result.Resources {
 		r := &c.result.Resources[i]
 		switch {
 		case !r.Drifted(), r.Settled && !c.options.DryRun:
 		case r.Drift == result.DriftFound:
 			changed = append(changed, r)
-		case catalog.Of(r.Type).Restore == nil:
+		case !c.inState(r):
+			removed = append(removed, r.LogicalID)
+		case c.restore(r) == nil:
 			deleted = append(deleted, r.LogicalID)
 		default:
 			all, restorable = append(all, c.restore(r)...), append(restorable, r.LogicalID)
 		}
 	}
 	all = append(all, c.revertOrAccept(changed)...)
+	if removed != nil {
+		all = append(all, result.DriftRemedy{
+			Purpose: "Finish recreating " + strings.Join(removed, ", ") + fromDeployedCommit, Command: c.approvedDeploy(),
+			Effect: &result.DriftEffect{Action: result.FinishRecreating, Resources: removed},
+		})
+	}
 	if deleted != nil {
 		all = append(all, c.recreate("Recreate the deleted resources, without their data", deleted))
 	}
@@ -47,22 +56,32 @@ func (c *comparison) restore(r *result.DriftedResource) (all []result.DriftRemed
 			all = append(all, result.DriftRemedy{Purpose: fmt.Sprintf(step.Purpose, r.LogicalID), Command: step.Command + advice.Words(r.PhysicalID, "--region", c.result.Region)})
 		}
 	}
+	if deletion := c.inspected[r.LogicalID].deletion; all != nil && !deletion.IsZero() {
+		all[0].Purpose += "; AWS deletes it permanently on " + deletion.UTC().Format("2006-01-02 at 15:04 UTC")
+	}
 	return all
 }
 
-// recreate's deploy asks for approval, because the reader's app may differ from the deployed one.
+const fromDeployedCommit = ", from a checkout of the deployed commit"
+
+// approvedDeploy asks for approval, because the reader's app may differ from the deployed one.
+func (c *comparison) approvedDeploy() string {
+	return advice.Command("deploy", stackname.Top(c.result.Name), "--exclusively", "--require-approval", "any-change")
+}
+
+// recreate's deploy can be declined or fail. The resources are still reported then; see [NoteDeleted].
 func (c *comparison) recreate(purpose string, ids []string) result.DriftRemedy {
 	s := c.result
 	orphan := advice.Command("state orphan", slices.Concat([]string{s.Name, "--stack-region", s.Region}, repeated("--resource", ids), []string{"--yes"})...)
 	return result.DriftRemedy{
-		Purpose: purpose + ", from a checkout of the deployed commit",
-		Command: orphan + " && " + advice.Command("deploy", stackname.Top(s.Name), "--exclusively", "--require-approval", "any-change"),
+		Purpose: purpose + fromDeployedCommit,
+		Command: orphan + " && " + c.approvedDeploy(),
 		Effect:  &result.DriftEffect{Action: result.RecreateDeleted, Resources: ids},
 	}
 }
 
 func (c *comparison) revertOrAccept(changed []*result.DriftedResource) []result.DriftRemedy {
-	declared, accepted := &result.DriftEffect{Action: result.RevertDeclared}, &result.DriftEffect{Action: result.AcceptDrift}
+	declared := &result.DriftEffect{Action: result.RevertDeclared}
 	undeclared, protective := &result.DriftEffect{Action: result.RevertUndeclared}, &result.DriftEffect{Action: result.RevertUndeclared}
 	var protections []string
 	for _, r := range changed {
@@ -88,17 +107,41 @@ func (c *comparison) revertOrAccept(changed []*result.DriftedResource) []result.
 		case len(whole.selected) > len(cautious.selected):
 			c.addRevert(undeclared, whole)
 		}
-		if !c.resolution(r, DriftOptions{Mode: result.DriftAccept}).empty() {
-			accepted.Resources = append(accepted.Resources, r.LogicalID)
-		}
 	}
 	all := []result.DriftRemedy{
-		c.remedy("Revert declared values and restorable settings", declared, "--revert", "--declared-only"),
-		c.remedy("Revert undeclared values, unless another tool manages them", undeclared, "--revert"),
-		c.remedy("Revert "+strings.Join(protections, ", ")+" too, which can lose data or a protection", protective, "--revert"),
-		c.remedy("Keep the changes, and then update the app to match", accepted, "--accept"),
+		c.remedy("Revert declared values and restorable settings", declared, false, "--revert", "--declared-only"),
+		c.remedy("Revert undeclared values, unless another tool manages them", undeclared, true, "--revert"),
+		c.remedy("Revert "+strings.Join(protections, ", ")+" too, which can lose data or a protection", protective, true, "--revert"),
 	}
-	return slices.DeleteFunc(all, func(r result.DriftRemedy) bool { return r.Effect.Resources == nil })
+	return slices.DeleteFunc(append(all, c.keep(changed)...), func(r result.DriftRemedy) bool { return r.Effect.Resources == nil })
+}
+
+// keep returns the commands that accept drift. Resources with changed security settings get their
+// own, so that nobody accepts those along with a harmless change.
+func (c *comparison) keep(changed []*result.DriftedResource) []result.DriftRemedy {
+	ordinary, security := &result.DriftEffect{Action: result.AcceptDrift}, &result.DriftEffect{Action: result.AcceptDrift}
+	for _, r := range changed {
+		res := c.resolution(r, DriftOptions{Mode: result.DriftAccept})
+		accepted := slices.Clone(res.selected)
+		if res.acceptsAudit {
+			accepted = append(accepted, res.audit.Differences...)
+		}
+		switch settings := slices.DeleteFunc(accepted, func(d drift.Difference) bool { return !d.Security }); {
+		case len(settings) > 0:
+			security.Resources = append(security.Resources, r.LogicalID)
+			security.Risks = append(security.Risks, result.DriftRisk{LogicalID: r.LogicalID, Message: "the change to " + pathsOf(settings) + " stays in effect, and is no longer reported"})
+		case !res.empty():
+			ordinary.Resources = append(ordinary.Resources, r.LogicalID)
+		}
+	}
+	purpose, split := "Keep the changes", security.Resources != nil
+	if split {
+		purpose = "Keep the changes to resources whose security settings are intact"
+	}
+	return []result.DriftRemedy{
+		c.remedy(purpose+", and then update the app to match", ordinary, split, "--accept"),
+		c.remedy("Only if the changed security settings are intended, keep them, and then update the app to match", security, true, "--accept"),
+	}
 }
 
 func (c *comparison) addRevert(effect *result.DriftEffect, r resolution) {
@@ -108,15 +151,16 @@ func (c *comparison) addRevert(effect *result.DriftEffect, r resolution) {
 	}
 }
 
-// remedy names the resources wherever the command would otherwise change more than its effect says.
-func (c *comparison) remedy(purpose string, effect *result.DriftEffect, flags ...string) result.DriftRemedy {
+// remedy names the resources if named is set, and wherever else the command would change more than
+// its effect says.
+func (c *comparison) remedy(purpose string, effect *result.DriftEffect, named bool, flags ...string) result.DriftRemedy {
 	s := c.result
 	args := slices.Concat([]string{s.Name, "--stack-region", s.Region, "--exclusively"}, flags)
 	for _, id := range effect.Resources {
 		switch {
 		case c.hasNested: // a nested stack could have the same logical ID
 			args = append(args, "--resource", s.Name+":"+id)
-		case c.only != nil, effect.Action == result.RevertUndeclared:
+		case c.only != nil, named:
 			args = append(args, "--resource", id)
 		}
 	}

@@ -34,11 +34,14 @@ func (r resolution) properties() []string {
 func (c *comparison) resolvable() (all []resolution) {
 	for i := range c.result.Resources {
 		r := &c.result.Resources[i]
-		if r.Drift == result.DriftDeleted {
+		switch {
+		case r.Drift != result.DriftDeleted:
+		case !c.inState(r):
+			r.Left = "the resource was deleted and removed from state: the next deploy recreates it"
+		case c.restore(r) != nil:
+			r.Left = "the resource was deleted or is scheduled for deletion: try to restore it before recreating it"
+		default:
 			r.Left = "the resource was deleted: remove it from state, and the next deploy recreates it"
-			if catalog.Of(r.Type).Restore != nil {
-				r.Left = "the resource was deleted or is scheduled for deletion: try to restore it before recreating it"
-			}
 		}
 		if r.Drift != result.DriftFound {
 			continue

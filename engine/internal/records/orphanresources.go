@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
+	"github.com/org/cdkd-action/engine/internal/drifts"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -31,11 +32,16 @@ func orphanResources(ctx context.Context, env *run.Env, store *state.Store, opt 
 	if opt.Consent != nil && !opt.Consent([]Orphaned{t}) {
 		return nil, nil
 	}
+	deleted := open(env, store, t.Ref).FindDeleted(ctx, before, opt.Resources)
 	stack := open(env, store, t.Ref).Stack
 	err = stack.Amend(ctx, checkpoint.Amendment{
 		Lock: checkpoint.OrphanLock,
 		Edit: func(record *state.Record) (bool, error) {
-			return true, dropRows(place, etag, before, record, opt.Resources)
+			if err := dropRows(place, etag, before, record, opt.Resources); err != nil {
+				return false, err
+			}
+			drifts.NoteDeleted(record, opt.Resources, deleted)
+			return true, nil
 		},
 		Saved: func(ctx context.Context, record *state.Record) { stack.RenewTokens(ctx, record, opt.Resources) },
 	})

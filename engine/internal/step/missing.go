@@ -27,7 +27,7 @@ func (e *GoneError) Unwrap() error { return e.Err }
 // Remedy says how to resolve the error.
 func (e *GoneError) Remedy() string {
 	if catalog.Of(e.Type).Restore != nil {
-		return "it may only be scheduled for deletion; for the commands that restore or recreate it, run " + advice.Code(advice.Command("drift", e.Stack, "--exclusively"))
+		return "AWS may be able to restore it; for the commands that restore or recreate it, run " + advice.Code(advice.Command("drift", e.Stack, "--exclusively"))
 	}
 	return "remove it from state, then deploy to recreate it: " + advice.Code(advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes"))
 }

@@ -119,6 +119,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"every-command":       everyCommand,
 	"repeat-as":           repeatAs,
 	"run-advice":          runAdvice,
+	"answer-advice":       answerAdvice,
 	"put":                 put,
 	"push":                push,
 	"rewrite":             rewrite,

@@ -84,11 +84,15 @@ func deleteObjects(ts *testscript.TestScript, _ bool, args []string) {
 // run-advice START [ARG…] finds a suggested command that begins with START in the previous
 // command's output, and runs it with the extra arguments.
 func runAdvice(ts *testscript.TestScript, neg bool, args []string) {
-	command := regexp.MustCompile("(?m)(" + args[0] + ".*?)(`|$)").FindStringSubmatch(printed(ts))
+	runShell(ts, neg, advisedCommand(ts, args[0])+" "+strings.Join(args[1:], " "))
+}
+
+func advisedCommand(ts *testscript.TestScript, start string) string {
+	command := regexp.MustCompile("(?m)(" + start + ".*?)(`|$)").FindStringSubmatch(printed(ts))
 	if command == nil {
-		ts.Fatalf("no command starts with %q", args[0])
+		ts.Fatalf("no command starts with %q", start)
 	}
-	runShell(ts, neg, command[1]+" "+strings.Join(args[1:], " "))
+	return command[1]
 }
 
 // repeat-as START ARG… is like run-advice for a command that is only described, because it needs ARGs

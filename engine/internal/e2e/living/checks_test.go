@@ -129,7 +129,10 @@ func TestUndeclaredPoliciesAndChangedCodeAreReportedButNeverReverted(t *testing.
 	a.drift(checked(engine.DriftOptions{Mode: result.DriftAccept, Ignore: []string{"AWS::IAM::Role:Policies.manual", "AWS::S3::Bucket:Policy", "*:Policy", "*:Code"}}), 0)
 	a.wantChecked(tampered)
 	before := enginetest.RecordOf(t, a.Sandbox, enginetest.ShopKey)
-	a.drift(optionsOf(t, a.drift(checked(detect), 1).Stacks[0].Remedies[0].Command), 0)
+	remedies := a.drift(checked(detect), 1).Stacks[0].Remedies
+	a.drift(optionsOf(t, remedies[0].Command), 0)
+	a.wantChecked([]string{"Alerts.Policy", "Files.Policy", "Jobs.Policy", "Role.Policies"})
+	a.drift(optionsOf(t, remedies[1].Command), 0)
 	if sent := a.writes(); sent != nil {
 		t.Fatalf("sent %q, want no writes", sent)
 	}
@@ -170,9 +173,10 @@ func TestResourcesWithoutABaselineAreNotChecked(t *testing.T) {
 	a.wantQuiet()
 	a.wantChecked(nil, "Alerts", "Files", "Fn", "Jobs", "Role")
 
-	// A deploy neither reports nor accepts the older policy.
+	// A deploy neither reports nor accepts the older policy, or code that it did not upload.
+	a.putCode("hotfix")
 	a.deployAudited("2")
-	a.wantChecked(nil, "Role")
+	a.wantChecked(nil, "Fn", "Role")
 	if text := report.DriftText(a.drift(checked(detect), 0)); !strings.Contains(text, "Policies.manual") {
 		t.Errorf("the report does not name the policy:\n%s", text)
 	}
@@ -187,6 +191,20 @@ func TestResourcesWithoutABaselineAreNotChecked(t *testing.T) {
 		}
 	})
 	a.wantChecked(nil, "Fn")
+}
+
+func TestCloudControlUpdateRecordsAHashOnlyForNewCode(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t, sandbox.None)
+	a.deployIt("Lambda::Function", function, "")
+	a.editState(func(_ string, row *state.Resource) { row.Audit = nil })
+	for reads, e := range []edit{{`"Handler"`, `"Timeout": 9, "Handler"`}, newCode} {
+		a.ClearLog()
+		a.push(e)
+		if n := len(enginetest.NamesOf(a.Log(), "GetFunctionConfiguration")); n != reads {
+			t.Errorf("after %s, the deploy read the code's hash %d times, want %d", e.new, n, reads)
+		}
+	}
 }
 
 func TestDeniedCheckChangesNoExitCode(t *testing.T) {

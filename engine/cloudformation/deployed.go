@@ -5,14 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/template"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // withoutResources are the statuses of a stack whose first deploy never succeeded, or that is being deleted.
@@ -45,13 +43,14 @@ func (c *Client) Deployed(ctx context.Context, name string, app *assembly.Nested
 // originals reads the templates of a stack and its nested stacks. app is nil if the app no longer
 // has the stack.
 func (c *Client) originals(ctx context.Context, s *Stack, app *assembly.Nested) (*assembly.Nested, error) {
-	text, err := c.templateText(ctx, s, types.TemplateStageOriginal)
+	body, err := c.templateAt(ctx, s, types.TemplateStageOriginal)
 	if err != nil {
 		return nil, err
 	}
 	app = cmp.Or(app, &assembly.Nested{Template: &template.Template{}})
+	recoverEntries(body, app.Template.Body)
 	deployed := &assembly.Nested{Nested: map[string]*assembly.Nested{}}
-	if deployed.Template, err = parseOriginal(s.Name, text, app.Template.Body); err != nil {
+	if deployed.Template, err = template.FromBody(s.Name, body); err != nil {
 		return nil, fmt.Errorf("read the template of CloudFormation stack %s: %w", s.Name, err)
 	}
 	compared := func(r *template.Resource) bool {
@@ -84,27 +83,4 @@ func (c *Client) originals(ctx context.Context, s *Stack, app *assembly.Nested) 
 		}
 	}
 	return deployed, cmp.Or(errs...)
-}
-
-// parseOriginal parses a deployed template, and recovers its non-ASCII text from the app's.
-func parseOriginal(stack, text string, app *value.Object) (*template.Template, error) {
-	if isJSON(text) && !mayHaveLostText(text, app) {
-		return template.Parse(stack, []byte(text))
-	}
-	body, err := parse(text)
-	if err != nil {
-		return nil, err
-	}
-	recoverEntries(body, app)
-	l := &Live{Template: body, elsewhere: nonASCII(app)}
-	l.RecoverText(app)
-	return template.Parse(stack, []byte(value.JSON(l.Template)))
-}
-
-func mayHaveLostText(deployed string, app *value.Object) bool {
-	if !strings.Contains(deployed, "?") {
-		return false
-	}
-	text := value.JSON(app)
-	return Lossy(text) != text
 }

@@ -67,20 +67,12 @@ func (c *Client) template(ctx context.Context, s *Stack) (*value.Object, error) 
 	return c.templateAt(ctx, s, types.TemplateStageProcessed)
 }
 
-func (c *Client) templateText(ctx context.Context, s *Stack, stage types.TemplateStage) (string, error) {
+func (c *Client) templateAt(ctx context.Context, s *Stack, stage types.TemplateStage) (*value.Object, error) {
 	out, err := c.API.GetTemplate(ctx, &sdk.GetTemplateInput{StackName: &s.ID, TemplateStage: stage})
 	if err != nil {
-		return "", fmt.Errorf("read the template of CloudFormation stack %s: %w", s.Name, err)
+		return nil, fmt.Errorf("read the template of CloudFormation stack %s: %w", s.Name, err)
 	}
-	return aws.ToString(out.TemplateBody), nil
-}
-
-func (c *Client) templateAt(ctx context.Context, s *Stack, stage types.TemplateStage) (*value.Object, error) {
-	text, err := c.templateText(ctx, s, stage)
-	if err != nil {
-		return nil, err
-	}
-	o, err := parse(text)
+	o, err := parse(aws.ToString(out.TemplateBody))
 	if err != nil {
 		return nil, fmt.Errorf("read the template of CloudFormation stack %s: %w", s.Name, err)
 	}

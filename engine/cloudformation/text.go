@@ -95,19 +95,38 @@ func nonASCII(v any) (all []string) {
 	return all
 }
 
-// recoverEntries replaces each resource, mapping or other entry of a deployed template with the app's,
-// if GetTemplate would return the same for both. Unlike [Live.RecoverText], it handles two keys that
-// become the same question marks.
+// recoverEntries restores the non-ASCII text in each resource, mapping or other entry of a deployed
+// template. Unlike [Live.RecoverText], it handles two keys that become the same question marks.
 func recoverEntries(deployed, app *value.Object) {
-	for _, section := range app.Keys() {
-		for name, entry := range app.Object(section).All() {
-			text := value.JSON(entry)
-			if Lossy(text) == text {
+	l := &Live{elsewhere: nonASCII(app)}
+	for _, section := range deployed.Keys() {
+		entries := deployed.Object(section)
+		for name, entry := range entries.All() {
+			if !hasQuestionMark(entry) {
 				continue
 			}
-			if returned, err := value.Parse([]byte(Lossy(text))); err == nil && value.Equal(returned, deployed.Object(section).Value(name)) {
-				deployed.Object(section).Set(name, entry)
+			declared := app.Object(section).Value(name)
+			if returned, err := value.Parse([]byte(Lossy(value.JSON(declared)))); err == nil && value.Equal(returned, entry) {
+				entries.Set(name, declared)
+			} else {
+				entries.Set(name, l.recovered(entry, declared, ""))
 			}
 		}
 	}
+}
+
+func hasQuestionMark(v any) bool {
+	switch v := v.(type) {
+	case string:
+		return strings.Contains(v, "?")
+	case []any:
+		return slices.ContainsFunc(v, hasQuestionMark)
+	case *value.Object:
+		for name, member := range v.All() {
+			if strings.Contains(name, "?") || hasQuestionMark(member) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -14,7 +14,7 @@ import (
 
 // parse parses a JSON or YAML template. CloudFormation returns templates in their original format.
 func parse(text string) (*value.Object, error) {
-	if isJSON(text) {
+	if strings.HasPrefix(strings.TrimSpace(text), "{") {
 		return value.ParseObject([]byte(text))
 	}
 	var document yaml.Node
@@ -37,8 +37,6 @@ func parse(text string) (*value.Object, error) {
 	}
 	return o, nil
 }
-
-func isJSON(text string) bool { return strings.HasPrefix(strings.TrimSpace(text), "{") }
 
 // Limits on the size and depth of a YAML template with its aliases expanded. The library does not
 // apply its own limits when it decodes into a yaml.Node.

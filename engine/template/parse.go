@@ -34,7 +34,13 @@ func Parse(name string, body []byte) (*Template, error) {
 		faults.add("", "expected a JSON object, got %s", value.Kind(v))
 		return nil, faults
 	}
-	t := build(name, o, faults)
+	return FromBody(name, o)
+}
+
+// FromBody is like [Parse] for a template that is already decoded. The result shares body.
+func FromBody(name string, body *value.Object) (*Template, error) {
+	faults := &Faults{Template: name}
+	t := build(name, body, faults)
 	if err := faults.err(); err != nil && len(t.Macros()) == 0 { // a template with macros is validated after expansion
 		return nil, err
 	}

@@ -71,7 +71,7 @@ func hasNonASCII(v any) bool {
 		return slices.ContainsFunc(v, hasNonASCII)
 	case *value.Object:
 		for name, member := range v.All() {
-			if hasNonASCII(name) || hasNonASCII(member) {
+			if cloudformation.Lossy(name) != name || hasNonASCII(member) {
 				return true
 			}
 		}

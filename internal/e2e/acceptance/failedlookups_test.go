@@ -24,6 +24,11 @@ func TestFailedLookupStopsOnlyTheStacksThatNeedIt(t *testing.T) {
 		wantFailure("vpc-provider", "synth", "Prod/*", "--ignore-errors", assembly)
 	}
 
+	if out := c.Run(0, "diff", "Base", "--against", "cloudformation", "--app=ours.out"); !strings.Contains(out, "a lookup of another stack failed") {
+		t.Errorf("want a plan with a warning, got:\n%s", out)
+	}
+	wantFailure("parameterName=/site/host", "diff", "Site", "--against", "cloudformation", "--ignore-errors", "--app=ours.out")
+
 	c.Run(0, "deploy", "Base", "Dev/*", app)
 	c.Run(0, "deploy", "Site", "Copy", app)
 	if saved := string(readFile(t, filepath.Join(c.Dir, "cdk.context.json"))); !strings.Contains(saved, "/site/host") || strings.Contains(saved, "absent") {

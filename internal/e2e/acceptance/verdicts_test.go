@@ -74,7 +74,7 @@ func TestProductionHistoriesAreNotLikelyToFail(t *testing.T) {
 						t.Errorf("%s, step %d, against %s: %s %q", s.Name, n, mode, run.Outcome, failures)
 					}
 					if destructive := report.DestructiveChanges(run); destructive != nil {
-						t.Logf("%s, step %d, against %s: %q", s.Name, n, mode, destructive)
+						t.Logf("%s, step %d, against %s: destructive: %q; data loss: %q", s.Name, n, mode, destructive, report.DataLosses(run))
 					}
 				}
 			}

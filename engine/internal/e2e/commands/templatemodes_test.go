@@ -394,3 +394,15 @@ func TestStackWithoutALookupRoleBorrowsOneOfItsAccount(t *testing.T) {
 		t.Error(report.Text(run))
 	}
 }
+
+func TestRenamedStackSwitchesToEmptyStores(t *testing.T) {
+	t.Parallel()
+	unnamed := []string{`"QueueName": "events", `, "", `"QueueName": {"Ref": "Name"}`, "", `"QueueName": {"Fn::FindInMap": ["Names", {"Ref": "AWS::Region"}, "Queue"]}`, ""}
+	a, renamed := newModesAccount(t, unnamed...), writeModesApp(t, append(unnamed, `"Data"`, `"Storage"`, "Data:Exports", "Storage:Exports")...)
+	for _, m := range templateModes {
+		run, reports := a.plan(t, m, renamed)
+		if verdict(run) != "destructive" || report.DataLosses(run) == nil || !strings.Contains(reports, "stays deployed") {
+			t.Errorf("%s:\n%s", m, report.Text(run))
+		}
+	}
+}

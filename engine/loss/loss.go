@@ -61,8 +61,8 @@ func reasons(c *plan.Change) (why []string) {
 		} else if a.MayRemove() {
 			why = append(why, deletedByCondition)
 		}
-		if c.HoldsData() && (plan.Keeps(a.Old) || a.Old == "Snapshot") && !plan.Keeps(a.New) {
-			why = append(why, fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old))
+		if reason := policyLossReason(a); reason != "" && c.HoldsData() {
+			why = append(why, reason)
 		}
 	}
 	for _, p := range everyBranch(c.Properties) {
@@ -81,6 +81,20 @@ func reasons(c *plan.Change) (why []string) {
 		why = append(why, overwrittenInTakeBack)
 	}
 	return why
+}
+
+// keepingPolicy finds a policy that keeps data, also in a branch of an undecided Fn::If.
+var keepingPolicy = regexp.MustCompile(`(?:^|")(Retain|RetainExceptOnCreate|Snapshot)(?:"|$)`)
+
+func policyLossReason(a plan.AttributeChange) string {
+	old := keepingPolicy.FindStringSubmatch(a.Old)
+	switch {
+	case old == nil || plan.Keeps(a.New) || a.Name == plan.ConditionAttribute:
+		return ""
+	case strings.HasPrefix(a.Old, "${") || strings.HasPrefix(a.New, "${"):
+		return fmt.Sprintf("may hold data, and may lose its %s %s", a.Name, old[1])
+	}
+	return fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old)
 }
 
 // everyBranch replaces each change between expressions with its evaluated forms.

@@ -86,3 +86,23 @@ func TestLossIsJudgedOnEachBranch(t *testing.T) {
 		}
 	}
 }
+
+func TestUndecidedDeletionPolicyMayBeLost(t *testing.T) {
+	const undecided = `{"Fn::If": ["Open", "Retain", "Delete"]}`
+	for _, c := range []struct{ old, new, want string }{
+		{undecided, `"Delete"`, "may hold data, and may lose its DeletionPolicy Retain"},
+		{`"Retain"`, undecided, "may hold data, and may lose its DeletionPolicy Retain"},
+		{undecided, `"Retain"`, ""},
+		{undecided, undecided, ""},
+	} {
+		const policy = `}, "DeletionPolicy": %s, "Metadata": {`
+		p, _ := compareStore(t, "AWS::DynamoDB::Table", fmt.Sprintf(policy, c.old), fmt.Sprintf(policy, c.new))
+		got := ""
+		for _, l := range loss.Of(p) {
+			got += l.Why
+		}
+		if got != c.want {
+			t.Errorf("%s to %s: got %q, want %q", c.old, c.new, got, c.want)
+		}
+	}
+}

@@ -42,8 +42,11 @@ var credentials = []credential{
 	// The next two patterns match assignments such as password=value, with and without quotes. An
 	// unquoted value needs a space after a colon, so that an ARN (…:secret:name) does not match.
 	{assigned, regexp.MustCompile(`(?i)(?P<keep>\b[a-z0-9_.-]*(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*[=:]\s*)(?:"[^"]*"|'[^']*')`)},
-	{assigned, regexp.MustCompile(`(?i)(?P<keep>\b[a-z0-9_.-]*(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*(?:=\s*|:\s+))[^\s"',;&)}\]{(\[]{4,}`)},
+	{assigned, regexp.MustCompile(`(?i)(?P<keep>(?:` + resourceFlag + `'?[\w~:/.-]*?)?\b[a-z0-9_.-]*(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*(?:=\s*|:\s+))[^\s"',;&)}\]{(\[]{4,}`)},
 }
+
+// resourceFlag precedes a logical ID and its physical ID in advice, as in --resource ApiToken=name.
+const resourceFlag = "--resource "
 
 // ordinaryWords lists ordinary words that can follow a secret-like name, as in "id-token: write".
 // Hiding them would garble the advice in error messages.
@@ -55,7 +58,7 @@ var operationError = regexp.MustCompile(`^[A-Z][A-Za-z]+: [A-Z][A-Za-z]+Exceptio
 func (c credential) hide(text string) string {
 	with := "${keep}" + Hidden + "${after}"
 	return c.shape.ReplaceAllStringFunc(text, func(match string) string {
-		if operationError.MatchString(match) {
+		if operationError.MatchString(match) || strings.HasPrefix(match, resourceFlag) {
 			return match
 		}
 		kept := c.shape.FindStringSubmatch(match)

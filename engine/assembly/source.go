@@ -9,14 +9,14 @@ import (
 )
 
 // A Source is the line of the app that created a construct. It is zero if unknown: the CDK records
-// it only with CDK_DEBUG=true.
+// only a few frames of the call stack, and older releases only with CDK_DEBUG=true.
 type Source struct {
 	File string // the path on the machine that ran the app
 	Line int    // the first line is 1
 }
 
 // Source returns the source line of the construct at path (Stack/Bucket/Resource), or of its
-// nearest ancestor that has one.
+// nearest ancestor within its stack that has one.
 func (s *Stack) Source(path string) Source {
 	path = strings.Trim(path, "/")
 	for path != "" {
@@ -24,12 +24,20 @@ func (s *Stack) Source(path string) Source {
 			return at
 		}
 		cut := strings.LastIndexByte(path, '/')
-		if cut < 0 {
+		if cut < 0 || s.isStack(path[:cut]) {
 			break
 		}
 		path = path[:cut]
 	}
 	return Source{}
+}
+
+// isStack reports whether the construct at path is the stack or a nested one, whose line says nothing
+// about the constructs in it.
+func (s *Stack) isStack(path string) bool {
+	id := path[strings.LastIndexByte(path, '/')+1:]
+	_, nested := s.sources[path+".NestedStack/"+id+".NestedStackResource"]
+	return nested || path == s.DisplayName
 }
 
 // sources extracts each construct's source line from the stack traces in the metadata. They are

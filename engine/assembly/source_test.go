@@ -15,6 +15,9 @@ func TestConstructSourceLineComesFromStackTraces(t *testing.T) {
 				"/S/Strange": [{"type": "aws:cdk:creationStack", "data": {"a": 1}}, {"type": "aws:cdk:logicalId", "data": "Strange", "trace": [1, "x", "new Y (z)", "new Y (z:0)"]}]}}}}`,
 		"t.json": empty,
 		"m.json": `{
+			"/S": [{"type": "aws:cdk:creationStack", "data": ["<anonymous> (/app/app.js:1:1)"]}],
+			"/S/Jobs": [{"type": "aws:cdk:creationStack", "data": ["<anonymous> (/app/app.js:2:1)"]}],
+			"/S/Jobs.NestedStack/Jobs.NestedStackResource": [{"type": "aws:cdk:creationStack", "data": ["<anonymous> (/app/app.js:2:1)"]}],
 			"/S/New/Resource": [{"type": "aws:cdk:creationStack", "data": ["...new Function2 in aws-cdk-lib...", "new Orders (file:///home/me/app/lib/orders.ts:50:20)", "<anonymous> (/home/me/app/bin/shop.ts:11:1)"]}],
 			"/S/Loose/Resource": [{"type": "aws:cdk:creationStack", "data": ["node:internal/modules:1:1", "at /home/me/app/bin/shop.mjs:3:1"]}],
 			"/S/Python/Resource": [{"type": "aws:cdk:creationStack", "data": ["__init__ (/app/.venv/lib/site-packages/jsii/x.py:1)", "__init__ (/app/app.py:7)"]}]}`,
@@ -25,6 +28,8 @@ func TestConstructSourceLineComesFromStackTraces(t *testing.T) {
 		"S/New/Resource/Sub": {File: "/home/me/app/lib/orders.ts", Line: 50},
 		"S/Loose/Resource":   {File: "/home/me/app/bin/shop.mjs", Line: 3},
 		"S/Python/Resource":  {File: "/app/app.py", Line: 7},
+		"S":                  {File: "/app/app.js", Line: 1},
+		"S/Jobs/Queue":       {},
 		"S/Strange":          {},
 		"S/Nobody/Made/This": {},
 		"":                   {},

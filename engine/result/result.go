@@ -184,6 +184,14 @@ type Stack struct {
 	Risks       []Risk   // problems that a diff or dry run predicts for the deploy
 	Unchecked   []string // the checks for Risks that could not be made, each with its reason
 
+	// WarningOrigins says which stack gave an entry of Warnings: this one, or one nested in it. The
+	// logical IDs in the text are that stack's. An entry without an origin is this stack's.
+	WarningOrigins []WarningOrigin
+	// Sources holds the lines that create the changing constructs, by path, as far as the app recorded them.
+	Sources map[string]Source
+	// InCloudFormation is set if the stack has no state, and CloudFormation has a stack of its name.
+	InCloudFormation bool
+
 	Stop           Stop      // "" for any other ending
 	Refusals       []Refusal // of a diff or dry run, including those in nested stacks
 	AffectsExports bool      // the plan changes exports that are in use, and the options allow that
@@ -208,6 +216,15 @@ type Stack struct {
 	RollbackIncomplete bool
 	Lock               *Lock
 	Duration           time.Duration
+}
+
+// A WarningOrigin is a warning with the stack that gave it.
+type WarningOrigin struct{ Stack, Text string }
+
+// A Source is a line of the app. It is zero if unknown.
+type Source struct {
+	File string
+	Line int // from 1
 }
 
 // A Link is one resource on the critical path, with a rough estimate of its duration.

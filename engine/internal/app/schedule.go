@@ -87,18 +87,7 @@ func (s *Stacks) Run(schedule Schedule, limit int, res *result.Run, work Work) {
 		if results[i] == nil {
 			results[i] = notStarted(s.AccountOf(t).Env, t, outcomes[t.Key()], s.blocker(t, after, outcomes, results))
 		}
-		if t.source != nil {
-			for j := range results[i].Failures {
-				f := &results[i].Failures[j]
-				at := t.source(f.Path)
-				f.File, f.Line = at.File, at.Line
-			}
-			for j := range results[i].Risks {
-				r := &results[i].Risks[j]
-				at := t.source(r.Path)
-				r.File, r.Line = at.File, at.Line
-			}
-		}
+		t.Locate(results[i])
 		res.Add(results[i])
 	}
 }

@@ -39,6 +39,7 @@ func DiffBase(ctx context.Context, env *run.Env, opt BaseOptions) (*result.Run, 
 	c, err := baseComparison(env, opt)
 	if err == nil {
 		err = c.run(ctx, res)
+		c.locate(res)
 	}
 	for _, s := range res.Stacks {
 		if s.Plan != nil {

@@ -65,6 +65,7 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 	if opt.Base != "" {
 		separatePending(ctx, res, deployed, c, opt)
 	}
+	c.locate(res)
 	return res, env.EndRun(res, ctx.Err())
 }
 

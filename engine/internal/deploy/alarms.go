@@ -192,7 +192,7 @@ func (d *deployer) rollBackEarlierRuns(ctx context.Context) {
 	}
 	done := again.report.Result()
 	s.report.Edit(func(res *result.Stack) {
-		res.Warnings = run.AppendUnique(res.Warnings, done.Warnings...)
+		run.AddWarnings(res, done)
 		res.Unaddressed = run.AppendUnique(res.Unaddressed, done.Unaddressed...)
 		res.Pending, res.Changed, res.Counts.Skipped = done.Pending, res.Changed || done.Changed, len(res.Unaddressed)
 		res.RolledBack, res.RollbackIncomplete = len(res.Unaddressed) == 0, len(res.Unaddressed) > 0

@@ -131,7 +131,7 @@ func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack
 		res.Counts.Deleted += max(done.Counts.Deleted, 0)
 		res.Counts.Skipped += done.Counts.Skipped
 		res.Timeline = append(res.Timeline, done.Timeline...)
-		res.Warnings = run.AppendUnique(res.Warnings, done.Warnings...)
+		run.AddWarnings(res, done)
 		res.Unaddressed = run.AppendUnique(res.Unaddressed, done.Unaddressed...)
 		if err == nil {
 			// The cleanup has resumed the operations that the deploy left pending in nested stacks.

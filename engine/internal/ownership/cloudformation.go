@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/internal/advice"
 )
@@ -50,7 +51,9 @@ func (p *Prover) RefuseCloudFormationStack(ctx context.Context) error {
 	if p.Stack.Parent != nil {
 		return nil
 	}
-	switch status, err := p.Cloud.CloudFormation().Status(ctx, t.Name); {
+	status, err := p.Cloud.CloudFormation().Status(ctx, t.Name)
+	p.Stack.Report.Edit(func(s *result.Stack) { s.InCloudFormation = err == nil && status != "" })
+	switch {
 	case provider.AccessDenied(err) && t.Features.RejectDuplicates && !p.Stack.Run.Options.DryRun:
 		p.Stack.Report.Warn("could not check for a CloudFormation stack of the same name; allow cloudformation:DescribeStacks")
 	case err != nil:

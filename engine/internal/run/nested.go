@@ -29,6 +29,7 @@ func (r *Reporter) Merge(child *Reporter) {
 	}
 	to.Unaddressed = append(to.Unaddressed, from.Unaddressed...)
 	to.Warnings = append(to.Warnings, from.Warnings...)
+	to.WarningOrigins = append(to.WarningOrigins, from.WarningOrigins...)
 	to.Pending = append(to.Pending, from.Pending...)
 	to.Unawaited = append(to.Unawaited, from.Unawaited...)
 	to.RollbackIncomplete = to.RollbackIncomplete || from.RollbackIncomplete
@@ -43,9 +44,18 @@ func (r *Reporter) Merge(child *Reporter) {
 
 // TakeWarnings moves another stack's warnings into r.
 func (r *Reporter) TakeWarnings(other *Reporter) {
-	var warnings []string
-	other.Edit(func(s *result.Stack) { warnings, s.Warnings = s.Warnings, nil })
-	r.Edit(func(s *result.Stack) { s.Warnings = AppendUnique(s.Warnings, warnings...) })
+	var from result.Stack
+	other.Edit(func(s *result.Stack) {
+		from = *s
+		s.Warnings, s.WarningOrigins = nil, nil
+	})
+	r.Edit(func(s *result.Stack) { AddWarnings(s, &from) })
+}
+
+// AddWarnings adds the warnings of another result that to lacks.
+func AddWarnings(to, from *result.Stack) {
+	to.Warnings = AppendUnique(to.Warnings, from.Warnings...)
+	to.WarningOrigins = AppendUnique(to.WarningOrigins, from.WarningOrigins...)
 }
 
 // Detach sends later warnings to the top-level result. It is for a nested stack

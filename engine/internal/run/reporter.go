@@ -109,7 +109,10 @@ func (r *Reporter) Warn(format string, args ...any) {
 	if r.detached.Load() {
 		owner = r.Top()
 	}
-	owner.Edit(func(s *result.Stack) { s.Warnings = AppendUnique(s.Warnings, text) })
+	owner.Edit(func(s *result.Stack) {
+		s.Warnings = AppendUnique(s.Warnings, text)
+		s.WarningOrigins = AppendUnique(s.WarningOrigins, result.WarningOrigin{Stack: r.stack.Name, Text: text})
+	})
 	r.Observe(Event{Kind: Warning, Text: text})
 }
 

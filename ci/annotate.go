@@ -3,50 +3,21 @@ package ci
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// Annotate creates workflow annotations for a run: first its errors, then the resources that still
-// need attention and the warnings. On a terminal it does nothing, because the text report already
-// lists them.
+// Annotate creates workflow annotations for a run: first its errors, then the risks of its plan, the
+// resources that still need attention and the warnings. On a terminal it does nothing, because the text
+// report already lists them.
 func (s *Surface) Annotate(run *result.Run) {
 	if !s.step {
 		return
 	}
 	s.AnnotateErrors(run)
-	warned := map[string]bool{}
-	for _, st := range run.Stacks {
-		page := ""
-		// If the stack has an error message, st.Page is the help page for that error, so the
-		// warnings below must not link to it.
-		if st.Message == "" {
-			page = st.Page
-		}
-		for _, u := range st.Unaddressed {
-			title, message := st.Name+" in "+st.Place()+" needs attention", u.Reason
-			// A problem without a logical ID concerns the whole stack, so its title names only the
-			// stack.
-			if u.LogicalID != "" {
-				title = fmt.Sprintf("%s: %s needs attention", st.Name, u.PathIn(st.Name))
-			}
-			if what := strings.TrimSpace(u.Type + " " + u.PhysicalID); what != "" {
-				message = what + ": " + message
-			}
-			s.Warning(Annotation{
-				Title:   report.Clean(title),
-				Message: report.Clean(withRemedy(message, u.Remedy)),
-				Page:    page,
-			})
-		}
-		for _, w := range st.Warnings {
-			if !warned[w] {
-				s.Warning(Annotation{Title: report.Clean(st.Name), Message: report.Clean(w)})
-			}
-			warned[w] = true
-		}
+	for _, c := range report.Concerns(run, maxAnnotations) {
+		s.Warning(Annotation{Title: report.Clean(c.Title), Message: report.Clean(withRemedy(c.Message, c.Remedy)), File: c.File, Line: c.Line, Page: c.Page})
 	}
 }
 
@@ -81,6 +52,11 @@ func (s *Surface) Locate(run *result.Run) {
 	for _, st := range run.Stacks {
 		for i, r := range st.Risks {
 			st.Risks[i].File = cmp.Or(s.inWorkspace(r.File), r.File)
+		}
+	}
+	for _, part := range []*result.Run{run.Own, run.Pending} {
+		if part != nil {
+			s.Locate(part)
 		}
 	}
 }

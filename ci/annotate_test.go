@@ -82,3 +82,27 @@ func TestAnnotationEndsWithDocumentationLink(t *testing.T) {
 		t.Errorf("want the page after the unaddressed resource, got: %s", s.out)
 	}
 }
+
+func TestRisksAreAnnotatedAtTheirLinesWithDataFirst(t *testing.T) {
+	stack := &result.Stack{Name: "Shop", Outcome: result.Success, Changed: true, Warnings: []string{"old record"}, Plan: &plan.Plan{Stack: "Shop"}, Sources: map[string]result.Source{}}
+	add := func(id, resourceType string, action plan.Action) {
+		path := "Shop/" + id + "/Resource"
+		stack.Plan.Changes = append(stack.Plan.Changes, &plan.Change{LogicalID: id, Type: resourceType, Path: path, Action: action})
+		stack.Sources[path] = result.Source{File: "lib/shop.ts", Line: len(stack.Plan.Changes)}
+	}
+	for i := range 20 {
+		add("Topic"+strings.Repeat("s", i), "AWS::SNS::Topic", plan.Replace)
+	}
+	add("Orders", "AWS::DynamoDB::Table", plan.Replace)
+	add("Users", "AWS::DynamoDB::Table", plan.Delete)
+	stack.Risks = []result.Risk{{Kind: result.LikelyToFail, Stack: "Shop", LogicalID: "Q", Type: "T", File: "lib/q.ts", Line: 3, Message: "a|`b` <i>@c %0A\n::error::d", Remedy: "fix it"}}
+	s := newStep(t)
+	s.Annotate(&result.Run{Command: "diff", Stacks: []*result.Stack{stack}})
+	want := "::warning title=Destructive change::delete Shop/Users (AWS::DynamoDB::Table): removed from the template; may contain data\n" +
+		"::warning file=lib/shop.ts,line=21,title=Destructive change::replace Shop/Orders (AWS::DynamoDB::Table): may contain data\n" +
+		"::warning file=lib/q.ts,line=3,title=Likely to fail::Q (T) at lib/q.ts:3: a|`b` <i>@c %250A%0A::error::d%0ANext: fix it\n" +
+		"::warning file=lib/shop.ts,line=1,title=Destructive change::replace Shop/Topic (AWS::SNS::Topic)\n"
+	if got := s.out.String(); !strings.HasPrefix(got, want) || strings.Count(got, "::warning ") != maxAnnotations {
+		t.Errorf("want ten annotations that start with\n%s\ngot\n%s", want, got)
+	}
+}

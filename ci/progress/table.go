@@ -58,7 +58,7 @@ func (t *Table) Begin(k Key, typ, action string, at time.Time) {
 			t.rows = append(t.rows, r)
 		}
 		r.note = ""
-		r.stack, r.id, r.typ, r.action = t.sanitize(k.Stack), t.sanitize(k.LogicalID), t.sanitize(typ), t.sanitize(action)
+		r.stack, r.id, r.typ, r.action = t.sanitize(stackname.Top(k.Stack)), t.sanitize(k.LogicalID), t.sanitize(typ), t.sanitize(action)
 	})
 }
 

@@ -18,15 +18,18 @@ import (
 type access struct {
 	groups    []accessGroup
 	described map[accessProperty]bool
+	standard  map[accessProperty]bool // the new Lambda permissions that are routine
+	implied   []string                // the Stages that the headline names
 }
 
 // An accessGroup holds the lines that some principals have in common.
 type accessGroup struct {
 	principals []string
 	lines      []accessLine
+	stages     []string // nil unless the run has several
 }
 
-// An accessLine is one gain or loss, with resources named by construct path.
+// An accessLine is one gain or loss, with resources named by construct path. Its texts are phrases.
 type accessLine struct {
 	weight     weight
 	deny       bool
@@ -37,49 +40,92 @@ type accessLine struct {
 	insteadOf  string // the resources on which the principal had these actions before
 	policyOf   string // the resource that has the policy, unless on implies it
 	conditions string
+	route      string // set if on is a route that has no authorizer
+	routes     int    // how many route lists
 	// exactConditions tells lines apart whose conditions differ only in hidden values. It is never shown.
 	exactConditions string
 }
 
 type accessProperty struct{ account, region, stack, logicalID, property string }
 
-// accessOf computes the access changes of an unredacted run.
-func accessOf(run *result.Run) access {
-	a := access{described: map[accessProperty]bool{}}
-	names := &accessNames{run: run}
+// A grant is a line with its principal.
+type grant struct {
+	in        *scope
+	principal string
+	line      accessLine
+}
+
+// rewritten returns a grant with each of its texts changed.
+func (g grant) rewritten(with func(*scope, string) string) grant {
+	l := &g.line
+	for _, text := range []*string{&g.principal, &l.what, &l.on, &l.insteadOf, &l.policyOf, &l.conditions, &l.route, &l.exactConditions} {
+		*text = with(g.in, *text)
+	}
+	return g
+}
+
+// accessOf computes the access changes of an unredacted run, for each Stage apart.
+func accessOf(run *result.Run) access { return sharedAccessOf(run, nil) }
+
+// sharedAccessOf is like accessOf, but gives one line for what is equal in several Stages.
+func sharedAccessOf(run *result.Run, all stages) access {
+	a := access{described: map[accessProperty]bool{}, standard: map[accessProperty]bool{}}
 	// A principal's routine lines form a group of their own, which can be folded.
 	type holder struct {
-		name    string
-		routine bool
+		name, stages string
+		routine      bool
 	}
-	var principals []holder
-	lines := map[holder][]accessLine{}
-	for _, s := range run.Stacks {
-		eachPlan(s.Plan, func(p *plan.Plan) {
-			for _, effects := range byChange(exposure.Effects(p)) {
-				a.describe(p, effects[0].Change)
-				for name, line := range names.in(p).lines(effects) {
-					who := holder{name + run.Apart(s), line.weight == gainsRoutine}
-					if lines[who] == nil {
-						principals = append(principals, who)
-					}
-					lines[who] = append(lines[who], line)
-				}
-			}
-		})
+	var holders []holder
+	own := map[holder]*accessGroup{}
+	for _, s := range share(all, a.grants(run), func(g grant) (*scope, string) {
+		g = g.rewritten(all.neutral)
+		return g.in, fmt.Sprintf("%q %#v", g.principal, g.line)
+	}) {
+		g := s.items[0]
+		if slices.ContainsFunc(s.items, func(twin grant) bool { return twin.principal != g.principal || twin.line != g.line }) {
+			g = g.rewritten(all.shared)
+		}
+		who := holder{g.principal, strings.Join(s.stages, "\n"), g.line.weight == gainsRoutine}
+		if own[who] == nil {
+			holders, own[who] = append(holders, who), &accessGroup{principals: []string{who.name}, stages: s.stages}
+		}
+		own[who].lines = append(own[who].lines, g.line)
 	}
 	position := map[string]int{}
-	for _, who := range principals {
-		own := mergeLines(lines[who])
-		key := fmt.Sprint(own)
+	for _, who := range holders {
+		g := own[who]
+		g.lines = mergeLines(g.lines)
+		key := fmt.Sprint(g.lines, who.stages)
 		if i, seen := position[key]; seen {
 			a.groups[i].principals = append(a.groups[i].principals, who.name)
 		} else {
-			position[key], a.groups = len(a.groups), append(a.groups, accessGroup{[]string{who.name}, own})
+			position[key], a.groups = len(a.groups), append(a.groups, *g)
 		}
 	}
 	slices.SortStableFunc(a.groups, func(x, y accessGroup) int { return cmp.Compare(x.lines[0].weight, y.lines[0].weight) })
 	return a
+}
+
+// grants returns the lines of a run, and notes the changes that they describe.
+func (a access) grants(run *result.Run) (all []grant) {
+	names := &accessNames{run: run}
+	for _, s := range run.Stacks {
+		eachPlan(s.Plan, func(p *plan.Plan) {
+			for _, effects := range byChange(exposure.Effects(p)) {
+				n, c := names.in(p), effects[0].Change
+				a.describe(p, c)
+				standard := c.Type == lambdaPermission && c.Action == plan.Create
+				for name, line := range n.lines(effects) {
+					all = append(all, grant{n.own, name + run.Apart(s), line})
+					standard = standard && line.weight == gainsRoutine
+				}
+				if standard {
+					a.standard[accessProperty{p.Account, p.Region, p.Stack, c.LogicalID, ""}] = true
+				}
+			}
+		})
+	}
+	return all
 }
 
 func (a access) describe(p *plan.Plan, c *plan.Change) {
@@ -96,11 +142,32 @@ func (a access) explains(p *plan.Plan, c *plan.Change, property string) bool {
 	return a.described[accessProperty{p.Account, p.Region, p.Stack, c.LogicalID, property}]
 }
 
+// isStandard reports whether all that a change does is to create routine access.
+func (a access) isStandard(p *plan.Plan, c *plan.Change) bool {
+	return a.standard[accessProperty{p.Account, p.Region, p.Stack, c.LogicalID, ""}]
+}
+
+// placedPrincipals returns the principals as phrases, with their Stages if the names lack them.
+func (g accessGroup) placedPrincipals() []string {
+	all := slices.Clone(g.principals)
+	if last := len(all) - 1; !g.namesStage() {
+		all[last] += words(" in " + plainStyle.series(g.stages))
+	}
+	return all
+}
+
+func (g accessGroup) namesStage() bool {
+	if len(g.stages) != 1 {
+		return g.stages == nil
+	}
+	return !slices.ContainsFunc(g.principals, func(name string) bool { return !strings.HasPrefix(name, g.stages[0]+"/") })
+}
+
 // gainers returns the principals whose weightiest line is in a range, most important first.
 func (a access) gainers(from, to weight) (principals []string) {
 	for _, g := range a.groups {
 		if w := g.lines[0].weight; from <= w && w <= to {
-			principals = append(principals, g.principals...)
+			principals = append(principals, g.placedPrincipals()...)
 		}
 	}
 	return principals
@@ -147,16 +214,16 @@ func (n planNames) switched(line accessLine, e exposure.Effect, before exposure.
 	switch line.insteadOf = n.list(before); {
 	case line.insteadOf != line.on:
 	case n.succeeded(before.On):
-		line.on, line.insteadOf = "the new "+line.on, "the one it replaces"
+		line.on, line.insteadOf = words("the new ")+line.on, words("the one it replaces")
 	default:
-		line.insteadOf = "the current one"
+		line.insteadOf = words("the current one")
 	}
 	if line.weight < gainsControl || !allUnknown(e.On) || !n.succeeded(before.On) {
 		return line
 	}
 	line.weight = gainsExpected
 	if actions := len(e.Actions()); actions > maxRepeatedActions {
-		line.what = "the same " + amount.Of(actions, "action")
+		line.what = words("the same " + amount.Of(actions, "action"))
 	}
 	return line
 }
@@ -164,11 +231,11 @@ func (n planNames) switched(line accessLine, e exposure.Effect, before exposure.
 // pairSuccessors removes each loss whose principal gains the same actions on other resources. previous
 // holds those losses, by the index of the gain in rest.
 func pairSuccessors(effects []exposure.Effect) (rest []exposure.Effect, previous map[int]exposure.Effect) {
-	type grant struct{ who, what, target, conditions string }
-	unpaired := map[grant]int{}
+	type right struct{ who, what, target, conditions string }
+	unpaired := map[right]int{}
 	previous = map[int]exposure.Effect{}
 	for _, e := range effects { // gains come before losses
-		key := grant{e.Who, e.What, e.Target, exactConditions(e)}
+		key := right{e.Who, e.What, e.Target, exactConditions(e)}
 		switch i, found := unpaired[key]; {
 		case e.Deny || e.On == "":
 		case e.Broadens():
@@ -190,7 +257,7 @@ func allUnknown(resources string) bool {
 
 // line describes an effect. A rule that is deleted together with its target is not shown.
 func (n planNames) line(e exposure.Effect) (_ accessLine, shown bool) {
-	line := accessLine{weight: n.own.weightOf(e), deny: e.Deny, what: n.actions(e), on: n.list(e), exactConditions: exactConditions(e)}
+	line := accessLine{weight: n.weightOf(e), deny: e.Deny, what: n.actions(e), on: n.list(e), exactConditions: exactConditions(e)}
 	_, line.except = e.Resources()
 	line.outbound = e.Form == exposure.Outbound
 	if line.weight == loses && !e.Added {
@@ -198,7 +265,7 @@ func (n planNames) line(e exposure.Effect) (_ accessLine, shown bool) {
 			return line, false
 		}
 		if n.deleted(e.Who, isPrincipal) {
-			return accessLine{weight: loses, what: "all access (deleted)"}, true
+			return accessLine{weight: loses, what: words("all access (deleted)")}, true
 		}
 	}
 	switch target := n.name(e.Target, anyResource); {
@@ -209,6 +276,10 @@ func (n planNames) line(e exposure.Effect) (_ accessLine, shown bool) {
 		line.policyOf = target
 	}
 	line.conditions = n.conditions(e.Condition)
+	if line.weight == gainsPublic {
+		line.route = n.route(e)
+		line.routes = min(1, len(line.route))
+	}
 	return line, true
 }
 
@@ -229,10 +300,14 @@ func mergeLines(lines []accessLine) (merged []accessLine) {
 		}
 		seen[line] = true
 		key := line
-		key.on = ""
+		key.on, key.route = "", ""
 		listsResources := line.on != "" && !line.except && line.insteadOf == ""
 		if i, found := position[key]; found && listsResources {
 			merged[i].on += ", " + line.on
+			if line.route != "" {
+				merged[i].route += ", " + line.route
+				merged[i].routes++
+			}
 			continue
 		}
 		if listsResources {

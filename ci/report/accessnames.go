@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -18,6 +20,7 @@ import (
 type accessNames struct {
 	run    *result.Run
 	byID   map[string][]namedResource // by physical ID; queues also by name
+	byPath map[string]namedResource
 	scopes map[*plan.Plan]*scope
 }
 
@@ -27,12 +30,7 @@ type namedResource struct {
 }
 
 // path always includes the stack, because the access changes of all stacks form one list.
-func (r namedResource) path() string {
-	if name := r.name(r.change.LogicalID); name != r.change.LogicalID {
-		return name
-	}
-	return r.prefix + "/" + r.change.LogicalID
-}
+func (r namedResource) path() string { return r.scope.path(r.change.LogicalID) }
 
 // planNames resolves names as one plan's policies mean them.
 type planNames struct {
@@ -44,6 +42,7 @@ type planNames struct {
 func (n *accessNames) in(p *plan.Plan) planNames {
 	if n.byID == nil {
 		n.byID, n.scopes = map[string][]namedResource{}, map[*plan.Plan]*scope{}
+		n.byPath = map[string]namedResource{}
 		for _, in := range scopesOf(n.run) {
 			n.add(in)
 		}
@@ -54,6 +53,9 @@ func (n *accessNames) in(p *plan.Plan) planNames {
 func (n *accessNames) add(in *scope) {
 	n.scopes[in.plan] = in
 	for _, c := range in.plan.Changes {
+		if c.Path != "" {
+			n.byPath[ConstructName(c.Path)] = namedResource{in, c}
+		}
 		// A resource policy has the physical ID of the resource that it protects.
 		if c.PhysicalID == "" || strings.HasSuffix(c.Type, "Policy") && c.Type != "AWS::IAM::ManagedPolicy" {
 			continue
@@ -148,17 +150,77 @@ func (n planNames) name(text string, accept func(*plan.Change) bool) string {
 	r, rest, found := n.find(text, accept)
 	switch {
 	case found && r.change.Action == plan.Replace && strings.HasPrefix(text, "${") && !isPrincipal(r.change):
-		return "the new " + r.path() + rest
+		return words("the new ") + r.path() + rest
 	case found:
 		return r.path() + rest
 	case strings.HasPrefix(text, "arn:") && strings.Contains(text, awsManagedPolicy):
-		return "AWS's " + text[strings.LastIndex(text, "/")+1:]
+		return words("AWS's ") + text[strings.LastIndex(text, "/")+1:]
 	}
 	return leadingPath.ReplaceAllString(n.own.references(text), "$1")
 }
 
 // leadingPath matches a reference to a resource of another stack, once it has a construct path.
 var leadingPath = regexp.MustCompile(`^\$\{([\w-]+/[\w/-]+)(?:\.(?:Arn|GroupId))?\}`)
+
+// resolve is like find, but also follows references to other stacks.
+func (n planNames) resolve(text string) (_ namedResource, rest string, found bool) {
+	if r, rest, found := n.find(text, anyResource); found {
+		return r, rest, true
+	}
+	text = n.own.references(text)
+	if m := leadingReferenceByPath.FindStringSubmatch(text); m != nil {
+		r, found := n.byPath[m[1]]
+		return r, text[len(m[0]):], found
+	}
+	return namedResource{}, "", false
+}
+
+var leadingReferenceByPath = regexp.MustCompile(`^\$\{([^{}.]+)(\.\w*Arn)?\}`)
+
+// grantedOn names a member of a statement's Resource, with its attribute if that is not the ARN.
+func (n planNames) grantedOn(member string) string {
+	name := n.name(member, anyResource)
+	m := leadingReferenceByPath.FindStringSubmatch(n.own.references(member))
+	if attribute := m != nil && m[2] != ""; attribute || strings.HasPrefix(member, "arn:") {
+		return name
+	}
+	r, rest, found := n.resolve(member)
+	if !found || strings.HasPrefix(r.change.PhysicalID, "arn:") {
+		return name
+	}
+	attribute := "Ref"
+	if t, ok := schema.Lookup(r.change.Type); ok && len(t.RefIdentifier) == 1 {
+		attribute = t.RefIdentifier[0]
+	}
+	// The Id of some types is their ARN.
+	isName := strings.HasSuffix(attribute, "Name") || strings.HasSuffix(attribute, "Url")
+	if r.change.PhysicalID == "" && !isName {
+		return name
+	}
+	return strings.TrimSuffix(name, rest) + "." + attribute + rest
+}
+
+// route names the API Gateway route that an effect opens, such as "GET /orders of Shop/Api", or returns "".
+func (n planNames) route(e exposure.Effect) string {
+	c := e.Change
+	if isRoute := c.Type == "AWS::ApiGateway::Method" || c.Type == "AWS::ApiGatewayV2::Route"; !isRoute || e.Kind != exposure.Network {
+		return ""
+	}
+	name := n.own.path(c.LogicalID)
+	api, _, found := n.resolve(plan.Readable(cmp.Or(c.Desired.Value("RestApiId"), c.Desired.Value("ApiId"))))
+	if !found {
+		return name
+	}
+	key := c.Desired.String("RouteKey")
+	// The CDK names the constructs of a REST API after the parts of their URL.
+	if below, ok := strings.CutPrefix(name, api.path()+"/Default/"); ok && path.Base(below) == c.Desired.String("HttpMethod") {
+		key = path.Base(below) + " " + path.Dir("/"+below)
+	}
+	if key == "" {
+		return name
+	}
+	return key + words(" of ") + api.path()
+}
 
 // succeeded reports whether each resource of a list is removed or may be replaced.
 func (n planNames) succeeded(resources string) bool {
@@ -171,12 +233,17 @@ func (n planNames) succeeded(resources string) bool {
 // list names each resource of a rule's list.
 func (n planNames) list(e exposure.Effect) string {
 	members, negated := e.Resources()
+	needsARN := strings.HasSuffix(e.Change.Type, "Policy") || strings.HasPrefix(e.Change.Type, "AWS::IAM::")
 	var names []string
 	for _, member := range members {
-		names = append(names, n.name(member, anyResource))
+		if needsARN {
+			names = append(names, n.grantedOn(member))
+		} else {
+			names = append(names, n.name(member, anyResource))
+		}
 	}
 	if negated {
-		return "all except " + strings.Join(names, ", ")
+		return words("all except ") + strings.Join(names, ", ")
 	}
 	return strings.Join(names, ", ")
 }
@@ -191,9 +258,12 @@ func (n planNames) allWithin(resources, target string) bool {
 func (n planNames) principal(e exposure.Effect) string {
 	switch e.Who {
 	case "":
-		return "holders of " + n.name(e.Target, anyResource)
+		return words("holders of ") + n.name(e.Target, anyResource)
 	case "*":
-		return "anyone (*)"
+		return words("anyone (*)")
+	}
+	if isDescription := strings.Contains(e.Who, " ") && !strings.ContainsAny(e.Who, "{:"); isDescription {
+		return words(e.Who)
 	}
 	return n.name(e.Who, isPrincipal)
 }
@@ -201,15 +271,24 @@ func (n planNames) principal(e exposure.Effect) string {
 func (n planNames) actions(e exposure.Effect) string {
 	switch e.Form {
 	case exposure.Policy, exposure.Boundary:
-		return string(e.Form) + n.name(e.Operand, anyResource)
+		return words(string(e.Form)) + n.name(e.Operand, anyResource)
 	case exposure.Inbound:
-		return "inbound " + e.Operand
+		return words("inbound ") + traffic(e)
 	case exposure.Outbound:
-		return "outbound " + e.Operand
+		return words("outbound ") + traffic(e)
+	case exposure.AllExcept:
+		return words(string(e.Form)) + e.Operand
 	case exposure.Actions:
 		return actionList(e.Actions())
 	}
-	return e.What
+	return words(n.own.references(e.What))
+}
+
+func traffic(e exposure.Effect) string {
+	if e.Operand == exposure.AllTraffic {
+		return words(e.Operand)
+	}
+	return e.Operand
 }
 
 // conditions formats a rule's conditions, with sensitive values hidden.

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -26,8 +25,8 @@ const (
 	gainsRoutine
 )
 
-func (in *scope) weightOf(e exposure.Effect) weight {
-	switch account := cmp.Or(in.plan.Account, in.stack.Account); {
+func (n planNames) weightOf(e exposure.Effect) weight {
+	switch account := n.own.account(); {
 	case !e.Broadens() && e.Added && !e.Deny:
 		return keeps
 	case !e.Broadens():
@@ -40,7 +39,7 @@ func (in *scope) weightOf(e exposure.Effect) weight {
 		return gainsAdmin
 	case e.Who == "*", account == "" && e.Account() != "":
 		return gainsUnplaced
-	case isRoutineGain(e):
+	case n.isRoutineGain(e):
 		return gainsRoutine
 	case e.Deny, e.Form == exposure.AllExcept, e.Form == exposure.Policy:
 		return gainsControl

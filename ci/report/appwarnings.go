@@ -13,7 +13,7 @@ func (p *page) appWarnings(all []string) {
 	if len(all) == 0 {
 		return
 	}
-	p.folded("<b>"+amount.Of(len(all), "warning")+" from the app</b>", len(all) <= 3, func() {
+	p.folded("<b>"+amount.Of(len(all), "warning")+" from the app</b>", false, func() {
 		var b strings.Builder
 		for _, w := range all[:min(len(all), maxExpandedLines)] {
 			b.WriteString("- " + prose(shorten(w, 400)) + "\n")

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -34,8 +35,20 @@ func largeRun() *result.Run {
 	return run
 }
 
-func BenchmarkRender5000Changes(b *testing.B) {
+func BenchmarkRender5000Changes(b *testing.B) { benchmarkRender(b, largeRun()) }
+
+func BenchmarkRender5000ChangesInStages(b *testing.B) {
 	run := largeRun()
+	for i, s := range run.Stacks {
+		s.DisplayName = fmt.Sprintf("Stage%d/Stack%d", i/2, i%2)
+		for _, c := range s.Plan.Changes {
+			c.Path = strings.Replace(c.Path, s.Name, s.DisplayName, 1)
+		}
+	}
+	benchmarkRender(b, run)
+}
+
+func benchmarkRender(b *testing.B, run *result.Run) {
 	for name, render := range map[string]func(*result.Run) string{"text": Text, "markdown": Markdown} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()

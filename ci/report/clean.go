@@ -18,6 +18,9 @@ const (
 // reorder text, are escaped as \uXXXX. That form is valid in JSON strings, so JSON keeps its
 // meaning.
 func Plain(text string) string {
+	if printableASCII(text) {
+		return text
+	}
 	text = strings.ReplaceAll(strings.ToValidUTF8(text, "\uFFFD"), "\r\n", "\n")
 	if !strings.ContainsFunc(text, isUnsafeControl) {
 		return text
@@ -40,6 +43,9 @@ func isUnsafeControl(r rune) bool {
 // Clean sanitizes untrusted text for display. It hides credentials, removes control and
 // bidirectional characters, and repairs invalid UTF-8. Line breaks are kept.
 func Clean(text string) string {
+	if printableASCII(text) {
+		return Discreet(text)
+	}
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	text = strings.ReplaceAll(text, "\r\n", "\n")
 	text = strings.Map(func(r rune) rune {
@@ -54,6 +60,15 @@ func Clean(text string) string {
 		return r
 	}, text)
 	return Discreet(text)
+}
+
+func printableASCII(text string) bool {
+	for i := range len(text) {
+		if text[i] < ' ' || text[i] > '~' {
+			return false
+		}
+	}
+	return true
 }
 
 // Discreet hides apparent credentials and leaves other text unchanged.

@@ -21,9 +21,9 @@ var palette = []struct {
 	pattern *regexp.Regexp
 	color   string
 }{
-	{regexp.MustCompile(`^(Refused:|Destructive changes:|(?:A deploy|Deploy|Destroy|Rollback|Diff|Check) of .*)`), boldRed},
-	{regexp.MustCompile(`^(Likely to fail:|Adopts an existing resource:|Not checked:)`), boldAmber},
-	{regexp.MustCompile(`^((?:Stack|Nested stack:) .*:$|Access changes:|(?:This would|No changes in|Deployed|Destroyed|Rolled back) .*)`), bold},
+	{regexp.MustCompile(`^(?:  )?(Refused:|Destructive changes:|(?:A deploy|Deploy|Destroy|Rollback|Diff|Check) of .*)`), boldRed},
+	{regexp.MustCompile(`^(?:  )?(Likely to fail:|Adopts an existing resource:|Not checked:)`), boldAmber},
+	{regexp.MustCompile(`^((?:Stack|Nested stack:) .*:$|Access changes:|Already merged but not deployed:|(?:This would|No (?:new )?changes in|Deployed|Destroyed|Rolled back) .*)`), bold},
 	{regexp.MustCompile(`^ *(Next:)`), bold},
 	{regexp.MustCompile(`^\S.*?: (warning:)`), yellow},
 	{regexp.MustCompile(`^  (delete|replace|may replace|\[-\]) `), boldRed},
@@ -33,7 +33,7 @@ var palette = []struct {
 	{regexp.MustCompile(`^ {4,}(\+ .*)`), green},
 	{regexp.MustCompile(`^ {4,}(- .*)`), red},
 	{regexp.MustCompile(`^ {4,}(! .*)`), boldRed},
-	{regexp.MustCompile(`^(See: https://.*|  Not shown: .*)`), faint},
+	{regexp.MustCompile(`^(See: https://.*|Not shown: .*)`), faint},
 }
 
 // Colored adds terminal colors to a text report. Call it last, after secrets are masked and control

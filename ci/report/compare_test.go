@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/testutil/commenttest"
 )
 
 // repeated concatenates 200 numbered copies of format, to make a value that is too long to show in
@@ -32,7 +33,7 @@ var arrowLine = regexp.MustCompile(`(?m)^( +)(.+?): (.+) → (.+)$`)
 
 // diffOfChange returns the lines of the diff of one change.
 func diffOfChange(c *plan.Change) string {
-	return outlineOf(diffRunOf(c), plainStyle).listings()[0].rows[0].diff
+	return outlineOf(diffRunOf(c), plainStyle).listings[0].rows[0].diff
 }
 
 func TestDiffOfALongValueShowsThePartThatChanged(t *testing.T) {
@@ -81,8 +82,11 @@ func TestDiffOfALongValueShowsThePartThatChanged(t *testing.T) {
 			if d := cmp.Diff(tt.want[1:]+"\n", diffOfChange(c)); d != "" {
 				t.Fatalf("(-want +got)\n%s", d)
 			}
-			if got := Markdown(diffRunOf(c)); !strings.Contains(got, tt.want) {
-				t.Errorf("Markdown lacks the difference:\n%s", got)
+			markdown := Markdown(diffRunOf(c))
+			for line := range strings.SplitSeq(tt.want[1:], "\n") {
+				if !strings.Contains(markdown, "\n"+line+"\n") && !commenttest.InCell(markdown, line) {
+					t.Errorf("Markdown lacks %q:\n%s", line, markdown)
+				}
 			}
 			// The log has an old and a new value on one line if they fit.
 			got := arrowLine.ReplaceAllString(Text(diffRunOf(c)), "$1- $2: $3\n$1+ $2: $4")
@@ -105,7 +109,7 @@ func TestSecretsStayHiddenInsideStrings(t *testing.T) {
 			update := &plan.Change{Type: "Custom::X", Action: plan.Update, Properties: []plan.PropertyChange{changed("P", old, strings.ReplaceAll(old, "hunter2", "hunter3"))}}
 			create := &plan.Change{Type: "Custom::X", Action: plan.Create, Desired: value.NewObject("P", parse(old))}
 			got := Text(diffRunOf(update)) + Markdown(diffRunOf(update)) + Markdown(diffRunOf(create))
-			if strings.Contains(got, "hunter") || strings.Contains(got, "u0000") || strings.Count(got, hiddenChanged) != 2 {
+			if strings.Contains(got, "hunter") || strings.Contains(got, "u0000") || strings.Count(got, hiddenChanged)+strings.Count(got, "`: hidden") != 2 {
 				t.Errorf("%s: want a hidden change:\n%s", old, got)
 			}
 		}

@@ -16,6 +16,9 @@ var actions = []plan.Action{plan.Delete, plan.Replace, plan.MayReplace, plan.Ret
 // newRevision is the action of a row that stands for a routine replacement. See [revisions].
 const newRevision plan.Action = "new-revision"
 
+// changesOutput is the action of a row that stands for an output.
+const changesOutput plan.Action = "output"
+
 // labelsOf holds the display label of each action.
 var labelsOf = map[plan.Action]string{
 	plan.Delete:     "delete",
@@ -25,6 +28,7 @@ var labelsOf = map[plan.Action]string{
 	plan.Update:     "update",
 	plan.Create:     "create",
 	newRevision:     "new revision",
+	changesOutput:   "output",
 }
 
 // verb formats an action and count as a verb phrase, such as "possibly replace 2".

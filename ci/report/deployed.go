@@ -102,6 +102,23 @@ func deployed(d state.Deployments, render func(state.Origin) string) string {
 	return strings.Join(parts, " · ")
 }
 
+// deployedCommits says which commits are deployed to the stacks that would change.
+func (o *outline) deployedCommits() (parts []string) {
+	changed := o.stacks(func(s *result.Stack) bool { return s.Changed })
+	stacks := map[string][]*result.Stack{}
+	for _, s := range changed {
+		text := deployed(s.Deployments, originMarkdown)
+		parts, stacks[text] = append(parts, text), append(stacks[text], s)
+	}
+	parts = distinct(parts)
+	for i, text := range parts {
+		if len(stacks[text]) < len(changed) {
+			parts[i] = "in " + o.stackNames(stacks[text]) + ", " + text
+		}
+	}
+	return parts
+}
+
 func (p *page) deployed(d state.Deployments) {
 	if text := deployed(d, originMarkdown); text != "" {
 		p.line(sentence(text))

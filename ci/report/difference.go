@@ -20,7 +20,8 @@ type detail struct {
 	edits    []edit
 	follows  []string // the resources whose changes are the only cause of this one
 	routine  string   // what a routine change is called, or ""
-	inline   []edit   // the changes of inline code, which do not tell rows apart
+
+	summarized bool // marks stand for edits that are not listed
 }
 
 // details returns what changes in a resource. source is c before redaction.
@@ -43,11 +44,11 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 		case p.Path == templateURL && childPlan(in.plan, c) != nil:
 			d = d.asRoutine("new template")
 		case d.follows != nil:
-			d.marks = " follows " + plainStyle.each(d.follows) + d.marks
+			// The layout names the causes.
 		case p.NoEcho:
 			d.marks += " (NoEcho, cannot be compared)"
 		case o.access.explains(in.plan, c, p.Path):
-			d.marks += " see the access changes"
+			d.marks, d.summarized = d.marks+" see the access changes", true
 		default:
 			if d.edits = propertyEdits(c, p); d.edits == nil && d.marks == "" {
 				d.marks = " " + noVisibleDifference
@@ -68,29 +69,34 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 	return all
 }
 
+// effects returns the causes and marks of a detail, with a leading space, or "".
+func (d detail) effects() string {
+	if d.follows == nil {
+		return d.marks
+	}
+	return " follows " + plainStyle.each(d.follows) + d.marks
+}
+
 // asRoutine names a routine change. One with a mark, such as an unknown outcome, stays visible.
 func (d detail) asRoutine(name string) detail {
 	if d.marks == "" {
 		d.routine = name
 	}
-	d.marks = " " + name + d.marks
+	d.marks, d.follows = " "+name+d.marks, nil
 	return d
 }
 
-// withoutCode replaces the edits of code by two words, so that all resources with new code share a row.
+const newCodeLabel = "new code"
+
+// withoutCode replaces the hashes of code by two words, so that all resources with new code share a row.
 func (d detail) withoutCode(resourceType string) detail {
 	before := len(d.edits)
-	d.edits = slices.DeleteFunc(d.edits, func(e edit) bool {
-		isCode := isNewCode(resourceType, e)
-		if isCode && e.path == inlineCode {
-			d.inline = append(d.inline, e)
-		}
-		return isCode
-	})
+	d.edits = slices.DeleteFunc(d.edits, func(e edit) bool { return isNewCode(resourceType, e) })
+	d.summarized = len(d.edits) < before
 	switch len(d.edits) {
 	case before:
 	case 0:
-		d = d.asRoutine("new code")
+		d = d.asRoutine(newCodeLabel)
 	default:
 		d.marks += " [also new code]"
 	}
@@ -134,7 +140,7 @@ var (
 // noteHidden remembers the show-values entry for the first hidden value that this input can reveal.
 // If more resources of the type hide a change at that path, the entry names the type.
 func (o *outline) noteHidden(source *plan.Change, property int, d detail) {
-	isHidden := func(e edit) bool { return strings.HasPrefix(e.new, "(hidden") }
+	isHidden := func(e edit) bool { return strings.HasPrefix(e.new, hidden) || strings.HasPrefix(e.new, hiddenChanged) }
 	i := slices.IndexFunc(d.edits, isHidden)
 	if i < 0 || source == o.hiddenIn {
 		return
@@ -220,9 +226,9 @@ func diffText(details ...detail) string {
 	var b strings.Builder
 	for _, d := range details {
 		if d.replaces {
-			fmt.Fprintf(&b, "! %s:%s\n", d.path, d.marks)
-		} else if d.marks != "" {
-			fmt.Fprintf(&b, "# %s:%s\n", d.path, d.marks)
+			fmt.Fprintf(&b, "! %s:%s\n", d.path, d.effects())
+		} else if d.effects() != "" {
+			fmt.Fprintf(&b, "# %s:%s\n", d.path, d.effects())
 		}
 		b.WriteString(diffLines(d.edits...))
 	}
@@ -231,19 +237,19 @@ func diffText(details ...detail) string {
 
 // diffLines renders edits as the lines of a diff.
 func diffLines(edits ...edit) string {
-	var t lines
+	var b strings.Builder
 	for _, e := range edits {
 		for _, line := range e.lines {
-			t.add("%s", line)
+			b.WriteString(line + "\n")
 		}
 		if e.old != "" {
-			t.add("- %s: %s", printable(e.path), strings.ReplaceAll(e.old, "\n", "\n- "))
+			b.WriteString("- " + printable(e.path) + ": " + strings.ReplaceAll(e.old, "\n", "\n- ") + "\n")
 		}
 		if e.new != "" {
-			t.add("+ %s: %s", printable(e.path), strings.ReplaceAll(e.new, "\n", "\n+ "))
+			b.WriteString("+ " + printable(e.path) + ": " + strings.ReplaceAll(e.new, "\n", "\n+ ") + "\n")
 		}
 	}
-	return string(t)
+	return b.String()
 }
 
 // diffOf renders the edits of a changed value, or a note if none of the differences is visible.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 func wantParts(t *testing.T, got string, parts ...string) {
@@ -44,7 +45,7 @@ func TestNoteOnGeneratedOutputsAddsUpToTheTotals(t *testing.T) {
 	}
 }
 
-func TestRenameEndsTheReportWithOneCommand(t *testing.T) {
+func TestRenameEndsTheReportWithTheSafeCommand(t *testing.T) {
 	guess := possibleMove("Orders", "Sales", true)
 	for flags, m := range map[string]plan.PossibleMove{
 		"": possibleMove("Orders", "Sales", false),
@@ -53,8 +54,10 @@ func TestRenameEndsTheReportWithOneCommand(t *testing.T) {
 	} {
 		run := renamingRun(m)
 		run.Stacks[0].Plan.Changes[0].Refused = "deleting its data needs consent"
-		if got := Text(run); strings.Count(got, "refactor") != 1 || !strings.HasSuffix(got, "\nNext: cdkd-action refactor --write"+flags+"\n") {
-			t.Errorf("want one command, with %q, at the end of:\n%s", flags, got)
+		command := "cdkd-action refactor --write" + flags + "\n"
+		got := Text(run)
+		if keep, _, _ := strings.Cut(got, "To delete"); !strings.HasSuffix(keep, ":\n  "+command) || !strings.HasSuffix(got, "\nNext: "+command) {
+			t.Errorf("want the command, with %q, under its sentence and at the end of:\n%s", flags, got)
 		}
 	}
 }
@@ -118,5 +121,28 @@ func TestCancelledFirstDeployDoesNotExplainRenaming(t *testing.T) {
 		if got := Text(run); strings.Contains(got, "start empty") != want {
 			t.Errorf("%s: got:\n%s", outcome, got)
 		}
+	}
+}
+
+func TestPartialDestroyListsWhatItRetains(t *testing.T) {
+	run := partialRun()
+	run.Stacks[0].Plan = &plan.Plan{Stack: "Shop", Changes: []*plan.Change{{LogicalID: "Users", Type: "AWS::DynamoDB::Table", Action: plan.Retain, PhysicalID: "users"}}}
+	wantParts(t, Text(run), "retained in AWS: Users (AWS::DynamoDB::Table) users", "1 retained")
+	wantParts(t, Markdown(run), "Retained by DeletionPolicy", "`users`")
+}
+
+func TestRollbackWithNothingToUndoSaysSo(t *testing.T) {
+	run := &result.Run{Command: "rollback"}
+	run.Add(&result.Stack{Name: "Shop", Outcome: result.Success, Changed: true, Plan: &plan.Plan{Stack: "Shop"}})
+	wantParts(t, Text(run), "Nothing to undo in Shop\n", "does not undo a successful deploy")
+	run.Stacks[0].Counts.Deleted = 1
+	wantParts(t, Text(run), "Rolled back Shop: 1 deleted")
+}
+
+func TestAdviceToImportKeepsItsMapping(t *testing.T) {
+	const command = "cdkd-action import Shop --resource ApiToken=shop-api-key"
+	run := &result.Run{Command: "deploy", Message: "it exists, with token=abcdef123456", Remedy: advice.Inputs{}.Complete(command)}
+	for _, got := range []string{Text(run), Markdown(run)} {
+		wantParts(t, got, command, "token=(hidden)")
 	}
 }

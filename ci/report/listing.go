@@ -9,11 +9,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A listing holds the changes of one stack or nested stack.
+// A listing holds the changes of one stack with its nested stacks, or those that the stack has in
+// common with the same stack of other Stages. In a pipe, a nested stack has its own listing.
 type listing struct {
 	*scope
-	rows      []row
-	outputs   []detail
+	stages    []string // the Stages that have these rows, if the run has several
+	rows      []*row
 	generated int // the changed outputs that the CDK generated, which are only counted
 }
 
@@ -21,85 +22,126 @@ type listing struct {
 type row struct {
 	action     plan.Action
 	annotation string
-	changes    []*plan.Change
+	members    []member
 	details    []detail
 	diff       string // details as the lines of a diff
-	inline     []row  // for each change of inline code, a row with only that diff
+	note       string // a phrase on the differences that details do not show
+	standard   bool   // it only creates routine access
+
+	source *plan.Change // the first member before redaction
+	unseen string       // the differences that details hide or shorten, which are compared and never shown
 }
 
-// listings returns the changes of each plan that has any.
-func (o *outline) listings() (all []listing) {
+// A member is a resource or output in a row.
+type member struct {
+	*plan.Change
+	in    *scope
+	name  string   // includes the stack, and the Stage unless it has twins
+	twins []member // the same change in other Stages
+}
+
+func (l *listing) moves() []plan.Move {
+	if len(l.stages) > 1 {
+		return nil
+	}
+	return l.plan.Moves
+}
+
+func (r *row) names() []string {
+	names := make([]string, len(r.members))
+	for i, m := range r.members {
+		names[i] = m.name
+	}
+	return names
+}
+
+// findListings lists the changes of each stack.
+func (o *outline) findListings() {
+	var all []*listing
 	for i, source := range scopesOf(o.source) {
-		l := listing{scope: o.scopes[i]}
-		l.rows = o.rows(l.scope, source)
+		in := o.scopes[i]
+		if o.piped || in.plan == in.stack.Plan {
+			all = append(all, &listing{scope: in})
+		}
+		l := all[len(all)-1]
+		if name := stageOf(in.stack); o.stages[name] != nil {
+			l.stages = []string{name}
+		}
+		l.rows = append(l.rows, o.rows(in, source)...)
 		generated := map[string]bool{}
-		for _, output := range l.plan.Outputs {
+		for j, output := range in.plan.Outputs {
 			if name, ok := plan.GeneratedOutput(output.Name); ok {
 				generated[name] = true // an export counts with its output
 			} else {
-				l.outputs = append(l.outputs, l.named(outputDetail(output)))
+				l.rows = append(l.rows, outputRow(in, output, source.plan.Outputs[j]))
 			}
 		}
-		if l.generated = len(generated); len(changing(l.plan))+len(l.plan.Outputs)+len(l.plan.Moves) > 0 {
-			all = append(all, l)
-		}
+		l.generated += len(generated)
 	}
-	return all
+	if o.stages != nil {
+		all = o.shareRows(all)
+	}
+	for _, l := range all {
+		l.rows = o.grouped(l.rows)
+	}
+	o.listings, o.common = all, commonStages(all)
 }
 
-// rows returns a plan's changes, most destructive first. Updates that only follow from other changes,
-// and routine ones, come last. source is the same plan before redaction.
-func (o *outline) rows(in, source *scope) (rows []row) {
-	dangerous := map[*plan.Change]bool{}
-	for _, d := range o.dangers {
-		dangerous[d.change] = true
-	}
+// rows returns a row for each change of a plan. source is the same plan before redaction.
+func (o *outline) rows(in, source *scope) (rows []*row) {
 	superseded := map[*plan.Change]bool{}
 	for c, previous := range in.revisions {
 		superseded[previous] = previous != c
 	}
+	for _, c := range changing(in.plan) {
+		repeats := !o.piped && repeatsChild(in.plan, c)
+		if !repeats && !superseded[c] {
+			rows = append(rows, o.row(in, c, source.changes[c.LogicalID]))
+		}
+	}
+	return rows
+}
+
+// grouped joins the harmless rows that have the same differences, and puts the most destructive first.
+// Updates that only follow from other changes, and routine ones, come last.
+func (o *outline) grouped(single []*row) (rows []*row) {
 	type look struct {
-		action           plan.Action
-		annotation, diff string
+		action                 plan.Action
+		annotation, diff, note string
 	}
 	type content struct {
 		look
 		unseen string
 	}
-	first, position := map[look]*plan.Change{}, map[content]int{}
-	changes := changing(in.plan)
-	rows = make([]row, 0, len(changes))
-	for _, c := range changes {
-		repeats := !o.piped && repeatsChild(in.plan, c)
-		if repeats || superseded[c] {
-			continue
-		}
-		r, unseen := o.row(in, c, source.changes[c.LogicalID])
-		harmlessUpdate := c.Action == plan.Update && r.diff != "" && !dangerous[c]
-		if groups := harmlessUpdate || r.action == newRevision; groups && unseen != unknowable {
-			key := content{look{r.action, r.annotation, r.diff}, unseen}
-			if i, seen := position[key]; seen {
-				rows[i].changes, rows[i].inline = append(rows[i].changes, c), append(rows[i].inline, r.inline...)
+	first, group := map[look]*row{}, map[content]*row{}
+	for _, r := range single {
+		_, dangerous := o.losses[r.members[0].Change]
+		harmlessUpdate := r.action == plan.Update && r.diff != "" && !dangerous
+		if groups := harmlessUpdate || r.action == newRevision; groups && r.unseen != unknowable {
+			key := content{look{r.action, r.annotation, r.diff, r.note}, r.unseen}
+			if g := group[key]; g != nil {
+				g.members = append(g.members, r.members...)
 				continue
 			}
-			position[key] = len(rows)
+			group[key] = r
 			if other := first[key.look]; other != nil {
-				last := &r.details[len(r.details)-1]
-				last.edits = append(last.edits, edit{lines: []string{"# the hidden values differ from those of " + oneLine(in.name(other.LogicalID))}})
-				r.diff = diffText(r.details...)
-			} else if unseen != "" {
-				first[key.look] = c
+				r.note += words(strings.Repeat("and ", min(1, len(r.note)))+"the hidden values differ from those of ") + other.members[0].name
+			} else if r.unseen != "" {
+				first[key.look] = r
 			}
 		}
 		rows = append(rows, r)
 	}
-	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank(), b.rank()) })
+	slices.SortStableFunc(rows, func(a, b *row) int { return cmp.Compare(a.rank(), b.rank()) })
 	return rows
 }
 
-// row returns the row of a single change, and the differences that it hides or shortens.
-func (o *outline) row(in *scope, c, source *plan.Change) (r row, unseen string) {
-	r = row{action: c.Action, annotation: annotation(c), changes: []*plan.Change{c}}
+// row returns the row of a single change.
+func (o *outline) row(in *scope, c, source *plan.Change) *row {
+	r := &row{action: c.Action, annotation: annotation(c), members: []member{{Change: c, in: in, name: in.path(c.LogicalID)}}}
+	if c.Gone() { // a cleanup may share its logical ID with another change
+		source = c
+	}
 	if previous := in.revisions[c]; previous != nil {
 		r.action = newRevision
 		if previous != c {
@@ -107,39 +149,54 @@ func (o *outline) row(in *scope, c, source *plan.Change) (r row, unseen string) 
 			c = view{show: o.run.ShowValues}.change(source)
 		}
 	}
-	r.details = o.details(in, c, source)
+	r.source, r.details = source, o.details(in, c, source)
 	r.diff = diffText(r.details...)
-	for i, d := range r.details[:len(c.Properties)] {
-		if d.inline != nil {
-			r.inline = append(r.inline, row{changes: r.changes, diff: diffLines(d.inline...)})
+	r.standard = r.annotation == "" && o.access.isStandard(in.plan, c)
+	for i, p := range c.Properties {
+		if r.unseen == unknowable || len(r.details[i].edits) == 0 {
+			continue
 		}
-		if unseen != unknowable && slices.ContainsFunc(d.edits, edit.partial) {
-			unseen += exactEdits(source, source.Properties[i])
-			if c.Properties[i].Secret {
-				unseen = unknowable
-			}
+		exact := source.Properties[i]
+		redacted := !value.Equal(p.Old, exact.Old) || !value.Equal(p.New, exact.New)
+		if !redacted && !slices.ContainsFunc(r.details[i].edits, edit.shortened) {
+			continue
+		}
+		if p.Secret {
+			r.unseen = unknowable
+		} else if edits := exactEdits(source, exact); edits != exactEdits(c, p) || !redacted {
+			r.unseen += edits
 		}
 	}
-	return r, unseen
+	return r
+}
+
+// outputRow returns the row of a changed output. source is that output before redaction.
+func outputRow(in *scope, output, source plan.OutputChange) *row {
+	d := in.named(outputDetail(output))
+	m := member{Change: &plan.Change{LogicalID: output.Name, Action: output.Action}, in: in, name: in.prefix + "/" + output.Name}
+	r := &row{action: changesOutput, members: []member{m}, details: []detail{d}, diff: diffText(d), source: m.Change}
+	if r.unseen = value.JSON([]any{source.Old, source.New}); source.Secret {
+		r.unseen = unknowable
+	}
+	return r
 }
 
 // unknowable stands for the differences in a known secret. Grouping must not reveal that two are equal.
 const unknowable = "secret"
 
-func (e edit) contains(text string) bool {
-	has := func(part string) bool { return strings.Contains(part, text) }
-	return has(e.old) || has(e.new) || slices.ContainsFunc(e.lines, has)
+// shortened reports whether an edit is so long that it may omit some of its differences.
+func (e edit) shortened() bool {
+	long := func(text string) bool { return len(text) >= maxValueLength }
+	return long(e.old) || long(e.new) || slices.ContainsFunc(e.lines, long)
 }
-
-func (e edit) partial() bool { return e.contains("(hidden") || e.contains(moreCharacters) }
 
 // exactEdits returns the differences in an unredacted property. They are compared, and never shown.
 func exactEdits(c *plan.Change, p plan.PropertyChange) string {
 	if p.Partial != nil {
 		p.New = p.Partial
 	}
-	if text := diffLines(detail{edits: compare(nil, p)}.withoutCode(c.Type).edits...); !strings.Contains(text, moreCharacters) {
-		return text
+	if edits := (detail{edits: compare(nil, p)}).withoutCode(c.Type).edits; !slices.ContainsFunc(edits, edit.shortened) {
+		return diffLines(edits...)
 	}
 	return value.JSON(p.Old) + value.JSON(p.New)
 }
@@ -159,8 +216,10 @@ func comparedWith(previous, create *plan.Change) *plan.Change {
 	return &c
 }
 
-func (r row) rank() int {
+func (r *row) rank() int {
 	switch {
+	case r.action == changesOutput:
+		return len(actions) + 2
 	case r.routine():
 		return len(actions) + 1
 	case r.action == newRevision:
@@ -171,14 +230,20 @@ func (r row) rank() int {
 	return slices.Index(actions, r.action)
 }
 
-func (r row) routine() bool {
+func (r *row) routine() bool {
+	if r.note != "" {
+		return false
+	}
+	if r.standard {
+		return r.details == nil
+	}
 	updates := r.action == plan.Update && r.details != nil
 	eligible := updates || r.action == newRevision
 	return eligible && !slices.ContainsFunc(r.details, func(d detail) bool { return d.routine == "" || len(d.edits) > 0 })
 }
 
 // causes returns the resources from whose changes a row follows, or nil if it has differences of its own.
-func (r row) causes() (names []string) {
+func (r *row) causes() (names []string) {
 	for _, d := range r.details {
 		if d.follows == nil {
 			return nil
@@ -186,4 +251,10 @@ func (r row) causes() (names []string) {
 		names = append(names, d.follows...)
 	}
 	return distinct(names)
+}
+
+// folds reports whether a comment only counts a row. New code is routine, but it is often all that a
+// pull request changes.
+func (r *row) folds() bool {
+	return r.routine() && !slices.ContainsFunc(r.details, func(d detail) bool { return d.routine == newCodeLabel })
 }

@@ -16,14 +16,20 @@ func code(text string) string {
 	}
 	// Escape "|" even in a code span, because GitHub's Markdown splits table cells before it parses
 	// code spans.
-	return ticked(strings.ReplaceAll(text, "|", `\|`))
+	if strings.Contains(text, "|") {
+		text = pipes.Replace(text)
+	}
+	return ticked(text)
 }
 
+// pipes keeps a backslash before a "|" from undoing its escape.
+var pipes = strings.NewReplacer(`\|`, "\\\u200B\\|", "|", `\|`)
+
 func ticked(text string) string {
-	ticks := strings.Repeat("`", longestRun(text, '`')+1)
-	if ticks == "`" {
+	if !strings.Contains(text, "`") {
 		return "`" + text + "`"
 	}
+	ticks := strings.Repeat("`", longestRun(text, '`')+1)
 	return ticks + " " + text + " " + ticks
 }
 

@@ -139,7 +139,7 @@ func closingRun(text string, n int) int {
 }
 
 var (
-	ownTags  = regexp.MustCompile(`</?(?:details|summary|sub|b)>|<details open>`)
+	ownTags  = regexp.MustCompile(`</?(?:details|summary|sub|b|br)>|<details open>`)
 	entities = regexp.MustCompile(`&(?:lt|amp);`)
 )
 
@@ -274,5 +274,21 @@ func TestTruncatedPlanKeepsDeletes(t *testing.T) {
 	if len(got) > CommentLimit || !strings.HasPrefix(got, "### This would delete 2 resources, ") || !strings.Contains(got, "`OldQueue`") ||
 		!strings.HasSuffix(got, "The rest is in the step summary.\n") {
 		t.Errorf("want the title, deletes and truncation note within the limit, got %d bytes\n%.300s\n…\n%s", len(got), got, got[len(got)-200:])
+	}
+}
+
+func TestValuesStayTextInATable(t *testing.T) {
+	for _, text := range append(hostile, `a\|b`, "two  spaces", wordsMark+"@octocat"+wordsMark+"`") {
+		change := plan.PropertyChange{Path: "Name", Old: "old", New: text, HasOld: true, HasNew: true}
+		got := Markdown(diffRunOf(&plan.Change{LogicalID: "R", Path: "Shop/" + text, Type: "AWS::A::B", Action: plan.Update, Properties: []plan.PropertyChange{change}}))
+		checkInert(t, got)
+		if !multiline(text) && !strings.Contains(got, formatted(Clean(text))) {
+			t.Errorf("want %q unaltered in:\n%s", text, got)
+		}
+		_, row, _ := strings.Cut(got, "\n| update ")
+		row, _, _ = strings.Cut(row, "\n")
+		if strings.Count(row, "|")-strings.Count(row, `\|`) != 3 || strings.Contains(row, `\\|`) {
+			t.Errorf("%q changes the cells of %s", text, row)
+		}
 	}
 }

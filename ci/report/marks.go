@@ -68,6 +68,8 @@ const (
 	metadataOnly          = " [metadata only, no AWS API call]"
 	replacementPropagated = " [replacement propagated]"
 	knownAfterDeploy      = "(known after deploy)"
+	isDefault             = "(default)"
+	unset                 = "(unset)"
 	noVisibleDifference   = "(no visible difference)"
 	legacyPlaintext       = "<redacted: may be legacy plaintext in state>"
 )
@@ -106,7 +108,7 @@ func displayValues(p plan.PropertyChange, old, new any) (any, any) {
 
 func orUnset(text string) string {
 	if text == "" {
-		return "(unset)"
+		return unset
 	}
 	return oneLine(text)
 }

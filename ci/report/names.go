@@ -2,8 +2,10 @@ package report
 
 import (
 	"cmp"
-	"path"
+	"crypto/md5"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -19,7 +21,8 @@ type scope struct {
 	changes map[string]*plan.Change
 	all     map[string][]*scope // the run's scopes, by stack name
 
-	revisions revisions // set only in an outline's scopes
+	byHash    map[string]*plan.Change // see [scope.behind]
+	revisions revisions               // set only in an outline's scopes
 }
 
 // scopesOf returns the scope of each plan of a run, parents first.
@@ -32,9 +35,7 @@ func scopesOf(run *result.Run) (scopes []*scope) {
 				in.prefix = cmp.Or(s.DisplayName, p.Stack)
 			} else if name, id, _ := stackname.Parent(p.Stack); all[name] != nil {
 				parent := all[name][len(all[name])-1]
-				if c := parent.changes[id]; c != nil && c.Path != "" {
-					in.prefix = parent.name(id)
-				}
+				in.prefix = parent.path(id)
 			}
 			for _, c := range p.Changes {
 				in.changes[c.LogicalID] = c
@@ -46,8 +47,15 @@ func scopesOf(run *result.Run) (scopes []*scope) {
 }
 
 // ConstructName returns a construct path without the "/Resource" that the CDK adds for a construct's
-// main resource.
-func ConstructName(path string) string { return strings.TrimSuffix(path, "/Resource") }
+// main resource. For the resource of a nested stack, it returns the path of that stack.
+func ConstructName(path string) string {
+	if strings.HasSuffix(path, ".NestedStackResource") { // as in Api/Jobs.NestedStack/Jobs.NestedStackResource
+		if end := strings.LastIndex(path, ".NestedStack/"); end > 0 {
+			return path[:end]
+		}
+	}
+	return strings.TrimSuffix(path, "/Resource")
+}
 
 // hashedID matches a logical ID that the CDK derived from a construct path.
 var hashedID = regexp.MustCompile(`^(.+)[0-9A-F]{8}(?:[0-9a-f]{16}){0,2}$`)
@@ -56,15 +64,23 @@ var hashedID = regexp.MustCompile(`^(.+)[0-9A-F]{8}(?:[0-9a-f]{16}){0,2}$`)
 // by its logical ID without the CDK's hash.
 func (in *scope) name(logicalID string) string {
 	if c := in.changes[logicalID]; c != nil && c.Path != "" {
-		if strings.HasSuffix(c.Path, ".NestedStackResource") { // as in Api/Jobs.NestedStack/Jobs.NestedStackResource
-			return strings.TrimSuffix(path.Dir(c.Path), ".NestedStack")
-		}
 		return ConstructName(c.Path)
 	}
 	if m := hashedID.FindStringSubmatch(logicalID); m != nil {
+		if twice, nested := strings.CutSuffix(m[1], "NestedStackResource"); nested {
+			m[1], _, _ = strings.Cut(twice, "NestedStack")
+		}
 		return in.prefix + "/" + m[1]
 	}
 	return logicalID
+}
+
+// path is like name, but always includes the stack.
+func (in *scope) path(logicalID string) string {
+	if name := in.name(logicalID); name != logicalID {
+		return name
+	}
+	return in.prefix + "/" + logicalID
 }
 
 func (in *scope) names(changes []*plan.Change) (names []string) {
@@ -82,6 +98,33 @@ func (in *scope) other(stack, region string) (found *scope) {
 		}
 	}
 	return found
+}
+
+// nested returns the scope of a stack, which is that of in or nested in it. If the stack has no plan, the
+// scope resolves only the names that include their stack. in may be nil.
+func (in *scope) nested(stack string) *scope {
+	if in == nil || stack == in.plan.Stack {
+		return in
+	}
+	for _, o := range in.all[stack] {
+		if o.stack == in.stack {
+			return o
+		}
+	}
+	prefix := in.prefix
+	for _, id := range stackname.Split(stack)[1:] {
+		prefix = (&scope{prefix: prefix}).path(id)
+	}
+	return &scope{stack: in.stack, plan: &plan.Plan{Stack: stack, Region: in.plan.Region, Account: in.plan.Account}, prefix: prefix, all: in.all}
+}
+
+// stackName returns the name by which a reader knows the stack of in: a nested one by its construct path.
+// in may be nil.
+func (in *scope) stackName(name string) string {
+	if in != nil && stackname.Nested(name) {
+		return in.prefix
+	}
+	return name
 }
 
 // at names a resource in any stack of the region.
@@ -128,7 +171,12 @@ func (in *scope) references(text string) string {
 	}
 	local := func(m []string) string {
 		if c := in.changes[m[1]]; c != nil && c.Path != "" {
-			return "${" + attributeOf(oneLine(ConstructName(c.Path)), m[2]) + "}"
+			return "${" + in.attribute(c, m[2]) + "}"
+		}
+		if passed, ok := strings.CutPrefix(m[1], "referenceto"); ok { // the CDK's parameter of a nested stack
+			if source, ok := in.behind(passed); ok {
+				return "${" + source + "}"
+			}
 		}
 		return m[0]
 	}
@@ -162,11 +210,10 @@ func (in *scope) published(stack, region, output string) (string, bool) {
 		return "", false
 	}
 	producer := cmp.Or(in.other(stack, region), &scope{prefix: stack})
-	const hashLength = 8
 	source, hash := source[:max(0, len(source)-hashLength)], source[max(0, len(source)-hashLength):]
 	for end := len(source); end > 0; end-- {
 		if c := producer.changes[source[:end]]; c != nil && c.Path != "" {
-			return attributeOf(oneLine(ConstructName(c.Path)), source[end:]), true
+			return producer.attribute(c, source[end:]), true
 		}
 	}
 	if m := publishedSource.FindStringSubmatch(source + hash); m != nil {
@@ -174,6 +221,48 @@ func (in *scope) published(stack, region, output string) (string, bool) {
 	}
 	return "", false
 }
+
+// attribute names an attribute of a resource. For an output that the CDK gave to a nested stack, it
+// names the resource behind it.
+func (in *scope) attribute(c *plan.Change, name string) string {
+	if output, ok := strings.CutPrefix(name, "Outputs"); ok {
+		if source, ok := in.behind(output); ok {
+			return source
+		}
+	}
+	return attributeOf(oneLine(ConstructName(c.Path)), name)
+}
+
+// behind names the resource and attribute for which the CDK named a parameter or output of a nested
+// stack. Such a name ends with a hash of the resource's path, and the attribute or "Ref".
+func (in *scope) behind(name string) (string, bool) {
+	top := in.other(stackname.Top(in.plan.Stack), in.plan.Region)
+	if top == nil {
+		return "", false
+	}
+	if top.byHash == nil {
+		top.byHash = map[string]*plan.Change{}
+		eachPlan(top.plan, func(p *plan.Plan) {
+			for _, c := range p.Changes {
+				parts := slices.DeleteFunc(strings.Split(c.Path, "/"), func(id string) bool { return id == "Default" })
+				sum := md5.Sum([]byte(strings.Join(parts, "/")))
+				top.byHash[fmt.Sprintf("%X", sum[:hashLength/2])] = c
+			}
+		})
+	}
+	for end := len(name); end >= hashLength; end-- {
+		if c := top.byHash[name[end-hashLength:end]]; c != nil && c.Path != "" {
+			if name[end:] == "Ref" {
+				return in.attribute(c, ""), true
+			}
+			return in.attribute(c, name[end:]), true
+		}
+	}
+	return "", false
+}
+
+// hashLength is the length of the hash with which the CDK ends a generated name.
+const hashLength = 8
 
 func attributeOf(resource, attribute string) string {
 	if attribute == "" {

@@ -10,7 +10,12 @@ import (
 )
 
 // A style marks up the parts of a sentence for one format.
-type style struct{ quote, prose, strong func(string) string }
+type style struct {
+	quote, prose, strong func(string) string
+
+	markdown bool // the layout has alerts and a footer, whose facts the verdict leaves out
+	piped    bool // the layout is for scripts, and has a line for each resource
+}
 
 var (
 	plainStyle = style{
@@ -18,7 +23,7 @@ var (
 		prose:  func(text string) string { return awserror.Shorten(oneLine(text)) },
 		strong: func(text string) string { return text },
 	}
-	markdownStyle = style{quote: code, prose: prose, strong: func(text string) string { return "**" + text + "**" }}
+	markdownStyle = style{quote: code, prose: prose, strong: func(text string) string { return "**" + text + "**" }, markdown: true}
 )
 
 // An outline holds everything that a report says about a run. The text and Markdown renderers only
@@ -27,7 +32,12 @@ type outline struct {
 	style
 	run    *result.Run // redacted
 	scopes []*scope    // of the redacted plans
+	stages stages      // nil if no Stages share rows
 	access access
+
+	merged   bool // the run holds the changes that are already merged
+	listings []*listing
+	common   []string // the Stages that share all rows, or nil
 
 	headline string
 	figures  []string // short facts that follow the headline, such as the unchanged stacks
@@ -38,29 +48,44 @@ type outline struct {
 	troubles []trouble
 	warnings []warning
 	risks    []riskList
-	dangers  []danger // most serious first
+	dangers  []danger                  // most serious first
+	losses   map[*plan.Change][]string // those of each danger
 
 	hidden   string       // a show-values entry for the first hidden value of the listings, or ""
 	hiddenIn *plan.Change // the resource that has that value
-	piped    bool         // the listings are for scripts
 	source   *result.Run
 }
 
 func outlineOf(run *result.Run, st style) *outline {
+	o := risksOf(run, st)
+	if planned(run) {
+		o.access = sharedAccessOf(run, o.stages)
+	}
+	if planned(run) || st.markdown {
+		o.findListings()
+	}
+	o.findTroubles()
+	o.findHeadline()
+	o.sumUp()
+	return o
+}
+
+// risksOf returns the part of an outline that needs no listings: the refusals, risks, dangers and warnings.
+func risksOf(run *result.Run, st style) *outline {
 	o := &outline{style: st, source: run, run: shown(run)}
-	o.scopes, o.headline = scopesOf(o.run), title(o.run, st.quote)
+	o.scopes = scopesOf(o.run)
 	for _, in := range o.scopes {
 		in.revisions = revisionsOf(in.plan)
 	}
 	if planned(run) {
-		o.access = accessOf(run)
+		if !st.piped {
+			o.stages = stagesOf(run)
+		}
 		o.findRefusals()
 		o.findRisks()
 		o.findDangers()
 	}
-	o.findTroubles()
 	o.findWarnings()
-	o.sumUp()
 	return o
 }
 
@@ -84,7 +109,7 @@ func (o *outline) place(in *scope, c *plan.Change) string {
 	if alone || inName {
 		return ""
 	}
-	return " in " + o.quote(in.plan.Stack+apart)
+	return " in " + o.quote(in.stackName(in.plan.Stack)+apart)
 }
 
 // each quotes names and joins them with commas.

@@ -20,10 +20,26 @@ func Comment(run *result.Run, limit int, rest string) string {
 }
 
 // Markdown renders a run in full.
-func Markdown(run *result.Run) string { return body(run) + newResources(run) + footer(run) }
+func Markdown(run *result.Run) string {
+	o := outlineOf(ownPart(run), markdownStyle)
+	return o.body() + o.appendix(true) + o.footer()
+}
 
-func footer(run *result.Run) string {
+// footer says what the plan was compared with, how to see more, and which run it was.
+func (o *outline) footer() string {
+	run := o.run
 	var parts []string
+	if againstBaseApp(run) {
+		parts = append(parts, "compared with the base branch, because the run has no AWS credentials. Deployed resources may differ, so this does not count as a reviewed plan")
+	} else if fromTemplates(run) && run.Changed() { // otherwise the headline says so
+		parts = append(parts, "compared with "+baseline(run))
+	}
+	if planned(run) {
+		parts = append(parts, o.deployedCommits()...)
+		if o.hidden != "" {
+			parts = append(parts, "to see a hidden value, add "+code(o.hidden)+" to `show-values`")
+		}
+	}
 	if run.RunID != "" {
 		parts = append(parts, "run "+htmlCode(run.RunID))
 	}
@@ -33,16 +49,22 @@ func footer(run *result.Run) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "\n<sub>" + strings.Join(parts, " · ") + "</sub>\n"
+	return withFooter("", sentence(strings.Join(parts, " · ")))
 }
 
-func body(run *result.Run) string {
-	o := outlineOf(run, markdownStyle)
+// withFooter adds a line to the small print that ends a report.
+func withFooter(markdown, line string) string {
+	const start, end = "\n<sub>", "</sub>\n"
+	if before, ok := strings.CutSuffix(markdown, end); ok {
+		return before + "<br>" + line + end
+	}
+	return markdown + start + line + end
+}
+
+func (o *outline) body() string {
+	run := o.source
 	p := &page{run: o.run}
 	p.line("### " + o.headline)
-	if againstBaseApp(run) {
-		p.alert("IMPORTANT", onlyTemplates)
-	}
 	p.verdict(o)
 	p.refusals(o)
 	p.problems(o)
@@ -60,10 +82,16 @@ func body(run *result.Run) string {
 	if !planned(run) {
 		p.remainders(o)
 	}
-	p.appWarnings(run.AppWarnings)
 	p.moves(o)
-	p.listings(o)
+	if planned(run) {
+		p.changes(o)
+		p.pending(o)
+		p.routine(o)
+	} else {
+		p.pastPlans(o)
+	}
 	p.outputs(o)
+	p.appWarnings(run.AppWarnings)
 	return p.b.String()
 }
 

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -10,88 +11,166 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// listings writes the plans. The routine changes follow all stacks, so that GitHub's size limit cuts
-// them before anything else.
-func (p *page) listings(o *outline) {
-	listings := o.listings()
-	for _, l := range listings {
-		p.listing(l)
+// A sheet is one table of changes.
+type sheet struct {
+	stages []string
+	prefix string // what the heading or headline implies of each name
+	rows   []*row
+}
+
+// sheets returns a table for each combination of Stages, with the rows that match.
+func (o *outline) sheets(match func(*row) bool) (all []*sheet) {
+	for _, l := range o.listings {
+		rows := slices.DeleteFunc(slices.Clone(l.rows), func(r *row) bool { return !match(r) })
+		if len(rows) == 0 {
+			continue
+		}
+		i := slices.IndexFunc(all, func(s *sheet) bool { return slices.Equal(s.stages, l.stages) })
+		if i < 0 {
+			i, all = len(all), append(all, &sheet{stages: l.stages})
+		}
+		switch {
+		case len(l.stages) == 1:
+			all[i].prefix = l.stages[0] + "/"
+		case len(o.run.Stacks) == 1 && !o.merged:
+			all[i].prefix = l.prefix + "/"
+		}
+		all[i].rows = append(all[i].rows, rows...)
 	}
-	if o.hidden != "" && planned(p.run) {
-		p.line("To see a hidden value, add " + code(o.hidden) + " to `show-values`.")
+	return all
+}
+
+// changes writes the rows of a plan that are visible without a click.
+func (p *page) changes(o *outline) {
+	p.sheets(o, o.sheets(func(r *row) bool { return !r.folds() }))
+}
+
+func (p *page) sheets(o *outline, all []*sheet) {
+	for _, s := range all {
+		switch {
+		case o.stages == nil || o.common != nil:
+		case s.stages == nil:
+			p.line("#### Outside the Stages")
+		default:
+			p.line("#### In " + o.series(s.stages))
+		}
+		p.sheet(s)
 	}
-	var resources, grants page
-	changes, principals := 0, 0
-	for _, l := range listings {
-		for _, r := range l.rows {
-			if r.routine() {
-				changes += len(r.changes)
-				resources.line("**" + labelsOf[r.action] + "** in " + code(l.prefix+p.run.Apart(l.stack)) + " " + code(r.note()))
-				resources.line(l.members(r))
-			} else {
-				changes += len(r.inline)
-			}
-			for _, one := range r.inline {
-				resources.line("Code of " + code(l.name(one.changes[0].LogicalID)) + ":\n\n" + fence("diff", one.diff))
-			}
+}
+
+// routine writes the routine changes and access. They follow all else, so that GitHub's size limit
+// cuts them first.
+func (p *page) routine(o *outline) {
+	sheets, changes := o.sheets((*row).folds), 0
+	for _, s := range sheets {
+		for _, r := range s.rows {
+			changes += len(r.members) * max(1, len(s.stages))
 		}
 	}
+	var grants strings.Builder
 	for _, g := range o.access.groups {
 		if g.routine() {
-			principals += len(g.principals)
-			grants.b.WriteString(g.markdown())
+			grants.WriteString("- " + g.markdown(o.common) + "\n")
 		}
 	}
-	if principals > 0 {
-		p.folded("Routine access of "+amount.Of(principals, "principal")+": the CDK's defaults for functions and security groups", false, func() { p.line(grants.b.String()) })
+	var parts []string
+	if n := len(o.common); changes > 0 && n > 0 {
+		parts = append(parts, amount.Of(changes/n, "routine change")+" in each Stage")
+	} else if changes > 0 {
+		parts = append(parts, amount.Of(changes, "routine change"))
 	}
-	if changes > 0 {
-		p.folded("Routine changes of "+amount.Of(changes, "resource"), false, func() { p.line(resources.b.String()) })
+	if grants.Len() > 0 {
+		parts = append(parts, "standard permissions")
+	}
+	if parts != nil {
+		p.folded(sentence(strings.Join(parts, ", and ")), false, func() {
+			p.sheets(o, sheets)
+			p.block(grants.String())
+		})
 	}
 }
 
-// listing writes a stack's plan: its resources, property changes and outputs.
-func (p *page) listing(l listing) {
-	headsNested := planned(p.run) && l.plan == l.stack.Plan && slices.ContainsFunc(l.plan.Children, (*plan.Plan).Changed)
-	if len(l.rows)+len(l.plan.Outputs) == 0 && !headsNested {
-		return // moves have their own table
+// pastPlans writes the plan that each stack of a finished run had.
+func (p *page) pastPlans(o *outline) {
+	for _, l := range o.listings {
+		if len(l.rows)+l.generated == 0 {
+			continue // moves have their own table
+		}
+		counts := plannedCountsText(headlineCounts(runOf(l.stack)))
+		p.folded("Plan for "+htmlCode(l.plan.Stack+p.run.Apart(l.stack))+": "+cmp.Or(counts, "only outputs"), false, func() {
+			p.sheet(&sheet{prefix: l.prefix + "/", rows: l.rows})
+			for _, r := range l.rows {
+				if len(r.members) > maxNamed {
+					p.line("One row stands for " + o.each(r.names()) + ".")
+				}
+			}
+			p.madeByCDK(l.generated)
+		})
 	}
-	show := func() {
-		p.rows(l)
-		p.properties(l)
-		p.outputChanges(l)
-	}
-	switch {
-	case !planned(p.run):
-		p.folded("Plan for "+htmlCode(l.plan.Stack+p.run.Apart(l.stack))+": "+cmp.Or(plannedCountsText(listedCounts(l.plan)), "only outputs"), false, show)
+}
+
+// sheet writes a table, and below it the values that are too long for a cell.
+func (p *page) sheet(s *sheet) {
+	if len(s.rows) == 0 {
 		return
-	case l.plan == l.stack.Plan:
-		p.line("#### " + code(l.plan.Stack) + " in " + code(l.stack.Place()))
-		p.deployed(l.stack.Deployments)
-	default:
-		p.line("#### Nested stack " + code(l.prefix))
 	}
-	show()
+	cells := make([][]string, len(s.rows))
+	var diffs page
+	for i, r := range s.rows {
+		names := p.namesOf(s, r)
+		cell, long := s.changeCell(r)
+		cells[i] = []string{labelsOf[r.action], stacked(names) + typeOf(r), cell}
+		if long != nil {
+			diffs.line("**" + labelsOf[r.action] + "** " + abridgedNames(names, code))
+			diffs.diff(long)
+		}
+	}
+	p.line(table([]string{"", "Resource", "Change"}, cells))
+	p.block(diffs.b.String())
 }
 
-// rows writes the table of all resource changes.
-func (p *page) rows(l listing) {
-	var cells [][]string
-	for _, r := range l.rows {
-		cells = append(cells, []string{labelsOf[r.action], l.resourceCell(r), l.changeCell(r), typeCell(r)})
+func (p *page) namesOf(s *sheet, r *row) (names []string) {
+	for _, m := range r.members {
+		name := strings.TrimPrefix(m.name, s.prefix)
+		if s.stages == nil {
+			name += p.run.Apart(m.in.stack)
+		}
+		names = append(names, name)
 	}
-	if len(cells) > 0 {
-		p.line(table([]string{"", "Resource", "Change", "Type"}, cells))
-	}
+	return names
 }
 
-// maxCellColumns is the width of a name that leaves room for the other columns of a comment's table.
-const maxCellColumns = 50
+// stacked renders the names of a cell, each on its own line unless they are short.
+func stacked(names []string) string {
+	if len(names) == 1 {
+		return wrapped(names[0])
+	}
+	if len(names) > maxNamed || len(strings.Join(names, ", ")) <= maxCellColumns {
+		return abridgedNames(names, wrapped)
+	}
+	lines := make([]string, len(names))
+	for i, name := range names {
+		lines[i] = wrapped(name)
+	}
+	return strings.Join(lines, ",<br>")
+}
 
-// local quotes a name without the stack, which the heading gives. Browsers do not wrap at a slash.
-func (l listing) local(name string) string {
-	name = strings.TrimPrefix(name, l.prefix+"/")
-	if len(name) <= maxCellColumns || !strings.Contains(name, "/") { // a logical ID stays whole, to be copied
+func abridgedNames(names []string, quote func(string) string) string {
+	if len(names) > maxNamed {
+		return fmt.Sprintf("%s and %d more", quote(names[0]), len(names)-1)
+	}
+	return style{quote: quote}.each(names)
+}
+
+// maxCellColumns is the width of code that leaves room for the other columns of a comment's table.
+const maxCellColumns = 42
+
+// maxCellEdits is the number of edits of one property above which a diff is easier to read than a cell.
+const maxCellEdits = 4
+
+// wrapped quotes a name in lines that fit a cell. Browsers do not wrap at a slash or a dot.
+func wrapped(name string) string {
+	if len(name) <= maxCellColumns {
 		return code(name)
 	}
 	var lines []string
@@ -102,134 +181,154 @@ func (l listing) local(name string) string {
 	return strings.Join(lines, "<br>")
 }
 
-func (l listing) resourceCell(r row) string {
-	c := r.changes[0]
-	switch name := l.name(c.LogicalID); {
-	case len(r.changes) > maxNamed:
-		return fmt.Sprintf("%s and %d more", l.local(name), len(r.changes)-1)
-	case len(r.changes) > 1:
-		return style{quote: l.local}.each(l.names(r.changes))
-	case c.Gone() && name != c.LogicalID:
-		return l.local(name) + " (" + code(c.LogicalID) + ")"
-	default:
-		return l.local(name)
-	}
-}
+var plainType = regexp.MustCompile(`^[A-Za-z0-9]+(?:::[A-Z][A-Za-z0-9]*)*$`)
 
-func typeCell(r row) string {
+// typeOf returns the type of a row's resources in small print, with a leading space, or "".
+func typeOf(r *row) string {
 	types := map[string]bool{}
-	for _, c := range r.changes {
-		types[c.Type] = true
+	for _, m := range r.members {
+		types[m.Type] = true
 	}
-	if len(types) > 1 {
-		return amount.Of(len(types), "type")
+	switch name := strings.TrimPrefix(r.members[0].Type, "AWS::"); {
+	case len(types) > 1:
+		return " <sub>" + amount.Of(len(types), "type") + "</sub>"
+	case name == "":
+		return ""
+	case plainType.MatchString(name) && Discreet(name) == name:
+		return " <sub>" + name + "</sub>"
+	default:
+		return " <sub>" + wrapped(name) + "</sub>"
 	}
-	return code(strings.TrimPrefix(r.changes[0].Type, "AWS::"))
 }
 
-// changeCell names the properties that change, or the change that causes them to.
-func (l listing) changeCell(r row) string {
-	properties := make([]string, len(r.details))
-	for i, d := range r.details {
-		properties[i] = cmp.Or(d.routine, code(d.path))
-	}
-	text := strings.Join(properties, ", ")
-	if causes := r.causes(); causes != nil {
-		text = "follows " + style{quote: l.local}.each(causes)
-	}
-	return strings.TrimSpace(text + " " + code(r.annotation))
-}
-
-// resource names a resource with its logical ID, which inputs and the mapping file need.
-func (in *scope) resource(c *plan.Change) string {
-	if name := in.name(c.LogicalID); name != c.LogicalID {
-		return code(name) + " (" + code(c.LogicalID) + ", " + code(c.Type) + ")"
-	}
-	return code(c.LogicalID) + " (" + code(c.Type) + ")"
-}
-
-func (l listing) members(r row) string {
-	var b strings.Builder
-	for _, c := range r.changes {
-		b.WriteString("- " + l.resource(c) + "\n")
-	}
-	return b.String()
-}
-
-// properties writes the property diffs that are not routine.
-func (p *page) properties(l listing) {
-	listed := func(r row) bool { return r.diff != "" && !r.routine() }
-	if !slices.ContainsFunc(l.rows, listed) {
-		return
-	}
-	p.folded("Property changes", planned(p.run), func() {
-		for _, r := range l.rows {
-			if listed(r) {
-				p.rowDiff(l, r)
-			}
-		}
-	})
-}
-
-// note returns the details of a row on one line, or "" if they have values.
-func (r row) note() string {
-	var notes []string
+// changeCell says what changes in a row. long holds the edits that need a diff instead.
+func (s *sheet) changeCell(r *row) (cell string, long []detail) {
+	lines := make([]string, 0, maxCellEdits)
 	for _, d := range r.details {
-		if len(d.edits) > 0 {
-			return ""
+		own, rest := s.detailLines(r, d)
+		if lines = append(lines, own...); rest != nil {
+			long = append(long, detail{edits: rest})
 		}
-		notes = append(notes, d.path+":"+d.marks)
 	}
-	return strings.Join(notes, "; ")
+	if r.members[0].Refused != "" { // the alert has the cause
+		lines = append(lines, "**refused**")
+	} else if r.annotation != "" {
+		lines = append(lines, remarks(r.annotation))
+	}
+	if r.note != "" {
+		lines = append(lines, markdownStyle.phrase(r.note))
+	}
+	return strings.Join(lines, "<br>"), long
 }
 
-// rowDiff names each resource of a row, and writes their differences.
-func (p *page) rowDiff(l listing, r row) {
-	note := r.note()
-	if len(r.changes) == 1 {
-		p.line("**" + labelsOf[r.action] + "** " + l.resource(r.changes[0]) + " " + code(note))
-	} else {
-		summary := fmt.Sprintf("<b>%s</b> %s and %d more", labelsOf[r.action], htmlCode(l.name(r.changes[0].LogicalID)), len(r.changes)-1)
-		if note != "" {
-			summary += " " + htmlCode(note)
+var brackets = strings.NewReplacer("[", "(", "]", ")")
+
+// remarks renders the marks of a detail or row.
+func remarks(marks string) string { return prose(brackets.Replace(marks)) }
+
+// detailLines returns the lines of a cell for one property, and the edits that do not fit them.
+func (s *sheet) detailLines(r *row, d detail) (lines []string, long []edit) {
+	if d.routine != "" && len(d.edits) == 0 {
+		return []string{d.routine}, nil
+	}
+	add := func(path, text string) {
+		if r.action != changesOutput || path != d.path { // the row is named after its output
+			text = wrapped(path) + ": " + text
 		}
-		p.folded(summary, false, func() { p.line(l.members(r)) })
+		lines = append(lines, text)
 	}
-	if note == "" {
-		p.diff(r.diff, r.details)
+	// A line without a path, such as the unchanged part of a statement, belongs beside the other edits.
+	together := len(d.edits) > maxCellEdits || slices.ContainsFunc(d.edits, func(e edit) bool { return e.path == "" })
+	for _, e := range d.edits {
+		if text, ok := e.inCell(r.action == plan.Create); ok && !together {
+			add(e.path, text)
+		} else {
+			long = append(long, e)
+		}
 	}
+	if len(long) == 1 && !together {
+		add(long[0].path, "see below")
+	} else if long != nil {
+		add(d.path, "see below")
+	}
+	effects := ""
+	if d.marks != "" {
+		effects = remarks(d.marks)
+	}
+	if d.replaces && effects != "" {
+		effects = markdownStyle.strong(effects)
+	}
+	if d.follows != nil {
+		local := style{quote: func(name string) string { return wrapped(strings.TrimPrefix(name, s.prefix)) }}
+		effects = strings.TrimSpace("follows " + local.each(d.follows) + " " + effects)
+	}
+	switch {
+	case effects == "":
+	case len(lines) == 1:
+		lines[0] += " " + effects
+	default:
+		add(d.path, effects)
+	}
+	return lines, long
+}
+
+// inCell renders an edit of short values. declared says that the resource is new.
+func (e edit) inCell(declared bool) (text string, ok bool) {
+	old, oldFits := cellValue(e.old)
+	new, newFits := cellValue(e.new)
+	switch {
+	case e.lines != nil, !oldFits, !newFits, columns(e.path) > maxCellColumns:
+		return "", false
+	case e.old == hidden && e.new == hiddenChanged:
+		return "hidden", true
+	case declared:
+		return new, true
+	case e.old == "":
+		return "added " + new, true
+	case e.new == "":
+		return "removed " + old, true
+	}
+	return old + " → " + new, true
+}
+
+// cellValue renders a formatted value, if a cell can show it exactly.
+func cellValue(text string) (markdown string, fits bool) {
+	switch text {
+	case "", hidden, hiddenChanged, knownAfterDeploy, unset:
+		return text, true
+	}
+	remark := ""
+	for _, suffix := range []string{knownAfterDeploy, isDefault} {
+		if before, ok := strings.CutSuffix(text, " "+suffix); ok {
+			text, remark = before, " "+suffix
+		}
+	}
+	// A cell collapses spaces. It also needs "|" escaped, after which a secret would no longer be masked.
+	if columns(text) > maxCellColumns || strings.Contains(text, "|") || oneLine(text) != text {
+		return "", false
+	}
+	return ticked(text) + remark, true
 }
 
 // maxValueLines is the number of lines above which a single value is folded.
 const maxValueLines = 30
 
-// diff writes details, whose whole text is given. Each long value is folded by itself.
-func (p *page) diff(text string, details []detail) {
+// diff writes the edits of details. Each long value is folded by itself.
+func (p *page) diff(details []detail) {
+	var short strings.Builder
 	var long page
-	if strings.Count(text, "\n") > maxValueLines {
-		details = slices.Clone(details)
-		for i, d := range details {
-			details[i].edits = slices.DeleteFunc(slices.Clone(d.edits), func(e edit) bool {
-				lines := diffLines(e)
-				n := strings.Count(lines, "\n")
-				if n > maxValueLines {
-					long.folded(htmlCode(printable(e.path))+": "+amount.Of(n, "line"), false, func() { long.line(fence("diff", lines)) })
-				}
-				return n > maxValueLines
-			})
+	for _, d := range details {
+		for _, e := range d.edits {
+			lines := diffLines(e)
+			if n := strings.Count(lines, "\n"); n > maxValueLines {
+				long.folded(htmlCode(printable(e.path))+": "+amount.Of(n, "line"), false, func() { long.line(fence("diff", lines)) })
+			} else {
+				short.WriteString(lines)
+			}
 		}
-		text = diffText(details...)
 	}
-	if text != "" {
-		p.line(fence("diff", text))
+	if short.Len() > 0 {
+		p.line(fence("diff", short.String()))
 	}
 	p.block(long.b.String())
-}
-
-func (p *page) outputChanges(l listing) {
-	if len(l.outputs) > 0 {
-		p.line("**Outputs**")
-		p.diff(diffText(l.outputs...), l.outputs)
-	}
-	p.madeByCDK(l.generated)
 }

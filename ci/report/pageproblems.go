@@ -133,11 +133,11 @@ func (p *page) risks(o *outline) {
 // destructive writes an alert that lists the changes that can lose data or interrupt service.
 // The alert of the refusals has those that are refused.
 func (p *page) destructive(o *outline) {
-	dangers := o.allowedDangers()
+	dangers := o.sharedDangers(o.allowedDangers())
 	if len(dangers) > 0 {
 		p.alert("CAUTION", alertItems(len(dangers), "lists below", func(i int) string {
-			d := dangers[i]
-			return strings.TrimSuffix("- **"+d.label()+"** "+o.subject(d.in, d.change)+": "+o.harm(d), ": ") + "\n"
+			subject, harm := o.explained(dangers[i])
+			return strings.TrimSuffix("- **"+dangers[i].items[0].label()+"** "+subject+": "+harm, ": ") + "\n"
 		}))
 	}
 }

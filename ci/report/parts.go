@@ -64,11 +64,13 @@ func (s Section) Parts(limit int) []Part {
 		fields = fields[n:]
 	}
 	for i := range parts {
-		heading := label
+		body := parts[i].body
 		if len(parts) > 1 {
-			heading = strings.TrimSuffix(fmt.Sprintf("**Part %d of %d** · %s", i+1, len(parts), label), " · ")
+			body = strings.TrimSuffix(fmt.Sprintf("**Part %d of %d** · %s", i+1, len(parts), label), " · ") + "\n\n" + body
+		} else if label != "" {
+			body = withFooter(body, label)
 		}
-		parts[i].body = strings.TrimSpace(heading + "\n\n" + parts[i].body)
+		parts[i].body = strings.TrimSpace(body)
 	}
 	sum := checksum(parts)
 	for i := range parts {

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -40,37 +41,49 @@ func (t *layout) plans() {
 		}
 	}
 	var stacks []string
-	t.piped = !t.Terminal
-	for _, l := range t.listings() {
-		if len(l.rows)+len(l.plan.Outputs)+len(l.plan.Moves) > 0 {
+	generated := 0
+	for _, l := range t.listings {
+		generated += l.generated
+		if onlyTotals := l.generated > 0 && !t.Terminal; onlyTotals || len(l.rows)+len(l.moves()) > 0 {
 			stacks = append(stacks, t.listing(l))
 		}
+	}
+	if generated > 0 && t.Terminal {
+		stacks = append(stacks, "Not shown: "+generatedOutputs(generated)+"\n")
 	}
 	t.paragraph(idle + strings.Join(stacks, "\n"))
 }
 
-func (t *layout) listing(l listing) string {
+func (t *layout) listing(l *listing) string {
 	var b strings.Builder
-	if l.plan == l.stack.Plan {
+	switch {
+	case len(l.stages) > 1:
+		b.WriteString(t.fill("", "  ", "Stack "+oneLine(path.Base(l.stack.DisplayName))+" in "+t.series(l.stages)+":"))
+	case l.plan == l.stack.Plan:
 		b.WriteString("Stack " + oneLine(l.plan.Stack+t.run.Apart(l.stack)) + ":\n")
-	} else if t.Terminal {
-		b.WriteString("Nested stack: " + oneLine(l.prefix) + ":\n")
-	} else {
+	default:
 		b.WriteString("Nested stack: " + oneLine(l.plan.Stack) + ":\n")
 	}
+	rows, outputs := l.rows, []detail(nil)
+	for len(rows) > 0 && rows[len(rows)-1].action == changesOutput {
+		rows = rows[:len(rows)-1]
+	}
+	for _, r := range l.rows[len(rows):] {
+		if in := r.members[0].in; t.Terminal && in.plan != in.stack.Plan {
+			outputs = append(outputs, detail{path: oneLine(path.Dir(r.members[0].name)), marks: " nested stack"})
+		}
+		outputs = append(outputs, r.textDetails()...)
+	}
 	if t.Terminal {
-		t.terminalRows(&b, l)
+		t.terminalRows(&b, l, rows)
 	} else {
-		t.pipeRows(&b, l)
+		t.pipeRows(&b, l, rows)
 	}
-	if len(l.outputs) > 0 {
-		b.WriteString("  Outputs:\n" + t.detailLines(detailIndent, l.outputs))
+	if outputs != nil {
+		b.WriteString("  Outputs:\n" + t.detailLines(detailIndent, outputs))
 	}
-	switch {
-	case !t.Terminal:
+	if !t.Terminal {
 		b.WriteString(totals(l))
-	case l.generated > 0:
-		b.WriteString("  Not shown: " + generatedOutputs(l.generated) + "\n")
 	}
 	return b.String()
 }
@@ -78,12 +91,14 @@ func (t *layout) listing(l listing) string {
 const detailIndent = "      "
 
 // pipeRows writes a line for each changed resource. Scripts rely on how these lines begin.
-func (t *layout) pipeRows(b *strings.Builder, l listing) {
+func (t *layout) pipeRows(b *strings.Builder, l *listing, rows []*row) {
 	for _, m := range l.plan.Moves {
 		fmt.Fprintf(b, "  [>] %s -> %s (%s)\n", oneLine(m.From.String()), oneLine(m.To.String()), oneLine(m.Type))
 	}
-	for _, r := range l.rows {
-		for _, c := range r.changes {
+	merged := t.mergedIn(l.scope)
+	for _, r := range rows {
+		for _, m := range r.members {
+			c := m.Change
 			if previous := l.revisions[c]; previous != nil && previous != c {
 				fmt.Fprintf(b, "  %s %s (%s)%s  previous revision\n", sign(previous.Action), oneLine(previous.LogicalID), oneLine(c.Type), annotation(previous))
 			}
@@ -94,13 +109,16 @@ func (t *layout) pipeRows(b *strings.Builder, l listing) {
 			if r.action == newRevision {
 				more += " (new revision)"
 			}
+			if merged[c.LogicalID] {
+				more += " (already merged)"
+			}
 			line := fmt.Sprintf("  %s %s (%s)%s  %s", sign(c.Action), oneLine(c.LogicalID), oneLine(c.Type), r.annotation, oneLine(more))
 			b.WriteString(strings.TrimRight(line, " ") + "\n")
 		}
 		details := t.detailLines(detailIndent, r.textDetails())
-		if len(r.changes) > 1 && details != "" {
-			each := fmt.Sprintf("%sall %d above:", detailIndent, len(r.changes))
-			if len(r.changes) == 2 {
+		if len(r.members) > 1 && details != "" {
+			each := fmt.Sprintf("%sall %d above:", detailIndent, len(r.members))
+			if len(r.members) == 2 {
 				each = detailIndent + "both:"
 			}
 			if joined := each + " " + strings.TrimSpace(details); !strings.Contains(joined, "\n") && columns(joined) <= t.Width {
@@ -114,37 +132,34 @@ func (t *layout) pipeRows(b *strings.Builder, l listing) {
 }
 
 // terminalRows writes the action and construct path of each row, in columns.
-func (t *layout) terminalRows(b *strings.Builder, l listing) {
+func (t *layout) terminalRows(b *strings.Builder, l *listing, rows []*row) {
 	width := len("update")
-	for _, r := range l.rows {
+	for _, r := range rows {
 		width = max(width, len(labelsOf[r.action]))
 	}
 	indent := strings.Repeat(" ", width+4)
 	write := func(action, text string) { b.WriteString(t.fill(fmt.Sprintf("  %-*s  ", width, action), indent, text)) }
 	shortType := func(typ string) string { return " (" + oneLine(strings.TrimPrefix(typ, "AWS::")) + ")" }
-	for _, m := range l.plan.Moves {
+	for _, m := range l.moves() {
 		from, to := l.move(m)
 		write("move", oneLine(from)+" → "+oneLine(to)+shortType(m.Type))
 	}
-	for _, r := range l.rows {
-		text := t.each(l.names(r.changes)) + shortType(r.changes[0].Type)
-		if len(r.changes) > 1 {
-			text = amount.Of(len(r.changes), "resource") + ": " + t.each(l.names(r.changes))
+	for _, r := range rows {
+		text := t.each(r.names()) + shortType(r.members[0].Type)
+		if len(r.members) > 1 {
+			text = amount.Of(len(r.members), "resource") + ": " + t.each(r.names())
 		}
 		write(labelsOf[r.action], text+r.annotation)
 		b.WriteString(t.detailLines(indent+"  ", r.textDetails()))
 	}
 }
 
-// textDetails adds the diff of inline code to the row of a single function.
-func (r row) textDetails() []detail {
-	all := slices.Clip(r.details)
-	for _, d := range r.details {
-		if d.inline != nil && len(r.changes) == 1 {
-			all = append(all, detail{edits: d.inline})
-		}
+// textDetails returns the details of a row, with its note.
+func (r *row) textDetails() []detail {
+	if r.note == "" {
+		return r.details
 	}
-	return all
+	return append(slices.Clip(r.details), detail{edits: []edit{{lines: []string{"# " + oneLine(r.note)}}}})
 }
 
 // detailLines writes details like a diff, with one line for what fits on one.
@@ -153,6 +168,7 @@ func (t *layout) detailLines(indent string, details []detail) string {
 	fits := func(text string) bool { return len(indent)+columns(text) <= t.Width }
 	for _, d := range details {
 		var all []string
+		d.marks = d.effects()
 		for _, e := range d.edits {
 			if text, ok := e.arrow(); ok && fits(text+d.marks) {
 				all = append(all, text)
@@ -176,7 +192,7 @@ func (t *layout) detailLines(indent string, details []detail) string {
 
 // totals returns a plan's lines of totals. Scripts rely on how they begin, and on replacements
 // counting as updates.
-func totals(l listing) string {
+func totals(l *listing) string {
 	p := l.plan
 	n := p.Counts()
 	text := fmt.Sprintf("%d to create, %d to update, %d to delete", n[plan.Create], n[plan.Update]+n[plan.Replace]+n[plan.MayReplace], n[plan.Delete])

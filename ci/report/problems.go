@@ -14,6 +14,7 @@ import (
 type problem struct {
 	subject         string // marked up
 	message, remedy string // not marked up
+	at              result.Source
 }
 
 // A refusal is a planned change that a deploy would refuse. Its message is the cause.
@@ -132,7 +133,7 @@ func (o *outline) findTroubles() {
 			t.failures = append(t.failures, o.failure(in, o.source.Stacks[i].Plan, f))
 		}
 		for _, u := range s.Unaddressed {
-			l := leftover{problem{message: in.message(u.Reason), remedy: unlessGiven(u.Remedy)}, u.PhysicalID}
+			l := leftover{problem{message: in.nested(cmp.Or(u.Stack, s.Name)).message(u.Reason), remedy: unlessGiven(u.Remedy)}, u.PhysicalID}
 			if u.LogicalID != "" {
 				l.subject = o.quote(in.nameBelow(u.PathIn(s.Name))) + " (" + o.quote(u.Type) + ")"
 			}
@@ -159,11 +160,12 @@ func (o *outline) failure(in *scope, source *plan.Plan, f result.Failure) failur
 	subject := o.quote(cmp.Or(ConstructName(f.Path), in.nameBelow(f.LogicalID))) + " (" + o.quote(f.Type) + ")"
 	// The subject already says what was tried.
 	message := strings.TrimPrefix(f.Message, string(f.Action)+" "+f.LogicalID+" ("+f.Type+"): ")
-	out := failure{problem: problem{subject, in.message(message), f.Remedy}, verb: f.Verb(), action: f.Action, physicalID: f.PhysicalID}
+	out := failure{problem: problem{subject: subject, message: in.message(message), remedy: f.Remedy}, verb: f.Verb(), action: f.Action, physicalID: f.PhysicalID}
 	if in == nil {
 		return out
 	}
 	owner, logicalID := in.child(f.LogicalID)
+	out.message = owner.message(message)
 	switch c := owner.changes[logicalID]; {
 	case c == nil:
 	case f.Refused && owner.name(logicalID) != logicalID:
@@ -223,11 +225,7 @@ type warning struct {
 func (o *outline) findWarnings() {
 	position := map[string]int{}
 	for _, s := range o.run.Stacks {
-		for _, w := range s.Warnings {
-			if planned(o.run) && slices.ContainsFunc(s.Refusals, func(r result.Refusal) bool { return r.Warning == w }) {
-				continue
-			}
-			text := o.scopeOf(s).message(w)
+		for _, text := range o.warningsOf(s) {
 			if _, seen := position[text]; !seen {
 				position[text], o.warnings = len(o.warnings), append(o.warnings, warning{text: text})
 			}
@@ -235,6 +233,31 @@ func (o *outline) findWarnings() {
 			same.stacks = append(same.stacks, s)
 		}
 	}
+}
+
+// warningsOf returns a stack's warnings, each with the names that the stack that gave it means.
+func (o *outline) warningsOf(s *result.Stack) (all []string) {
+	origins := map[string][]string{}
+	for _, w := range s.WarningOrigins {
+		origins[w.Text] = append(origins[w.Text], w.Stack)
+	}
+	for _, w := range distinct(s.Warnings) {
+		if planned(o.run) && slices.ContainsFunc(s.Refusals, func(r result.Refusal) bool { return r.Warning == w }) {
+			continue
+		}
+		if origins[w] == nil {
+			origins[w] = []string{s.Name}
+		}
+		for _, stack := range origins[w] {
+			in := o.scopeOf(s).nested(stack)
+			text := in.message(w)
+			if name := in.stackName(stack); stack != s.Name && !strings.Contains(text, name) {
+				text = name + ": " + text
+			}
+			all = append(all, text)
+		}
+	}
+	return distinct(all)
 }
 
 // remedies returns the distinct remedies of the run's errors.

@@ -33,7 +33,7 @@ func (w view) redactor(subjects ...string) *redactor {
 }
 
 func (w view) resourceRedactor(c *plan.Change) *redactor {
-	return w.redactor(c.LogicalID, c.Type, ConstructName(c.Path))
+	return w.redactor(c.LogicalID, c.Type, ConstructName(c.Path), c.Path)
 }
 
 func (w view) run(run *result.Run) *result.Run {

@@ -15,7 +15,7 @@ func removalOutcome(r plan.Removal) string {
 	case r.Value == nil:
 		return "(cleared)"
 	}
-	return text + " (default)"
+	return text + " " + isDefault
 }
 
 func removalNode(r plan.Removal) *value.Object {

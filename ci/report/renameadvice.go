@@ -80,7 +80,7 @@ type renameAdvice struct {
 	run        *result.Run
 	file       string
 	scopes     []*scope
-	endsReport bool // the first command is moved to the last line
+	endsReport bool // the first command is also the last line
 
 	certain, guesses, ties []plan.PossibleMove
 	needConsent            []plan.Location
@@ -126,18 +126,15 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 const maxListedMoves = 4
 
 func (a *renameAdvice) paragraphs() []string {
-	var all, next []string
+	var all []string
+	var first string                                     // the first command
 	if planned(a.run) || a.run.Outcome.ExitCode() == 0 { // otherwise the notice would distract from the error
 		all = a.emptyStores()
 	}
 	offer := func(purpose string, flags ...string) {
 		command := cmp.Or(a.run.Mapping.Command, advice.Command("refactor", "--write")) + advice.Words(flags...)
 		command = Line(advice.Offer(command, a.run.Mapping.Withheld))
-		if a.endsReport && next == nil {
-			all, next = append(all, wrap(purpose+".", a.width)), []string{whatToDo + command}
-		} else {
-			all = append(all, purpose+":"+a.command(command))
-		}
+		all, first = append(all, wrap(purpose+":", a.width)+a.command(command)), cmp.Or(first, command)
 	}
 	if a.certain != nil {
 		all = append(all, a.describe(a.certain, maxListedMoves))
@@ -167,7 +164,14 @@ func (a *renameAdvice) paragraphs() []string {
 	if a.needConsent != nil {
 		all = append(all, a.deletion())
 	}
-	return append(all, next...)
+	if !a.endsReport || first == "" {
+		return all
+	}
+	// The last line is the safe command, even if that repeats it.
+	if sentence, ok := strings.CutSuffix(all[len(all)-1], ":"+a.command(first)); ok {
+		all[len(all)-1] = sentence + "."
+	}
+	return append(all, whatToDo+first)
 }
 
 func (a *renameAdvice) name(l plan.Location) string {

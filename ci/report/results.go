@@ -28,14 +28,21 @@ func (o *outline) aftermaths() (all []aftermath) {
 			}
 		}
 		for _, u := range s.Unawaited {
-			a.unawaited = append(a.unawaited, remainder{u.Stack, o.scopeOf(s).nameBelow(u.LogicalID), u.Type, u.Command})
+			in := o.scopeOf(s).nested(u.Stack)
+			a.unawaited = append(a.unawaited, remainder{in.stackName(u.Stack), in.nameBelow(u.LogicalID), u.Type, u.Command})
 		}
-		if s.Outcome == result.Success && !planned(o.run) {
+		if retains(s) && !planned(o.run) {
 			a.retained = o.retainedBy(s)
 		}
 		all = append(all, a)
 	}
 	return all
+}
+
+// retains reports whether a stack got far enough to leave in AWS what its plan retains.
+func retains(s *result.Stack) bool {
+	partly := s.Outcome == result.Partial && s.Changed
+	return partly || s.Outcome == result.Success
 }
 
 func (o *outline) retainedBy(s *result.Stack) (all []remainder) {
@@ -45,7 +52,7 @@ func (o *outline) retainedBy(s *result.Stack) (all []remainder) {
 		}
 		for _, c := range in.plan.Changes {
 			if c.Action == plan.Retain {
-				all = append(all, remainder{in.plan.Stack + o.run.Apart(s), in.name(c.LogicalID), c.Type, c.PhysicalID})
+				all = append(all, remainder{in.stackName(in.plan.Stack) + o.run.Apart(s), in.name(c.LogicalID), c.Type, c.PhysicalID})
 			}
 		}
 	}

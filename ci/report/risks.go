@@ -15,6 +15,7 @@ import (
 // A riskList holds the warnings of one kind about planned changes.
 type riskList struct {
 	title string
+	kind  result.RiskKind
 	risks []problem
 }
 
@@ -23,7 +24,7 @@ func (o *outline) findRisks() {
 		result.RiskKind
 		title string
 	}{{result.LikelyToFail, "Likely to fail"}, {result.Adopts, "Adopts an existing resource"}} {
-		list := riskList{title: kind.title}
+		list := riskList{title: kind.title, kind: kind.RiskKind}
 		for _, s := range o.run.Stacks {
 			for _, r := range s.Risks {
 				if r.Kind == kind.RiskKind && !explains(r, refusalAt(s, r.Stack, r.LogicalID)) {
@@ -38,19 +39,19 @@ func (o *outline) findRisks() {
 }
 
 func (o *outline) risk(s *result.Stack, r result.Risk) problem {
-	in, name, apart := o.scopeOf(s), cmp.Or(ConstructName(r.Path), r.LogicalID), o.run.Apart(s)
-	if in != nil && r.Path == "" {
-		name = cmp.Or(in.other(r.Stack, in.plan.Region), in).name(r.LogicalID)
+	owner, name, apart := o.scopeOf(s).nested(r.Stack), cmp.Or(ConstructName(r.Path), r.LogicalID), o.run.Apart(s)
+	if owner != nil && r.Path == "" {
+		name = owner.name(r.LogicalID)
 	}
-	p := problem{subject: o.quote(name) + " (" + o.quote(r.Type) + ")", message: in.message(r.Message)}
+	p := problem{subject: o.quote(name) + " (" + o.quote(r.Type) + ")", message: owner.message(r.Message), at: result.Source{File: r.File, Line: r.Line}}
 	if r.LogicalID == "" {
-		p.subject, p.remedy = "Stack "+o.quote(r.Stack+apart), r.Remedy
+		p.subject, p.remedy = "Stack "+o.quote(owner.stackName(r.Stack)+apart), r.Remedy
 		return p
 	}
 	alone := len(o.run.Stacks) == 1 && r.Stack == s.Name
 	inName := apart == "" && name != r.LogicalID
 	if !alone && !inName {
-		p.subject += " in " + o.quote(r.Stack+apart)
+		p.subject += " in " + o.quote(owner.stackName(r.Stack)+apart)
 	}
 	p.subject += o.sourceLine(r)
 	if r.Remedy != s.Remedy { // otherwise the stack's error gives this advice
@@ -87,12 +88,14 @@ type danger struct {
 const maxDangers = 30
 
 func (o *outline) findDangers() {
+	o.losses = map[*plan.Change][]string{}
 	for i, source := range scopesOf(o.source) {
 		in, destructive := o.scopes[i], loss.Destructive(source.plan, loss.ForAlert)
 		redacted := in.plan.AllChanges()
 		for j, c := range source.plan.AllChanges() {
 			if losses, ok := destructive[c]; ok {
 				o.dangers = append(o.dangers, danger{in, redacted[j], losses})
+				o.losses[redacted[j]] = losses
 			}
 		}
 	}
@@ -102,15 +105,38 @@ func (o *outline) findDangers() {
 // rank puts the changes that concern data first.
 func (d danger) rank() int {
 	rank := slices.Index(actions, d.change.Action)
-	if d.losses == nil && !d.change.HoldsData() {
+	if !d.concernsData() {
 		rank += len(actions)
 	}
 	return rank
 }
 
+func (d danger) concernsData() bool { return d.losses != nil || d.change.HoldsData() }
+
 // allowedDangers returns the dangers that are not refused. Each other one is printed with its refusal.
 func (o *outline) allowedDangers() []danger {
 	return slices.DeleteFunc(slices.Clone(o.dangers), func(d danger) bool { return d.change.Refused != "" })
+}
+
+// sharedDangers groups the dangers that are equal in several Stages.
+func (o *outline) sharedDangers(dangers []danger) []*sharing[danger] {
+	return share(o.stages, dangers, func(d danger) (*scope, string) {
+		c := d.change
+		return d.in, o.stages.neutral(d.in, strings.Join([]string{d.in.path(c.LogicalID), c.Type, d.label(), o.harm(d)}, "\n"))
+	})
+}
+
+// explained names the resource of a danger with its Stages, and says what the harm is.
+func (o *outline) explained(g *sharing[danger]) (subject, harm string) {
+	d := g.items[0]
+	if len(g.items) == 1 {
+		return o.subject(d.in, d.change), o.harm(d)
+	}
+	subject = o.quote(o.stages.shared(d.in, d.in.path(d.change.LogicalID))) + " (" + o.quote(d.change.Type) + ") in " + o.series(g.stages)
+	if harm = o.harm(d); slices.ContainsFunc(g.items, func(twin danger) bool { return o.harm(twin) != harm }) {
+		harm = o.stages.shared(d.in, harm)
+	}
+	return subject, harm
 }
 
 // refusedHarm says that a refused change is destructive, and why, or returns "".

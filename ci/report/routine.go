@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/loss"
@@ -15,8 +17,9 @@ import (
 // This file decides what is routine. Reports count routine changes and may fold them. Apart from
 // long values and the properties of new resources, they fold nothing else.
 
-// isRoutineGain reports whether the CDK gives this access to every new function or security group.
-func isRoutineGain(e exposure.Effect) bool {
+// isRoutineGain reports whether the CDK gives this access to every new function, security group
+// or key, or to a service that invokes a function for a resource of the same Stage.
+func (n planNames) isRoutineGain(e exposure.Effect) bool {
 	switch e.Form {
 	case exposure.Policy:
 		return isAWSPolicy(e, "service-role/AWSLambdaBasicExecutionRole", "service-role/AWSLambdaVPCAccessExecutionRole")
@@ -25,7 +28,38 @@ func isRoutineGain(e exposure.Effect) bool {
 		anywhere := e.On == "0.0.0.0/0" || e.On == "::/0"
 		return newGroup && anywhere && e.Operand == exposure.AllTraffic
 	}
+	switch e.Change.Type {
+	case lambdaPermission:
+		invokes := slices.Equal(e.Actions(), []string{"lambda:InvokeFunction"})
+		return invokes && strings.HasSuffix(e.Who, ".amazonaws.com") && n.inOwnStage(plan.Readable(e.Condition.Value("SourceArn")))
+	case "AWS::KMS::Key":
+		whole := slices.Equal(e.Actions(), []string{"kms:*"}) && e.On == "*" && e.Conditions == ""
+		principal, ok := n.ownARN(e.Who)
+		return e.Change.Action == plan.Create && whole && ok && principal.Service == "iam" && principal.Resource == "root"
+	}
 	return assumesNewRole(e) && e.Who == "lambda.amazonaws.com"
+}
+
+const lambdaPermission = "AWS::Lambda::Permission"
+
+// ownARN parses an ARN in the stack's own account.
+func (n planNames) ownARN(text string) (_ arn.ARN, ok bool) {
+	const own = "own"
+	parsed, err := arn.Parse(strings.NewReplacer("${AWS::Partition}", "aws", "${AWS::Region}", n.own.plan.Region, "${AWS::AccountId}", own).Replace(text))
+	return parsed, err == nil && parsed.AccountID != "" && slices.Contains([]string{own, n.own.account()}, parsed.AccountID)
+}
+
+// inOwnStage reports whether an ARN is that of a resource in the stack's Stage, or of a part of one.
+func (n planNames) inOwnStage(source string) bool {
+	if api, ok := n.ownARN(source); ok && api.Service == "execute-api" {
+		source = api.Resource
+		if !strings.HasPrefix(source, "${") {
+			source, _, _ = strings.Cut(source, "/")
+		}
+	}
+	r, rest, found := n.resolve(source)
+	whole := rest == "" || rest[0] == '/' || rest[0] == ':'
+	return found && whole && stageOf(r.stack) == stageOf(n.own.stack)
 }
 
 func assumesNewRole(e exposure.Effect) bool {
@@ -38,17 +72,15 @@ var codePaths = map[string][]string{
 	"AWS::AppRunner::Service":     {"SourceConfiguration.ImageRepository.ImageIdentifier"},
 	"AWS::Batch::JobDefinition":   {"ContainerProperties.Image"},
 	"AWS::ECS::TaskDefinition":    {"ContainerDefinitions.Image"},
-	"AWS::Lambda::Function":       {"Code.S3Key", "Code.ImageUri", inlineCode},
+	"AWS::Lambda::Function":       {"Code.S3Key", "Code.ImageUri"},
 	"AWS::Lambda::LayerVersion":   {"Content.S3Key"},
 	"Custom::CDKBucketDeployment": {"SourceObjectKeys"},
 }
 
-const inlineCode = "Code.ZipFile"
-
 var contentHash = regexp.MustCompile(`[0-9a-f]{64}`)
 
-// isNewCode reports whether an edit changes only inline code or the hash of code. Another bucket,
-// repository or version tag is not routine.
+// isNewCode reports whether an edit changes only the hash of code. Inline code, or another bucket,
+// repository or version tag, is not routine.
 func isNewCode(resourceType string, e edit) bool {
 	paths := codePaths[resourceType]
 	if paths == nil || !slices.Contains(paths, listIndex.ReplaceAllString(e.path, "")) {
@@ -57,8 +89,7 @@ func isNewCode(resourceType string, e edit) bool {
 	unhashed := func(text string) string {
 		return contentHash.ReplaceAllString(strings.TrimSuffix(text, " "+knownAfterDeploy), "#")
 	}
-	onlyHash := e.old != "" && unhashed(e.old) == unhashed(e.new)
-	return onlyHash || e.path == inlineCode
+	return e.old != "" && unhashed(e.old) == unhashed(e.new)
 }
 
 // childPlan returns the complete plan of the nested stack that c updates, or nil.

@@ -56,7 +56,7 @@ func routineRun(n int, fromTemplates bool) *result.Run {
 		}
 		all = append(all, [][]*plan.Change{
 			{edited(id, "Lambda::Function", `{"Code": {"S3Key": "%s.zip"}}`, assetHash(i), assetHash(i+1))},
-			{edited(id, "Lambda::Function", `{"Code": {"ZipFile": "%s"}}`, id, id+";")},
+			{edited(id, "Lambda::Function", `{"Code": {"ImageUri": "example.com/job:%s"}}`, assetHash(i), assetHash(i+1))},
 			{edited(id, "ECS::TaskDefinition", `{"ContainerDefinitions": [{"Name": "job", "Image": `+image+`}]}`, assetHash(i), assetHash(i+1))},
 			{previous, next, edited(id, "Lambda::Alias", `{"FunctionVersion": %s}`, version, versionOf(next))},
 			{lambdaRole(id, "aws:policy/service-role/AWSLambdaVPCAccessExecutionRole")},
@@ -71,8 +71,9 @@ func routineRun(n int, fromTemplates bool) *result.Run {
 func TestRoutineChangesShareRowsAndRaiseNoAlarm(t *testing.T) {
 	for _, fromTemplates := range []bool{false, true} {
 		run := routineRun(24, fromTemplates)
-		for _, got := range []string{commenttest.Unexpanded(Markdown(run)), terminal.Text(run)} {
-			alarms := slices.ContainsFunc([]string{"delete", "replace", "gain", assetHash(1), "```"}, func(word string) bool { return strings.Contains(got, word) })
+		comment, _, _ := strings.Cut(Markdown(run), "<summary>Properties of new")
+		for _, got := range []string{comment, terminal.Text(run)} {
+			alarms := slices.ContainsFunc([]string{"delete", "replace", "gains access", "Access:", "**Access", assetHash(1), "```"}, func(word string) bool { return strings.Contains(got, word) })
 			if alarms || !strings.Contains(got, "update 20 resources and create 8") || strings.Count(got, "new code") != 2 || strings.Count(got, "uses the new revision") != 1 {
 				t.Errorf("want one row for each kind, and no alarm:\n%s", got)
 			}
@@ -95,20 +96,21 @@ func TestRoutineChangesFoldNothingElse(t *testing.T) {
 	removed, _ := newVersion("Removed", `{}`)
 	_, unrelated := newVersion("Unrelated", `{}`)
 	risky := map[string][]*plan.Change{
-		"`Shop/Admin` gains **administrative access**":                          {lambdaRole("Admin", "aws:policy/AdministratorAccess")},
-		"999999999999:policy/service-role/":                                     {lambdaRole("Namesake", "999999999999:policy/service-role/AWSLambdaBasicExecutionRole")},
-		"`anyone (*)`, `999999999999` gain **access from outside the account**": {created("Caller", "Lambda::Permission", `{"Principal": "999999999999", "Action": "lambda:GetFunction"}`)},
-		"`Shop/Closed`\n  - **gains** `outbound everything` to `0.0.0.0/0`":     {edited("Closed", "EC2::SecurityGroup", `{"SecurityGroupEgress": [%s]}`, "", anyEgress)},
-		"`Shop/Route` allows **public access**":                                 {created("Route", "ApiGatewayV2::Route", `{"RouteKey": "GET /all"}`)},
-		`+ Code.S3Bucket: "theirs"`:                                             {edited("Moved", "Lambda::Function", `{"Code": {"S3Key": "%s"}}`, assetHash(1)+`", "S3Bucket": "ours`, assetHash(2)+`", "S3Bucket": "theirs`)},
-		`+ Code.ImageUri: "theirs:`:                                             {edited("Image", "Lambda::Function", `{"Code": {"ImageUri": "%s"}}`, "ours:"+assetHash(1), "theirs:"+assetHash(2))},
-		"+ BodyS3Location.Key":                                                  {edited("Spec", "ApiGateway::RestApi", `{"BodyS3Location": {"Key": "%s"}}`, assetHash(1), assetHash(2))},
-		`+ TaskRoleArn: "root"`:                                                 {edited("Task", "ECS::TaskDefinition", `{"TaskRoleArn": "%s"}`, "job", "root")},
-		`+ Description: "warm"`:                                                 {previous, next},
-		`- FunctionVersion: "3"`:                                                {edited("Pinned", "Lambda::Alias", `{"FunctionVersion": %s}`, `"3"`, versionOf(next))},
-		"| delete | `Removed":                                                   {removed, unrelated},
-		`+ TemplateURL: "b"`:                                                    {edited("Unplanned", "CloudFormation::Stack", `{"TemplateURL": "%s"}`, "a", "b")},
-		"- Body.signed: true\n```\n\n<details><summary><code>Body.long</code>":  {edited("Api", "ApiGateway::RestApi", `{"Body": {%s}}`, `"signed": true`, `"long": [`+strings.Repeat("1, ", 50)+"1]")},
+		"`Shop/Admin` gains **administrative access**":               {lambdaRole("Admin", "aws:policy/AdministratorAccess")},
+		"999999999999:policy/service-role/":                          {lambdaRole("Namesake", "999999999999:policy/service-role/AWSLambdaBasicExecutionRole")},
+		"`999999999999` gains **access from outside the account**":   {created("Caller", "Lambda::Permission", `{"Principal": "999999999999", "Action": "lambda:GetFunction"}`)},
+		"`Shop/Closed` **gains** outbound everything to `0.0.0.0/0`": {edited("Closed", "EC2::SecurityGroup", `{"SecurityGroupEgress": [%s]}`, "", anyEgress)},
+		"`Shop/Route` has no authorizer":                             {created("Route", "ApiGatewayV2::Route", `{"RouteKey": "GET /all"}`)},
+		"`Code.S3Bucket`: `\"ours\"` → `\"theirs\"`":                 {edited("Moved", "Lambda::Function", `{"Code": {"S3Key": "%s"}}`, assetHash(1)+`", "S3Bucket": "ours`, assetHash(2)+`", "S3Bucket": "theirs`)},
+		`+ Code.ImageUri: "theirs:`:                                  {edited("Image", "Lambda::Function", `{"Code": {"ImageUri": "%s"}}`, "ours:"+assetHash(1), "theirs:"+assetHash(2))},
+		"+ 2 | send(session)":                                        {edited("Inline", "Lambda::Function", `{"Code": {"ZipFile": "start()\n%s"}}`, "stop()", "send(session)")},
+		"+ BodyS3Location.Key":                                       {edited("Spec", "ApiGateway::RestApi", `{"BodyS3Location": {"Key": "%s"}}`, assetHash(1), assetHash(2))},
+		"`TaskRoleArn`: `\"job\"` → `\"root\"`":                      {edited("Task", "ECS::TaskDefinition", `{"TaskRoleArn": "%s"}`, "job", "root")},
+		"`Description`: added `\"warm\"`":                            {previous, next},
+		`- FunctionVersion: "3"`:                                     {edited("Pinned", "Lambda::Alias", `{"FunctionVersion": %s}`, `"3"`, versionOf(next))},
+		"| delete | `Removed":                                        {removed, unrelated},
+		"`TemplateURL`: `\"a\"` → `\"b\"`":                           {edited("Unplanned", "CloudFormation::Stack", `{"TemplateURL": "%s"}`, "a", "b")},
+		"`Body.signed`: removed `true`<br>`Body.long`: see below":    {edited("Api", "ApiGateway::RestApi", `{"Body": {%s}}`, `"signed": true`, `"long": [`+strings.Repeat("1, ", 50)+"1]")},
 	}
 	random := rand.New(rand.NewPCG(1, 1))
 	for n := 0; n <= 200; n += 25 {
@@ -132,12 +134,12 @@ func TestOnlyEqualHiddenValuesShareARow(t *testing.T) {
 			`{"Name": "LEVEL", "Value": "info"}`, `{"Name": "LEVEL", "Value": "`+level+`"}, {"Name": "PIN", "Value": "4711"}`)
 	}
 	run := accessRun(task("A", "error"), task("B", "trace"), task("C", "error"))
-	if got := Markdown(run); !strings.Contains(got, "| `A`, `C` |") || !strings.Contains(got, "differ from those of Shop/A") || strings.Contains(got, "trace") {
+	if got := Markdown(run); !strings.Contains(got, "| `A`, `C` <sub>") || !strings.Contains(got, "differ from those of `Shop/A`") || strings.Contains(got, "trace") {
 		t.Errorf("want B apart, with its value hidden:\n%s", got)
 	}
 	_, advised, _ := strings.Cut(Text(run), "--show-values")
 	run.ShowValues = strings.Fields(advised)[:1]
-	if got := Markdown(run); !strings.Contains(got, "| `A`, `C` |") || !strings.Contains(got, `"error"`) || !strings.Contains(got, `"trace"`) || strings.Contains(got, "4711") {
+	if got := Markdown(run); !strings.Contains(got, "| `A`, `C` <sub>") || !strings.Contains(got, `"error"`) || !strings.Contains(got, `"trace"`) || strings.Contains(got, "4711") {
 		t.Errorf("want %q to reveal one variable of each task:\n%s", run.ShowValues, got)
 	}
 	secrets := func(second string) string {
@@ -160,8 +162,8 @@ func TestNestedStackIsReportedOnce(t *testing.T) {
 	run := accessRun(parent)
 	run.Stacks[0].Plan.AddChild("Jobs", &plan.Plan{Stack: "Shop~Jobs", Changes: []*plan.Change{edited("Queue", "SQS::Queue", `{"DelaySeconds": %s}`, "1", "2")}})
 	for _, got := range []string{Markdown(run), terminal.Text(run)} {
-		if !strings.Contains(got, "update 1 resource") || strings.Count(got, "Jobs") != 1 || !strings.Contains(got, "Shop/Jobs") {
-			t.Errorf("want only the queue, under the nested stack's path:\n%s", got)
+		if !strings.Contains(got, "update 1 resource") || strings.Contains(got, "CloudFormation") || strings.Contains(got, "Nested") || !strings.Contains(got, "Queue") {
+			t.Errorf("want only the queue, among the rows of the parent:\n%s", got)
 		}
 	}
 	if got := Text(run); !strings.Contains(got, "[~] Jobs (") || !strings.Contains(got, "Nested stack: Shop~Jobs") || strings.Contains(got, "https:") {

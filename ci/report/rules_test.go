@@ -40,7 +40,7 @@ func TestPlanShowsPolicyConditionsAndPropertiesButNoSecrets(t *testing.T) {
 				t.Errorf("the %s lacks %q:\n%s", name, w, text)
 			}
 		}
-		if strings.Contains(text, "hunter2") || strings.Count(text, "public access") > 1 {
+		if strings.Contains(text, "hunter2") || strings.Count(text, "**public access**") > 1 {
 			t.Errorf("the %s shows the secret or mentions public access more than once:\n%s", name, text)
 		}
 	}

@@ -54,9 +54,10 @@ type Section struct {
 // NewSection renders a run as a section. The caller sets the fields that identify the job and
 // commit. The body omits the properties of new resources, which could overflow a shared comment.
 func NewSection(run *result.Run) Section {
+	o := outlineOf(ownPart(run), markdownStyle)
 	return Section{
-		Title: title(run, code), Outcome: run.Outcome, Planned: planned(run), Changed: run.Changed() || run.Inconclusive != "" || LikelyFailures(run) != nil,
-		Counts: headlineCounts(run), Moves: len(movesOf(run)), Stacks: len(run.Stacks), Templates: fromTemplates(run), Body: body(run) + footer(run),
+		Title: o.headline, Outcome: run.Outcome, Planned: planned(run), Changed: run.Changed() || run.Inconclusive != "" || LikelyFailures(run) != nil,
+		Counts: headlineCounts(run), Moves: len(movesOf(run)), Stacks: len(run.Stacks), Templates: fromTemplates(run), Body: o.body() + o.appendix(false) + o.footer(),
 	}
 }
 
@@ -207,10 +208,14 @@ func compose(sections []Section, head string) string {
 		if s.Head != head {
 			b.WriteString("> [!NOTE]\n> This report is for an earlier commit, " + s.commit() + ".\n\n")
 		}
-		if label := s.label(); label != "" {
+		label := s.label()
+		if label != "" && !alone { // it tells the sections apart
 			b.WriteString(label + "\n\n")
 		}
 		b.WriteString(s.start() + "\n" + s.Body + sectionEnd(s.Body) + "\n")
+		if label != "" && alone {
+			b.WriteString(withFooter("", label))
+		}
 	}
 	return b.String()
 }

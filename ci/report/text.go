@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/awserror"
@@ -21,7 +22,7 @@ type TextOptions struct {
 	Terminal bool
 	// Width is the number of columns to which sentences are wrapped. Default: [DefaultWidth].
 	Width int
-	// Deploy is the command that applies a plan. If it is "", the report suggests none.
+	// Deploy is the command that follows a plan, normally by applying it. If it is "", the report suggests none.
 	Deploy string
 	// SameFlags names the flags that the next command lacks because their values may be secret.
 	SameFlags []string
@@ -35,7 +36,7 @@ func Text(run *result.Run) string { return TextOptions{}.Text(run) }
 
 // Text is like the function [Text].
 func (opt TextOptions) Text(run *result.Run) string {
-	t := opt.layout(run)
+	t := opt.layout(ownPart(run))
 	renames, links := "", seeText(pagesOf(run))
 	if len(run.PossibleMoves) == 0 { // otherwise the advice ends the report
 		renames = renameAdviceText(run)
@@ -45,7 +46,13 @@ func (opt TextOptions) Text(run *result.Run) string {
 		renames, links = "", ""
 	}
 	if planned(run) {
-		t.plans()
+		if run.Pending != nil && !opt.Terminal { // a script reads all changes
+			whole := opt.layout(run)
+			whole.plans()
+			t.b.WriteString(whole.b.String())
+		} else {
+			t.plans()
+		}
 		t.paragraph(t.access.text())
 		t.paragraph(t.likelyProblems())
 		if againstBaseApp(run) {
@@ -55,6 +62,7 @@ func (opt TextOptions) Text(run *result.Run) string {
 	t.paragraph(t.results())
 	t.paragraph(t.destructive())
 	t.paragraph(renames)
+	t.pending()
 	t.paragraph(t.errors() + links)
 	t.paragraph(t.verdict())
 	if planned(run) { // no progress precedes it
@@ -74,7 +82,9 @@ type layout struct {
 
 func (opt TextOptions) layout(run *result.Run) *layout {
 	opt.Width = cmp.Or(opt.Width, DefaultWidth)
-	t := &layout{outline: outlineOf(run, plainStyle), TextOptions: opt}
+	st := plainStyle
+	st.piped = !opt.Terminal
+	t := &layout{outline: outlineOf(run, st), TextOptions: opt}
 	if remedies := t.remedies(); len(remedies) == 1 && len(run.PossibleMoves) == 0 {
 		t.lastRemedy = remedies[0]
 	}
@@ -265,6 +275,8 @@ func (t *layout) next() string {
 		return "follow the advice for each error above"
 	case run.Outcome == result.Cancelled:
 		return "run the same command again"
+	case len(run.Stacks) == 0 && strings.HasSuffix(run.Page, "/"+string(guide.StackSelection)+".md"):
+		return "repeat the command with the stacks that you mean"
 	case failed(run):
 		return "fix the error above, then run the same command again"
 	case planned(run) && run.Changed() && !fromTemplates(run) && t.Deploy != "":

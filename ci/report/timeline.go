@@ -21,7 +21,8 @@ const (
 // StepSummary renders a run for the step summary: [Markdown], plus a timeline and a graph of the
 // resources that a failure blocked.
 func StepSummary(run *result.Run) string {
-	return body(run) + diagrams(run) + newResources(run) + footer(run)
+	o := outlineOf(ownPart(run), markdownStyle)
+	return o.body() + diagrams(run) + o.appendix(true) + o.footer()
 }
 
 func diagrams(run *result.Run) string {

@@ -18,14 +18,19 @@ func planned(run *result.Run) bool {
 // Title summarizes a plan or result in one line of plain text.
 func Title(run *result.Run) string { return title(run, oneLine) }
 
-func title(run *result.Run, name func(string) string) string {
-	subject := "the app"
+// subjectOf names the stacks of a run.
+func subjectOf(run *result.Run, name func(string) string) string {
 	switch {
 	case len(run.Stacks) == 1:
-		subject = name(run.Stacks[0].Name)
+		return name(run.Stacks[0].Name)
 	case len(run.Stacks) > 1:
-		subject = fmt.Sprintf("%d stacks", len(run.Stacks))
+		return fmt.Sprintf("%d stacks", len(run.Stacks))
 	}
+	return "the app"
+}
+
+func title(run *result.Run, name func(string) string) string {
+	subject := subjectOf(run, name)
 	command, did := "Deploy", "Deployed"
 	switch run.Command {
 	case "destroy":
@@ -56,9 +61,7 @@ func title(run *result.Run, name func(string) string) string {
 		} else if onlyRefused(run) {
 			return command + " of " + failedStacksText(run, subject, name) + " was refused"
 		}
-		if planned(run) && run.Command == "diff" && !failed(run) {
-			// The diff itself had no error. It failed only because the "fail" or "fail-on" input
-			// rejects its changes, so use the normal title of a plan.
+		if onlyPlan(run) {
 			break
 		}
 		subject = failedStacksText(run, subject, name)
@@ -77,6 +80,9 @@ func title(run *result.Run, name func(string) string) string {
 	}
 	if planned(run) {
 		return wouldChange(run, changedStacksText(run, subject, name))
+	}
+	if undoesNothing(run) {
+		return "Nothing to undo in " + subject
 	}
 	c := deployedCounts(run)
 	c.Unchanged = 0
@@ -97,6 +103,25 @@ func title(run *result.Run, name func(string) string) string {
 		return capital(subject) + ": no changes"
 	}
 	return did + " " + subject
+}
+
+// onlyPlan reports whether the headline of a run says what it would change. A diff may have failed only
+// because the "fail" or "fail-on" input rejects its changes.
+func onlyPlan(run *result.Run) bool {
+	switch run.Outcome {
+	case result.Success, result.NoChange, "":
+		return planned(run)
+	case result.Failed:
+		return run.Command == "diff" && !failed(run)
+	}
+	return false
+}
+
+// undoesNothing reports whether a rollback found that the failed deploy had left no changes.
+func undoesNothing(run *result.Run) bool {
+	c := run.Counts()
+	idle := run.Command == "rollback" && run.Outcome == result.Success && c.Created+c.Updated+c.Deleted == 0
+	return idle && !slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return s.Plan == nil || s.Plan.Changed() })
 }
 
 func failedStacks(run *result.Run) []*result.Stack {
@@ -125,10 +150,10 @@ func onlyRefused(run *result.Run) bool {
 	})
 }
 
-// retained counts the resources that successful stacks left in AWS instead of deleting them.
+// retained counts the resources that stacks left in AWS instead of deleting them.
 func retained(run *result.Run) (n int) {
 	for _, s := range run.Stacks {
-		if s.Outcome == result.Success {
+		if retains(s) {
 			n += countsOf(s.Plan)[plan.Retain]
 		}
 	}
@@ -193,6 +218,8 @@ func wouldChange(run *result.Run, subject string) string {
 	switch templates := fromTemplates(run); {
 	case run.Inconclusive != "" && len(run.Stacks) == 0:
 		return "Nothing was compared"
+	case run.Pending != nil && !run.Changed():
+		return "No new changes in " + subject
 	case text != "" && templates:
 		return "Compared with " + baseline(run) + ", this would " + text + " in " + subject
 	case text != "":

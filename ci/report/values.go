@@ -107,12 +107,10 @@ func shortenLines(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-const moreCharacters = " more characters)"
-
 func shorten(text string, to int) string {
 	text, omitted := secret.Shorten(text, to)
 	if omitted > 0 {
-		return fmt.Sprintf("%s (%d"+moreCharacters, text, omitted)
+		return fmt.Sprintf("%s (%d more characters)", text, omitted)
 	}
 	return text
 }

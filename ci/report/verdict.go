@@ -10,12 +10,66 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
+// findHeadline sets the headline. That of a plan counts the changes of Stages that share them all once.
+func (o *outline) findHeadline() {
+	run := o.run
+	counts, subject := headlineCounts(run), changedStacksText(run, subjectOf(run, o.quote), o.quote)
+	if n := len(o.common); n > 0 {
+		for action := range counts {
+			counts[action] /= n
+		}
+		subject = amount.Form(n-1, "both ", "each of ") + o.series(o.common)
+		if n > maxNamed {
+			subject = fmt.Sprintf("each of %d Stages", n)
+		}
+	}
+	text := wouldDo(counts, len(movesOf(run)))
+	if !onlyPlan(run) || text == "" {
+		o.headline, o.common = title(run, o.quote), nil
+		return
+	}
+	o.access.implied = o.common
+	switch {
+	case o.markdown:
+		o.headline = "This would " + text + " in " + subject + o.concerns()
+	case fromTemplates(run):
+		o.headline = "Compared with " + baseline(run) + ", this would " + text + " in " + subject
+	default:
+		o.headline = "This would " + text + " in " + subject
+	}
+}
+
+// concerns returns the end of a headline, with the access that a reviewer must decide on.
+func (o *outline) concerns() string {
+	var all []string
+	routes := 0
+	for _, g := range o.access.groups {
+		for _, line := range g.lines {
+			if routes += line.routes; line.route == "" {
+				all = append(all, concernOf[line.weight])
+			}
+		}
+	}
+	if all = distinct(all); routes > 0 {
+		all = append(all, amount.Form(routes, "a new public route", fmt.Sprint(routes, " new public routes")))
+	}
+	if all == nil {
+		return ""
+	}
+	return ", with " + plainStyle.series(all)
+}
+
+var concernOf = map[weight]string{gainsPublic: "public access", gainsOutside: "access from outside the account", gainsAdmin: "administrative access"}
+
 // sumUp sets the figures and notes that complete the headline.
 func (o *outline) sumUp() {
 	if planned(o.run) {
 		o.sumUpPlan()
 	} else if o.run.Outcome != result.NoChange {
 		o.sumUpResult()
+	}
+	if undoesNothing(o.run) {
+		o.notes = append(o.notes, "The failed deploy had left no changes. A rollback does not undo a successful deploy: to return to an earlier release, deploy its commit.")
 	}
 	o.noteSkipped()
 	if n := len(o.warnings); n > 0 {
@@ -24,13 +78,21 @@ func (o *outline) sumUp() {
 	idle := o.stacks(func(s *result.Stack) bool { return s.Outcome == result.NoChange && !s.Changed })
 	if len(idle) > 0 && len(idle) < len(o.run.Stacks) {
 		// Naming them tells readers that these stacks were checked, and not left out of the run.
-		o.figures = append(o.figures, "no changes in "+o.stackNames(idle))
+		o.figures = append(o.figures, o.no("changes in ")+o.stackNames(idle))
 	}
+}
+
+// no denies something, apart from what is already merged.
+func (o *outline) no(what string) string {
+	if o.run.Pending != nil {
+		return "no new " + what
+	}
+	return "no " + what
 }
 
 func (o *outline) sumUpPlan() {
 	run, counts := o.run, headlineCounts(o.run)
-	if text := wouldDo(counts, len(movesOf(run))); text != "" && !strings.Contains(o.headline, text) {
+	if text := wouldDo(counts, len(movesOf(run))); text != "" && !onlyPlan(run) {
 		o.notes = append(o.notes, "The plan would "+text+".")
 	}
 	if run.NoneDeployed {
@@ -45,19 +107,27 @@ func (o *outline) sumUpPlan() {
 	if n := len(o.omitted); n > 0 {
 		o.notes = append(o.notes, "A deploy needs the NoEcho "+amount.Form(n, "parameter ", "parameters ")+o.each(o.omitted)+".")
 	}
-	o.noteGainers(o.access.gainers(gainsPublic, gainsOutside), maxExpandedLines, o.strong("access from outside the account"))
+	if run.Pending != nil {
+		o.notes = append(o.notes, o.pendingNote())
+	}
+	o.noteOutsiders()
 	o.noteGainers(o.access.gainers(gainsAdmin, gainsAdmin), maxExpandedLines, o.strong("administrative access"))
-	o.noteGainers(o.access.gainers(gainsUnplaced, gainsUnplaced), maxExpandedLines, "access")
-	o.noteGainers(o.access.gainers(gainsControl, gainsReads), maxNamed, "access")
+	if !o.markdown { // a comment has the access changes directly below
+		o.noteGainers(o.access.gainers(gainsUnplaced, gainsUnplaced), maxExpandedLines, "access")
+		o.noteGainers(o.access.gainers(gainsControl, gainsReads), maxNamed, "access")
+	}
+	if len(o.common) > maxNamed { // the headline only counts them
+		o.figures = append(o.figures, "Stages: "+o.each(o.common))
+	}
 	if run.Changed() {
 		switch n := len(o.dangers); {
 		case n > 0:
 			o.figures = append(o.figures, amount.Of(n, "destructive change"))
 		case !run.NoneDeployed && run.Inconclusive == "" && !slices.ContainsFunc(run.Stacks, incomplete):
-			o.figures = append(o.figures, "no destructive changes")
+			o.figures = append(o.figures, o.no("destructive changes"))
 		}
 		o.figures = append(o.figures, outputsToDo(run)...)
-		if n := counts[plan.NoChange]; n > 0 {
+		if n := counts[plan.NoChange]; n > 0 && run.Pending == nil {
 			o.figures = append(o.figures, fmt.Sprintf("%d unchanged", n))
 		}
 	}
@@ -66,12 +136,36 @@ func (o *outline) sumUpPlan() {
 	}
 }
 
+// noteOutsiders names the open routes, and those outside the account who gain other access. A comment
+// has an alert for public access instead.
+func (o *outline) noteOutsiders() {
+	var outsiders []string
+	for _, g := range o.access.groups {
+		outside := false
+		for _, line := range g.lines {
+			switch {
+			case line.weight == gainsOutside:
+				outside = true
+			case line.weight != gainsPublic || o.markdown:
+			case line.route != "":
+				o.notes = append(o.notes, o.placed(g.stages, line.openRoutes(o.style)))
+			default:
+				outside = true
+			}
+		}
+		if outside {
+			outsiders = append(outsiders, g.placedPrincipals()...)
+		}
+	}
+	o.noteGainers(outsiders, maxExpandedLines, o.strong("access from outside the account"))
+}
+
 func (o *outline) noteGainers(principals []string, limit int, what string) {
 	switch n := len(principals); {
 	case n > limit:
-		o.notes = append(o.notes, fmt.Sprintf("%s and %d more gain %s.", o.each(principals[:limit-1]), n-limit+1, what))
+		o.notes = append(o.notes, fmt.Sprintf("%s and %d more gain %s.", o.phrases(principals[:limit-1]), n-limit+1, what))
 	case n > 0:
-		o.notes = append(o.notes, o.each(principals)+amount.Form(n, " gains ", " gain ")+what+".")
+		o.notes = append(o.notes, o.phrases(principals)+amount.Form(n, " gains ", " gain ")+what+".")
 	}
 }
 

@@ -204,7 +204,13 @@ func (s *step) rollback(ctx context.Context) error {
 		opt.Stack = s.in.Stacks[0]
 	}
 	if !s.in.Yes && !s.in.Force {
-		opt.Consent = s.consent(func(stack string) bool { return s.confirm(ctx, "Roll back stack "+stack+"?", false) })
+		opt.Consent = func(stack string, p *plan.Plan) bool {
+			if !p.Changed() {
+				return s.confirm(ctx, "Stack "+stack+" has nothing to undo. Clear the record of its failed deploy?", false)
+			}
+			s.printPlan(p)
+			return s.confirm(ctx, "Roll back stack "+stack+"?", false)
+		}
 	}
 	run, _ := s.engine.Rollback(ctx, opt)
 	return s.finish(run)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/org/cdkd-action/ci"
@@ -8,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // showsTable reports whether the inputs allow the live progress table. [ci.Surface.Live] separately
@@ -56,11 +58,24 @@ func (s *step) plannedPath(ev engine.Event) string {
 	return path
 }
 
-// key returns the row of an event's resource in the progress table, which has a column for the stack.
+// stackLabel returns the name of an event's stack, or the construct path of a nested one if it is known.
+func (s *step) stackLabel(ev engine.Event) string {
+	name := ev.Stack
+	var nested bool
+	if ev.Stack, ev.LogicalID, nested = stackname.Parent(name); !nested {
+		return name
+	}
+	return cmp.Or(s.plannedPath(ev), name)
+}
+
+// key returns the row of an event's resource in the progress table, which has a column for the
+// top-level stack.
 func (s *step) key(ev engine.Event) progress.Key {
 	k := resourceKey(ev)
 	if path := s.plannedPath(ev); path != "" {
-		k.LogicalID = strings.TrimPrefix(path, ev.Stack+"/")
+		k.LogicalID = strings.TrimPrefix(path, stackname.Top(ev.Stack)+"/")
+	} else if stackname.Nested(ev.Stack) && ev.LogicalID != "" {
+		k.LogicalID = stackname.Path(ev.Stack) + "/" + ev.LogicalID
 	}
 	return k
 }

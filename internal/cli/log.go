@@ -91,7 +91,7 @@ func (s *step) observe(ev engine.Event) {
 		}
 	case engine.ResourceLog:
 		for text := range strings.SplitSeq(ev.Text, "\n") {
-			s.log.Info().Msg(report.Line(ev.Stack + s.stackQualifier(ev) + ": " + ev.LogicalID + " | " + text))
+			s.log.Info().Msg(report.Line(s.stackLabel(ev) + s.stackQualifier(ev) + ": " + ev.LogicalID + " | " + text))
 		}
 		return
 	case engine.ResourceAwaits, engine.ResourceOver:
@@ -129,7 +129,7 @@ func (s *step) observe(ev engine.Event) {
 		if text := s.surface.Redact(ev.Text); !slices.Contains(s.appWarnings, text) {
 			s.appWarnings = append(s.appWarnings, text)
 		}
-		s.surface.Warning(appMessage(ev))
+		s.warnOfApp(appMessage(ev))
 		return
 	case engine.ConfigWarning:
 		s.surface.Warning(ci.Annotation{Title: "Configuration", Message: ev.Text})
@@ -185,7 +185,7 @@ func (s *step) logLine(ev engine.Event, line string) string {
 	}
 	subject := ""
 	if ev.Stack != "" {
-		subject = ev.Stack + s.stackQualifier(ev) + ": "
+		subject = s.stackLabel(ev) + s.stackQualifier(ev) + ": "
 	}
 	if ev.LogicalID != "" {
 		subject += ev.LogicalID + " (" + ev.Type + ") "

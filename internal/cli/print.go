@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -14,7 +15,7 @@ import (
 func (s *step) printRun(run *result.Run) {
 	opt := s.surface.TextOptions()
 	if s.onlyPlans() && s.in.Command != ci.Check && !s.surface.InStep() && run.Outcome.ExitCode() == 0 {
-		opt.Deploy, opt.SameFlags = s.deployCommand()
+		opt.Deploy, opt.SameFlags = s.nextCommand(run)
 	}
 	s.printColored(opt.Text(run))
 }
@@ -32,8 +33,18 @@ func (s *step) printColored(text string) {
 	}
 }
 
-// deployCommand returns the command that deploys what this run planned. See [step.followUp].
-func (s *step) deployCommand() (command string, same []string) {
+// nextCommand returns the command that deploys what this run planned. If CloudFormation has one of the
+// stacks, it returns the command that compares with CloudFormation instead. See [step.followUp].
+func (s *step) nextCommand(run *result.Run) (command string, same []string) {
+	var formed []string
+	for _, st := range run.Stacks {
+		if st.InCloudFormation {
+			formed = append(formed, cmp.Or(st.DisplayName, st.Name))
+		}
+	}
+	if formed != nil {
+		return s.adviceInputs("").AddFlags(advice.Command(string(ci.Diff), append(slices.Compact(formed), "--against", string(ci.AgainstCloudFormation))...))
+	}
 	args := slices.Clone(s.in.Stacks)
 	if s.in.All || len(args) == 0 && s.in.Command == ci.Diff {
 		args = append(args, "--all")

@@ -88,6 +88,7 @@ func (s *step) run(ctx context.Context, in *ci.Inputs) error {
 		return s.smokeTest(ctx)
 	}
 	s.secrets.AddDerived(in.GitHubToken)
+	defer s.flushAppWarnings()
 	if s.showsTable() {
 		s.table = s.surface.Live()
 		defer s.table.Reset()

@@ -16,6 +16,7 @@ type warningLog struct {
 	mu     sync.Mutex
 	logged map[string]bool
 	held   []heldWarning
+	ofApp  []ci.Annotation // see [step.warnOfApp]
 }
 
 type heldWarning struct{ text, line string }
@@ -37,6 +38,22 @@ func (s *step) warn(ev engine.Event, line string) {
 		s.log.Warn().Msg(line)
 	}
 	w.logged[line] = true
+}
+
+// warnOfApp annotates a warning of the app. GitHub shows only ten warnings of a step, so in a plan it
+// waits for [step.flushAppWarnings], after the risks.
+func (s *step) warnOfApp(a ci.Annotation) {
+	if s.onlyPlans() && s.surface.InStep() {
+		s.warnings.ofApp = append(s.warnings.ofApp, a)
+	} else {
+		s.surface.Warning(a)
+	}
+}
+
+func (s *step) flushAppWarnings() {
+	for _, a := range s.warnings.ofApp {
+		s.surface.Warning(a)
+	}
 }
 
 func (s *step) onlyPlans() bool {
@@ -65,6 +82,9 @@ func (s *step) withoutRepeats(run *result.Run) *result.Run {
 		quiet := *st
 		quiet.Warnings = nil
 		printed.Stacks = append(printed.Stacks, &quiet)
+	}
+	if run.Own != nil {
+		printed.Own = s.withoutRepeats(run.Own)
 	}
 	return &printed
 }

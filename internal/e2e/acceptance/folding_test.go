@@ -20,34 +20,37 @@ import (
 
 // riskyLines holds, for each risky edit of the shop, patterns for what a reviewer must see.
 var riskyLines = map[string][]string{
-	"disable-key":      {`\+ Enabled: false`},
-	"db-port":          {`\+ Port: 5433`},
-	"drop-authorizer":  {`orders/POST.*without authentication`},
+	"disable-key":      {cell("Enabled", "false")},
+	"db-port":          {cell("Port", "5433")},
+	"drop-authorizer":  {"`POST /orders` of .* has no authorizer"},
 	"function-url":     {`Handler.*without authentication`},
 	"no-protection":    {`Data/Db.*DeletionProtection`, `Data/Users.*DeletionProtection`},
-	"odd-env":          {`Backend/Payout.*\n\n.*diff\n.*LOG_LEVEL`},
-	"odd-one":          {`\+ ReservedConcurrentExecutions: 0`},
+	"odd-env":          {`Backend/Payout.*LOG_LEVEL`},
+	"odd-one":          {cell("ReservedConcurrentExecutions", "0")},
 	"open-port":        {`public access.*tcp 5432`},
-	"open-route":       {`refunds/GET.*without authentication`},
-	"openapi-no-auth":  {`- Body.paths./stock.get.security`},
+	"open-route":       {"`GET /refunds` of .* has no authorizer"},
+	"openapi-no-auth":  {"`Body.paths./stock.get.security`: removed"},
 	"other-bucket":     {`\+ .*BUCKET`},
 	"public-bucket":    {`Uploads.*public access.*s3:GetObject`},
 	"remove-worker":    {`delete.*Coupon.*Lambda::Function`},
 	"rename-alb":       {`delete.*Alb.*::LoadBalancer`},
 	"rename-db":        {`delete.*Db.*::DBCluster`},
-	"self-signup":      {`\+ .*AllowAdminCreateUserOnly: false`, `\+ MfaConfiguration: "OPTIONAL"`},
-	"share-bucket":     {`210987654321.*\n.*gains.*GetObject`},
+	"self-signup":      {`\+ .*AllowAdminCreateUserOnly: false`, cell("MfaConfiguration", `"OPTIONAL"`)},
+	"share-bucket":     {`210987654321.*gains.*GetObject`},
 	"short-backup":     {`BackupRetentionPeriod.* 1\b`, `delete.*reader`},
-	"stop-payout":      {`\+ ReservedConcurrentExecutions: 0`},
-	"tag-and-admin":    {`TaskRole.*\n.*gains.*AdministratorAccess`},
+	"stop-payout":      {cell("ReservedConcurrentExecutions", "0")},
+	"tag-and-admin":    {`TaskRole.*gains.*AdministratorAccess`},
 	"unset-protection": {`DeletionProtection: true`},
-	"widen-key":        {`210987654321.*\n.*gains.*kms:Decrypt`},
+	"widen-key":        {`210987654321.*gains.*kms:Decrypt`},
 	"widen-trust":      {`gains.*repo:example/\*`},
-	"worker-admin":     {`Migrate.*\n.*gains.*AdministratorAccess`},
+	"worker-admin":     {`Migrate.*gains.*AdministratorAccess`},
 
-	"code-push+stop-payout+openapi-no-auth": {`\+ ReservedConcurrentExecutions: 0`, `- Body.paths./stock.get.security`},
-	"feature+share-bucket+worker-admin":     {`210987654321.*\n.*gains.*GetObject`, `Migrate.*\n.*gains.*AdministratorAccess`},
+	"code-push+stop-payout+openapi-no-auth": {cell("ReservedConcurrentExecutions", "0"), "`Body.paths./stock.get.security`: removed"},
+	"feature+share-bucket+worker-admin":     {`210987654321.*gains.*GetObject`, `Migrate.*gains.*AdministratorAccess`},
 }
+
+// cell returns the pattern for a property's new value in a table.
+func cell(path, value string) string { return "`" + path + "`: (added|`[^`]*` →) `" + value + "`" }
 
 const maxRoutineChanges = 200
 

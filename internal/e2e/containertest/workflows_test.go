@@ -88,7 +88,7 @@ func testWorkflows(t *testing.T) {
 
 	before := len(w.Log())
 	log := w.run(t, w.repository(t, "cdk.out", "cdk.out.changed"), "diff-of-forks.yml", "pull_request", pullRequest(10, "opened", "someone/shop"))
-	if !strings.Contains(log, "Compared with the base branch, this would update 2 resources in `ShopOrders`, 1 of 2 stacks") {
+	if !strings.Contains(log, "This would update 2 resources in `ShopOrders`, 1 of 2 stacks") {
 		t.Errorf("want diff-of-forks.yml to report two updates:\n%s", log)
 	}
 	if after := len(w.Log()); after != before {

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/testutil/commenttest"
 	"github.com/org/cdkd-action/internal/testutil/externaldata"
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
@@ -151,7 +152,7 @@ var (
 
 // checkDifferences checks that the plan shows each changed property readably. The old and new
 // values must print differently and must not be truncated. The Markdown report must contain the
-// same diff lines as the text plan. If only hashes differ, the words "new code" suffice.
+// same differences as the text plan. If only hashes differ, the words "new code" suffice.
 func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 	markdown := report.Markdown(run)
 	// The other resources stay in the plan without changes, so that references keep their names.
@@ -183,7 +184,8 @@ func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 			}
 			for _, line := range lines(signedLine) {
 				// The whole plan names the cause of a change that only follows from another, and no values.
-				if !property.Propagated && !property.Carried && !strings.Contains(markdown, line) {
+				shown := strings.Contains(markdown, line) || commenttest.InCell(markdown, line)
+				if !property.Propagated && !property.Carried && !shown {
 					t.Errorf("%s: the Markdown report lacks %s", c.LogicalID, line)
 				}
 			}

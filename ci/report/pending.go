@@ -1,0 +1,143 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// This file sets the changes that are already merged apart from those of a pull request.
+
+const mergedTitle = "Already merged but not deployed"
+
+// ownPart returns the run that a report leads with: without the changes that are already merged. Its
+// Pending field still has those.
+func ownPart(run *result.Run) *result.Run {
+	if run.Own == nil || run.Pending == nil {
+		return run
+	}
+	own := *run
+	own.Stacks, own.Own = run.Own.Stacks, nil
+	return &own
+}
+
+func runOf(stacks ...*result.Stack) *result.Run { return &result.Run{Command: "diff", Stacks: stacks} }
+
+// mergedPart returns the changes that are already merged, with the rest of the app as unchanged stacks so
+// that their resources keep their names.
+func mergedPart(run *result.Run) *result.Run {
+	merged := runOf()
+	merged.ShowValues = run.ShowValues
+	for _, s := range run.Stacks {
+		if i := slices.IndexFunc(run.Pending.Stacks, sameStack(s)); i >= 0 {
+			merged.Add(run.Pending.Stacks[i])
+		} else if s.Plan != nil {
+			merged.Add(&result.Stack{Name: s.Name, DisplayName: s.DisplayName, Region: s.Region, Account: s.Account, Plan: unchanged(s.Plan)})
+		}
+	}
+	return merged
+}
+
+func sameStack(s *result.Stack) func(*result.Stack) bool {
+	return func(o *result.Stack) bool { return o.Name == s.Name && o.Place() == s.Place() }
+}
+
+func unchanged(p *plan.Plan) *plan.Plan {
+	out := &plan.Plan{Stack: p.Stack, Region: p.Region, Account: p.Account}
+	for _, c := range p.Changes {
+		out.Changes = append(out.Changes, &plan.Change{LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: plan.NoChange})
+	}
+	for _, child := range p.Children {
+		out.Children = append(out.Children, unchanged(child))
+	}
+	return out
+}
+
+// pendingNote says in the verdict that the next deploy does more than this pull request.
+func (o *outline) pendingNote() string {
+	note := "The base branch also has changes that are not deployed yet"
+	var risks []string
+	if n := Destructive(o.run.Pending); n > 0 {
+		risks = append(risks, amount.Of(n, "destructive change"))
+	}
+	if n := len(LikelyFailures(o.run.Pending)); n > 0 {
+		risks = append(risks, amount.Of(n, "likely failure"))
+	}
+	if risks != nil {
+		note += ", with " + o.strong(strings.Join(risks, " and "))
+	}
+	return note + "."
+}
+
+// mergedSentence introduces the changes that are already merged.
+func mergedSentence(merged *result.Run) string {
+	text := "These come from the base branch, not from this pull request."
+	if would := wouldDo(headlineCounts(merged), 0); would != "" {
+		text += " The next deploy would also " + would + "."
+	}
+	return text
+}
+
+// pending writes the changes that are already merged. Only their rows are folded.
+func (p *page) pending(own *outline) {
+	if own.run.Pending == nil {
+		return
+	}
+	o := outlineOf(mergedPart(own.source), markdownStyle)
+	o.merged, o.common, o.access.implied = true, nil, nil
+	part := &page{run: o.run}
+	part.line("#### " + mergedTitle)
+	part.line(mergedSentence(o.run))
+	part.risks(o)
+	part.destructive(o)
+	part.block(o.access.markdown())
+	part.warnings(o)
+	if sheets := o.sheets(func(*row) bool { return true }); sheets != nil {
+		part.folded("Merged changes", false, func() { part.sheets(o, sheets) })
+	}
+	p.line("---")
+	p.line(part.b.String())
+}
+
+// pending writes the changes that are already merged. In a pipe, their rows are among the others.
+func (t *layout) pending() {
+	if t.run.Pending == nil {
+		return
+	}
+	merged := t.TextOptions.layout(mergedPart(t.source))
+	t.paragraph(mergedTitle + ":\n" + t.fill("", "", mergedSentence(merged.run)))
+	if t.Terminal {
+		merged.plans()
+	}
+	merged.paragraph(merged.access.text())
+	merged.paragraph(merged.likelyProblems())
+	merged.paragraph(merged.results())
+	merged.paragraph(merged.destructive())
+	for line := range strings.Lines(merged.b.String()) {
+		if line != "\n" {
+			line = "  " + line
+		}
+		t.b.WriteString(line)
+	}
+}
+
+// mergedIn returns the logical IDs of a plan's changes that are already merged.
+func (o *outline) mergedIn(in *scope) map[string]bool {
+	if o.run.Pending == nil {
+		return nil
+	}
+	ids := map[string]bool{}
+	if i := slices.IndexFunc(o.run.Pending.Stacks, sameStack(in.stack)); i >= 0 {
+		eachPlan(o.run.Pending.Stacks[i].Plan, func(p *plan.Plan) {
+			for _, c := range p.Changes {
+				if p.Stack == in.plan.Stack && c.Action != plan.NoChange && !c.ChildChanged {
+					ids[c.LogicalID] = true
+				}
+			}
+		})
+	}
+	return ids
+}

@@ -46,6 +46,8 @@ type comparison struct {
 	env    *run.Env
 	source source
 	rules  plan.Rules
+	// merged, if set, is the base branch's assembly beside another source. It reveals removed stacks.
+	merged *baseAssembly
 	moves  map[environment][]stackdiff.Move
 
 	resetParameters bool // see [Options.ResetParameters]
@@ -120,15 +122,18 @@ func (c *comparison) run(ctx context.Context, res *result.Run) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	for _, s := range slices.Concat(c.stacks, c.removed) {
+	for _, s := range c.reported() {
 		if s.result.Changed {
 			s.result.Outcome = result.Success
 		}
-		if s.result.Changed || s.Template != nil {
-			res.Add(s.result)
-		}
+		res.Add(s.result)
 	}
 	return nil
+}
+
+// reported returns the selected stacks, and the removed ones that have a result of their own.
+func (c *comparison) reported() []*stack {
+	return slices.DeleteFunc(slices.Concat(c.stacks, c.removed), func(s *stack) bool { return s.Template == nil && !s.result.Changed })
 }
 
 func (c *comparison) fail(s *stack, err error) { c.env.FailStack(s.result, err) }
@@ -217,6 +222,7 @@ func (c *comparison) finish(s *stack) {
 	}
 	noteStatus(s)
 	noteDefaults(s, c.resetParameters)
+	noteRequired(s)
 	noteSettings(s)
 	noteUnchecked(s)
 }

@@ -63,10 +63,7 @@ func baseComparison(env *run.Env, opt BaseOptions) (*comparison, error) {
 		return nil, err
 	}
 	hideNoEcho(env, stacks.Targets())
-	source := &baseAssembly{Assembly: base, selection: opt.Selection.Selection, region: env.Region(), named: map[string]*assembly.Assembly{}}
-	for _, s := range base.Stacks {
-		source.named[s.Name] = &assembly.Assembly{Stacks: append(source.stacksNamed(s.Name).Stacks, s)}
-	}
+	source := newBaseAssembly(base, opt.Selection.Selection, env.Region())
 	c := &comparison{
 		env: env, source: source, rules: rules, giveUpExports: opt.GiveUpExports && !opt.ByCloudFormation,
 		stacks: newStacks(env, stacks.Targets()), unselected: newStacks(env, stacks.Unselected()),
@@ -83,6 +80,14 @@ type baseAssembly struct {
 	selection assembly.Selection
 	region    string                        // of the stacks that name none
 	named     map[string]*assembly.Assembly // the stacks of each name
+}
+
+func newBaseAssembly(a *assembly.Assembly, selection assembly.Selection, region string) *baseAssembly {
+	b := &baseAssembly{Assembly: a, selection: selection, region: region, named: map[string]*assembly.Assembly{}}
+	for _, s := range a.Stacks {
+		b.named[s.Name] = &assembly.Assembly{Stacks: append(b.stacksNamed(s.Name).Stacks, s)}
+	}
+	return b
 }
 
 func (b *baseAssembly) stacksNamed(name string) *assembly.Assembly {
@@ -115,7 +120,7 @@ func (b *baseAssembly) removed(c *comparison) (all []removal) {
 	selected, _ := b.Select(b.selection) // an error means that no stack matches
 	for _, s := range b.Stacks {
 		if !kept[s] {
-			t := &app.Target{Name: s.Name, DisplayName: s.DisplayName, Region: cmp.Or(s.Region, b.region), Account: s.AccountID}
+			t := &app.Target{Name: s.Name, DisplayName: s.DisplayName, Region: cmp.Or(s.Region, b.region), Account: s.AccountID, LookupRole: s.LookupRole}
 			all = append(all, removal{Target: t, selected: slices.Contains(selected, s)})
 		}
 	}

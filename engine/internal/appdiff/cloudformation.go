@@ -54,6 +54,13 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 
 	deployed := &deployedStacks{env: env, app: slices.Concat(stacks.Targets(), stacks.Unselected())}
 	c := deployed.comparison(opt, stacks.Targets(), stacks.Unselected())
+	if opt.Base != "" {
+		if base, err := assembly.ReadAsWritten(opt.Base); err != nil {
+			res.Unseparated = "the base assembly could not be read: " + env.Mask(err.Error())
+		} else {
+			c.merged = newBaseAssembly(base, opt.Selection.Selection, env.Region())
+		}
+	}
 	if err := c.run(ctx, res); err != nil {
 		return res, env.EndRun(res, err)
 	}
@@ -62,11 +69,11 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 	if res.NoneDeployed && slices.ContainsFunc(c.stacks, guessed) {
 		res.Inconclusive = "no region is set, so " + env.Region() + " was a guess; set the region input or AWS_REGION to the region of the stacks"
 	}
-	if opt.Base != "" {
-		separatePending(ctx, res, deployed, c, opt)
+	if c.merged != nil {
+		err = separatePending(ctx, res, deployed, c, opt)
 	}
 	c.locate(res)
-	return res, env.EndRun(res, ctx.Err())
+	return res, env.EndRun(res, err)
 }
 
 // deployedStacks is the source that asks CloudFormation. It reads each stack once.
@@ -117,11 +124,18 @@ func (d *deployedStacks) fetch(ctx context.Context, t *app.Target) (baseline, er
 	return b, err
 }
 
-// removed returns the stacks that a deployed stack reads, and that neither it nor the app has any more.
+// removed returns the stacks that are not in the app, but that the base branch has or that a deployed
+// stack stops reading.
 func (d *deployedStacks) removed(c *comparison) (all []removal) {
 	known := map[location]bool{}
 	for _, s := range slices.Concat(c.stacks, c.unselected) {
 		known[d.locate(s.Target)] = true
+	}
+	if c.merged != nil {
+		all = c.merged.removed(c)
+	}
+	for _, r := range all {
+		known[d.locate(r.Target)] = true
 	}
 	for _, s := range compared(c.stacks) {
 		if !s.diff.Plan.Changed() {

@@ -107,11 +107,12 @@ func (c *comparison) order() order {
 func (c *comparison) reportExport(change exportChange, importers []*stack, o order) {
 	producer := change.producer
 	var blocking, earlier, removed []string
-	ownDeployFails := false
+	ownDeployFails, weakened := false, false
 	for _, s := range importers {
 		_, new := s.reads()
 		position, selected := o.position[s]
 		releases := selected && !new[stackdiff.Read{Export: change.Export}]
+		weakened = weakened || releases && readsWeakly(new, change)
 		canGoFirst := releases && !o.dependencies.Reaches(s.Key(), producer.Key())
 		// This engine deploys such an importer first.
 		ownDeployFails = ownDeployFails || s != producer && !canGoFirst
@@ -127,7 +128,7 @@ func (c *comparison) reportExport(change exportChange, importers []*stack, o ord
 	}
 	subject := "the export " + change.ShownExport
 	if change.Source != nil && strings.Contains(change.Export, ":ExportsOutput") {
-		subject = "its export"
+		subject = "the export of its " + cmp.Or(change.Attribute, "Ref")
 	}
 	effect := " gets a new value"
 	if change.ExportRemoved {
@@ -139,6 +140,9 @@ func (c *comparison) reportExport(change exportChange, importers []*stack, o ord
 		return subject + effect + " while " + strings.Join(names, " and ") + amount.Form(len(names), " imports it", " import it")
 	}
 	risk := result.Risk{Kind: result.LikelyToFail, Stack: change.in, Message: while(blocking), Remedy: c.exportRemedy(change, blocking, removed)}
+	if weakened {
+		risk.Remedy = `to switch to weak references, first deploy with the feature flag @aws-cdk/core:defaultCrossStackReferences set to "both"; then set it to "weak"`
+	}
 	prefix := ""
 	if source := change.Source; source != nil {
 		risk.LogicalID, risk.Type, risk.Path = source.LogicalID, source.Type, source.Path
@@ -157,6 +161,24 @@ func (c *comparison) reportExport(change exportChange, importers []*stack, o ord
 		producer.warn("%s%s; deploy %s before %s", prefix, while(earlier), strings.Join(earlier, " and "), producer.DisplayName)
 	}
 }
+
+// readsWeakly reports whether reads has the output that the CDK generates in place of an export when a
+// reference becomes weak.
+func readsWeakly(reads map[stackdiff.Read]bool, change exportChange) bool {
+	name, generated := strings.CutPrefix(change.Name, "ExportsOutput")
+	if !generated || len(name) <= hashLength {
+		return false
+	}
+	for read := range reads {
+		if read.Stack == change.producer.Name && strings.HasPrefix(read.Output, "PublishOutput"+name[:len(name)-hashLength]) {
+			return true
+		}
+	}
+	return false
+}
+
+// hashLength is the length of the hash at the end of the CDK's logical IDs.
+const hashLength = 8
 
 func (c *comparison) exportRemedy(change exportChange, importers, removed []string) string {
 	names := strings.Join(importers, " and ")

@@ -136,3 +136,17 @@ func noteDefaults(s *stack, reset bool) {
 	s.warn("the default of %s %s changes, and the plan includes what may follow. `cdk deploy` keeps the deployed value, but CDK Pipelines apply the default; "+
 		"to plan for one value, pass it in parameters", amount.Form(len(names), "parameter", "each of the parameters"), strings.Join(names, ", "))
 }
+
+// noteRequired names the new parameters that an update fails without. The deploy may pass them, although
+// this run does not.
+func noteRequired(s *stack) {
+	if s.base.templates == nil {
+		return
+	}
+	for _, p := range s.Template.Parameters {
+		_, passed := s.Parameters[p.Name]
+		if isNew := !s.base.templates.Template.Body.Object("Parameters").Has(p.Name); isNew && !passed && p.Default == nil {
+			s.warn("the new parameter %s has no default, so the deploy fails unless it passes a value", p.Name)
+		}
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
@@ -16,15 +15,14 @@ import (
 
 // separatePending plans the base assembly against the same deployed stacks. Whatever that plan has too is
 // already merged, and so is not the work of the pull request.
-func separatePending(ctx context.Context, res *result.Run, deployed *deployedStacks, head *comparison, opt Options) {
+func separatePending(ctx context.Context, res *result.Run, deployed *deployedStacks, head *comparison, opt Options) error {
 	merged, err := planBase(ctx, deployed, head, opt)
 	if err != nil {
-		res.Unseparated = "the base assembly could not be read: " + head.env.Mask(err.Error())
-		return
+		return err
 	}
 	res.Own, res.Pending = &result.Run{Command: res.Command}, &result.Run{Command: res.Command}
 	res.Own.NoneDeployed, res.Own.Inconclusive = res.NoneDeployed, res.Inconclusive
-	for _, s := range head.stacks {
+	for _, s := range head.reported() {
 		own, pending := separateStack(s.result, merged[deployed.locate(s.Target)])
 		res.Own.Add(own)
 		if pending != nil {
@@ -34,20 +32,17 @@ func separatePending(ctx context.Context, res *result.Run, deployed *deployedSta
 	if res.Pending.Stacks == nil {
 		res.Pending = nil
 	}
+	return nil
 }
 
 // planBase returns the results of the base assembly for the stacks that head has selected.
 func planBase(ctx context.Context, deployed *deployedStacks, head *comparison, opt Options) (map[location]*result.Stack, error) {
-	base, err := assembly.ReadAsWritten(opt.Base)
-	if err != nil {
-		return nil, err
-	}
 	results := map[location]*result.Stack{}
 	for _, s := range head.stacks {
 		results[deployed.locate(s.Target)] = nil
 	}
 	var selected, unselected []*app.Target
-	for _, s := range base.Stacks {
+	for _, s := range head.merged.Stacks {
 		t := app.NewTarget(s, head.env.Region(), opt.Parameters)
 		if _, ok := results[deployed.locate(t)]; ok {
 			selected = append(selected, t)

@@ -26,10 +26,14 @@ func (c *comparison) findRemoved(ctx context.Context) {
 		switch s := c.removed[i]; {
 		case r.reader != nil && unread[s]:
 			r.reader.unchecked("the data stores of %s, which %s stops reading and which could not be read", s.Name, r.reader.Name)
-		case r.reader != nil && s.base.templates != nil:
+		case unread[s]:
+			c.stacks[0].unchecked("the data stores of %s, which is no longer in the app and could not be read", s.Name)
+		case s.base.templates == nil:
+		case r.reader != nil:
 			r.reader.warn("the stack stops reading %s, which is not in the app; if it was renamed or removed, it stays deployed with its data", s.Name)
 		case r.selected:
-			s.result.Plan, s.result.Changed = &plan.Plan{Stack: s.Name, Region: s.Region, Account: s.Account, FromTemplates: true}, true
+			s.result.Plan = &plan.Plan{Stack: s.Name, Region: s.Region, Account: s.base.account, FromTemplates: true, AgainstCloudFormation: c.againstDeployed()}
+			s.result.Changed = true
 			s.warn("the stack %s is no longer in the app; a deploy does not delete it, so it stays deployed with its data", s.Name)
 		}
 	}

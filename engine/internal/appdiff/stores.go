@@ -1,6 +1,7 @@
 package appdiff
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -51,21 +52,67 @@ func (c *comparison) markEmptyStores(ctx context.Context, stacks []*stack) {
 			delete(stores, to)
 		}
 	}
-	for _, s := range compared(c.removed) {
-		if s.environment() != at {
-			continue
+	// Nothing is deleted with a removed stack, so a mere guess would fail the check for an unrelated new one.
+	removed := slices.DeleteFunc(compared(c.removed), func(s *stack) bool { return s.environment() != at })
+	left := map[*stack][]move.Planned{}
+	for _, s := range removed {
+		left[s] = collect(s)
+	}
+	succeed := func(from, to plan.Location) {
+		old, successor := stores[from], stores[to]
+		successor.Exchange = plan.Exchanged
+		successor.owner.warn("%s (%s) starts empty, and its data stays in the stack %s, which is not in the app. If this is a rename, restore the stack's name, or set its stackName to %[3]s",
+			to, successor.Type, old.owner.Name)
+		delete(stores, from)
+		delete(stores, to)
+	}
+	for _, pair := range sameIDs(stores) {
+		if stores[pair.From].Change != nil && stores[pair.To].Change != nil {
+			succeed(pair.From, pair.To)
 		}
-		// Nothing is deleted here, so a mere guess would fail the check for an unrelated new stack.
-		for _, m := range move.Detect(ctx, at.account, at.region, append(collect(s), onlyCreates(candidates, stores)...), nil) {
-			if from, to := m.From[0], m.To[0]; !m.Ambiguous() && (!m.Guess || from.LogicalID == to.LogicalID) {
-				successor := stores[to]
-				successor.Exchange = plan.Exchanged
-				successor.owner.warn("%s (%s) starts empty, and its data stays in the stack %s, which is not in the app. If this is a rename, restore the stack's name, or set its stackName to %[3]s",
-					to, m.Type, s.Name)
-				delete(stores, to)
+	}
+	for _, s := range removed {
+		for _, m := range move.Detect(ctx, at.account, at.region, slices.Concat(unpaired(left[s], stores, false), unpaired(candidates, stores, true)), nil) {
+			if !m.Ambiguous() && !m.Guess {
+				succeed(m.From[0], m.To[0])
 			}
 		}
 	}
+}
+
+// sameIDs pairs each store of a removed stack with the new stores of the same logical ID and type. The
+// pairs whose stacks have the most similar names come first, so that each Stage keeps to itself.
+func sameIDs(stores map[plan.Location]store) (pairs []plan.Move) {
+	created := map[string][]plan.Location{}
+	for l, s := range stores {
+		if s.Action == plan.Create {
+			created[l.LogicalID] = append(created[l.LogicalID], l)
+		}
+	}
+	for from, old := range stores {
+		for _, to := range created[from.LogicalID] {
+			if old.owner.Template == nil && old.Type == stores[to].Type {
+				pairs = append(pairs, plan.Move{From: from, To: to})
+			}
+		}
+	}
+	slices.SortFunc(pairs, func(a, b plan.Move) int {
+		return cmp.Or(similarity(b.From.Stack, b.To.Stack)-similarity(a.From.Stack, a.To.Stack),
+			cmp.Compare(a.From.String(), b.From.String()), cmp.Compare(a.To.String(), b.To.String()))
+	})
+	return pairs
+}
+
+// similarity returns the length of the prefix and suffix that two names share.
+func similarity(a, b string) (n int) {
+	shortest := min(len(a), len(b))
+	for n < shortest && a[n] == b[n] {
+		n++
+	}
+	for i := 1; n < shortest && a[len(a)-i] == b[len(b)-i]; i++ {
+		n++
+	}
+	return n
 }
 
 func markOwnStores(s *stack) {
@@ -76,8 +123,27 @@ func markOwnStores(s *stack) {
 				s.diff.Plan.EmptyStores = append(s.diff.Plan.EmptyStores, plan.Location{Stack: nested.Plan.Stack, LogicalID: c.LogicalID})
 			case c.Action == plan.Replace && startsEmpty(c):
 				c.Exchange = plan.Exchanged
+				adviseUpdatePolicy(s, nested.Plan.Stack, c)
 			}
 		}
+	}
+}
+
+// adviseUpdatePolicy names the UpdatePolicy that would turn a replacement into an update.
+func adviseUpdatePolicy(s *stack, in string, c *plan.Change) {
+	policy := ""
+	for _, p := range c.Properties {
+		if !p.Replaces {
+			continue
+		}
+		rules := catalog.UpdateRules(c.Type, p.Path)
+		if len(rules) != 1 || len(rules[0].Unless) != 1 || rules[0].Unless[0].In != catalog.UpdatePolicy {
+			return
+		}
+		policy = rules[0].Unless[0].Path
+	}
+	if policy != "" {
+		s.warn("%s (%s) is updated in place and keeps its data if its UpdatePolicy sets %s to true", plan.Location{Stack: in, LogicalID: c.LogicalID}, c.Type, policy)
 	}
 }
 
@@ -106,13 +172,13 @@ func (c *comparison) reportSuccessors(m plan.PossibleMove, stores map[plan.Locat
 	}
 }
 
-// onlyCreates returns the creates among the candidates that are still in stores.
-func onlyCreates(candidates []move.Planned, stores map[plan.Location]store) (all []move.Planned) {
+// unpaired returns the creates, or else the removals, among the candidates that are still in stores.
+func unpaired(candidates []move.Planned, stores map[plan.Location]store, created bool) (all []move.Planned) {
 	for _, planned := range candidates {
-		creates := slices.DeleteFunc(slices.Clone(planned.Plan.Changes), func(c *plan.Change) bool {
-			return c.Action != plan.Create || stores[plan.Location{Stack: planned.Plan.Stack, LogicalID: c.LogicalID}].Change == nil
+		changes := slices.DeleteFunc(slices.Clone(planned.Plan.Changes), func(c *plan.Change) bool {
+			return (c.Action == plan.Create) != created || stores[plan.Location{Stack: planned.Plan.Stack, LogicalID: c.LogicalID}].Change == nil
 		})
-		all = append(all, move.Planned{Plan: &plan.Plan{Stack: planned.Plan.Stack, Changes: creates}, Record: planned.Record})
+		all = append(all, move.Planned{Plan: &plan.Plan{Stack: planned.Plan.Stack, Changes: changes}, Record: planned.Record})
 	}
 	return all
 }

@@ -118,8 +118,9 @@ func (c *Comparison) attributeChange(ref plan.Reference) Certainty {
 type Output struct {
 	Name  string
 	Value Certainty // Same if the output is removed
-	// Source is the resource that the value refers to, or nil.
-	Source *plan.Change
+	// Source is the resource that the value refers to, or nil. Attribute is "" for its Ref.
+	Source    *plan.Change
+	Attribute string
 
 	Export        string // as in [Read]; "" if the output is not exported
 	ShownExport   string
@@ -150,7 +151,7 @@ func (c *Comparison) ChangedOutputs() (all []Output) {
 			}
 		}
 		if refs := c.base.references(value.NewObject("Value", o.Value))["Value"]; refs != nil {
-			out.Source = c.Plan.Change(refs[0].LogicalID)
+			out.Source, out.Attribute = c.Plan.Change(refs[0].LogicalID), refs[0].Attribute
 		}
 		if out.Value != Same || out.ExportValue != Same || out.ExportRemoved {
 			all = append(all, out)

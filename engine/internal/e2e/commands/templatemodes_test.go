@@ -406,3 +406,55 @@ func TestRenamedStackSwitchesToEmptyStores(t *testing.T) {
 		}
 	}
 }
+
+// No stack reads another, so only the base assembly reveals the old names.
+func TestStackThatIsRenamedInEveryStageKeepsToItsStage(t *testing.T) {
+	t.Parallel()
+	const table = `"Orders": {"Type": "AWS::DynamoDB::Table", "Properties": {` + tableKey + `}}`
+	base, head := t.TempDir(), t.TempDir()
+	enginetest.WriteApp(t, base, map[string]string{"Dev-Data": table, "Prod-Data": table})
+	enginetest.WriteApp(t, head, map[string]string{"Dev-Storage": table, "Prod-Storage": table})
+	a := modesAccount{Sandbox: cfnAccount(t, "", base), base: base, selection: assembly.Selection{All: true}}
+	fromBase, _ := a.plan(t, againstBase, head)
+	separated, err := engine.New(engine.Config{AWS: a.Config()}).DiffCloudFormation(t.Context(), engine.CloudFormationDiffOptions{
+		Selection: engine.Selection{Assembly: head, Selection: a.selection}, Base: base,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, run := range []*result.Run{fromBase, separated, separated.Own} {
+		if len(run.Stacks) != 4 || len(report.DataLosses(run)) != 2 || !strings.Contains(fmt.Sprint(run.Stacks[1].Warnings), "stays in the stack Prod-Data") {
+			t.Errorf("want two empty tables and two removed stacks:\n%s", report.Text(run))
+		}
+	}
+}
+
+func TestAdviceInATemplatePlanWorks(t *testing.T) {
+	t.Parallel()
+	domain := func(version, policy string) []string {
+		return []string{`"Hook": {`, `"Search": {"Type": "AWS::OpenSearchService::Domain", ` + policy + `"Properties": {"EngineVersion": "` + version + `"}}, "Hook": {`}
+	}
+	const (
+		strong = `"ExportsOutputRefOrdersAAAAAAAA": {"Value": {"Ref": "Orders"}, "Export": {"Name": "Data:ExportsOutputRefOrders"}},`
+		weak   = `"PublishOutputRefOrdersBBBBBBBB": {"Value": {"Ref": "Orders"}},`
+		read   = `{"Fn::GetStackOutput": {"StackName": "Data", "OutputName": "PublishOutputRefOrdersBBBBBBBB"}}`
+	)
+	for advice, c := range map[string]struct{ base, edit, followed []string }{
+		"sets EnableVersionUpgrade to true": {
+			domain("OpenSearch_2.11", ""), domain("OpenSearch_2.13", ""), domain("OpenSearch_2.13", `"UpdatePolicy": {"EnableVersionUpgrade": true}, `),
+		},
+		`set to "both"`: {[]string{tableExport, strong}, []string{tableExport, weak, tableImport, read}, []string{tableExport, strong + weak, tableImport, read}},
+		"Size has no default": {
+			nil, []string{`"Parameters": {`, `"Parameters": {"Size": {"Type": "String"}, `}, []string{`"Parameters": {`, `"Parameters": {"Size": {"Type": "String", "Default": "1"}, `},
+		},
+	} {
+		a := newModesAccount(t, c.base...)
+		if run, reports := a.plan(t, againstCloudFormation, writeModesApp(t, c.edit...)); !strings.Contains(reports, advice) {
+			t.Errorf("want %q:\n%s", advice, report.Text(run))
+		}
+		run, _ := a.plan(t, againstCloudFormation, writeModesApp(t, c.followed...))
+		if v := verdict(run); v == "fails" || v == "destructive" || run.Stacks[0].Warnings != nil {
+			t.Errorf("after following %q:\n%s", advice, report.Text(run))
+		}
+	}
+}

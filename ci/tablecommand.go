@@ -30,7 +30,7 @@ var commandSection = []Input{
 	{Name: "fail-on", Field: func(in *Inputs) any { return &in.FailOn }, Default: string(FailNever), Commands: []Name{Diff}, Restricts: true,
 		Allowed:     []string{string(FailNever), string(FailDestructive), string(FailDataLoss), string(FailBroadening), string(FailLikelyToFail), string(FailAnyChange)},
 		Description: "Exit with 1 if the plan has changes of these kinds.",
-		Details:     "See [the conditions](pull-requests.md#fail-the-check). `any-change` is the same as `fail`."},
+		Details:     "See [the conditions](pull-requests.md#fail-the-check). `any-change` is the same as `fail`, except that `fail` also counts pending changes."},
 	{Name: "fail", Field: func(in *Inputs) any { return &in.Fail }, Default: "false", Commands: []Name{Diff, Scrub},
 		Description: "Exit with 1 if there are changes.",
 		descriptionFor: map[Name]string{

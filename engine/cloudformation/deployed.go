@@ -13,10 +13,11 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// withoutResources are the statuses of a stack whose first deploy never succeeded, or that is being deleted.
+// withoutResources are the statuses of a stack whose first deploy was rolled back or never started, or that is
+// being deleted.
 var withoutResources = []types.StackStatus{
 	types.StackStatusReviewInProgress, types.StackStatusRollbackComplete, types.StackStatusRollbackFailed, types.StackStatusDeleteInProgress,
-	types.StackStatusRollbackInProgress, types.StackStatusCreateFailed,
+	types.StackStatusRollbackInProgress,
 }
 
 // maxNestedReads limits how many nested stacks of one parent are read at a time.

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
@@ -358,6 +359,8 @@ func rulesAsWritten(c *plan.Change, properties *value.Object) []Rule {
 				}
 				out = append(out, found...)
 			}
+		case catalog.IsCustom(resourceType): // the names of its properties say nothing
+			out = append(out, documents(identity, "", v)...)
 		default:
 			out = append(out, documents(identity, name, v)...)
 		}

@@ -80,6 +80,7 @@ func TestAccessInsideAConditionIsJudgedOnEachBranch(t *testing.T) {
 		{"an unknown statement", policy, policyOf(), policyOf(`{"Fn::Transform":{"Name":"M"}}`), "+ r: (known after deploy) on  !"},
 		{"an unknown document", policy, `{"Roles":["r"],"PolicyDocument":{"Ref":"A"}}`, `{"Roles":["r"],"PolicyDocument":{"Ref":"B"}}`,
 			"+ r: (known after deploy) on  !\n- r: (known after deploy) on "},
+		{"a custom resource's own use of the word", "Custom::Cleanup", `{}`, `{"Policy":{"Ref":"Mode"}}`, ""},
 		{"an unknown inline policy", role, `{}`, `{"Policies":[{"Fn::Transform":{"Name":"M"}},` + nothing + `]}`, "+ ${X}: (known after deploy) on  !"},
 		{"an unknown setting", "AWS::RDS::DBInstance", `{}`, `{"PubliclyAccessible":{"Ref":"P"}}`, "+ the internet: connections on  !"},
 		{"an imported role", "AWS::Lambda::Function", `{"Role":"a"}`, `{"Role":{"Ref":"P"}}`, "+ ${X}: all permissions of ${P} on  !"},

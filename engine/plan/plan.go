@@ -92,7 +92,7 @@ type Plan struct {
 	EmptyStores []Location
 	// Undecided lists the logical IDs of the resources whose conditions are unknown until other stacks
 	// are deployed. Changes neither creates nor deletes them, but the deploy may. In a
-	// comparison of templates, it lists the changed loops and transforms.
+	// comparison of templates, it lists the changed loops, transforms and nested stacks outside the assembly.
 	Undecided []string `json:",omitempty"`
 	// Possible has the creates and deletes that the conditions of Undecided may cause. They are not
 	// part of the digest, and need consent and approval only once they are certain.

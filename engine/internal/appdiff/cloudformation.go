@@ -171,6 +171,9 @@ func noteStatus(s *stack) {
 	switch {
 	case s.base.templates == nil:
 		s.warn("the CloudFormation stack is %s, so the plan treats it as new", deployed.Status)
+	case deployed.Status == "CREATE_FAILED": // without a rollback, so some resources exist and may have data
+		s.result.Changed = true
+		s.warn("the CloudFormation stack is %s, so the deploy also creates the resources that are still missing", deployed.Status)
 	case deployed.Status == "DELETE_FAILED":
 		needsRepair("finish deleting the stack, which deletes the data in the resources that it does not retain; the next deploy then creates it again")
 	case strings.HasSuffix(deployed.Status, "_ROLLBACK_FAILED"):

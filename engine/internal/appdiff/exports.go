@@ -134,7 +134,7 @@ func (c *comparison) reportExport(change exportChange, importers []*stack, o ord
 	if change.ExportRemoved {
 		effect = " is removed"
 	} else if change.ExportValue == stackdiff.MayChange {
-		effect = " may get a new value"
+		effect = " may change"
 	}
 	while := func(names []string) string {
 		return subject + effect + " while " + strings.Join(names, " and ") + amount.Form(len(names), " imports it", " import it")

@@ -146,6 +146,7 @@ func noteRequired(s *stack) {
 	for _, p := range s.Template.Parameters {
 		_, passed := s.Parameters[p.Name]
 		if isNew := !s.base.templates.Template.Body.Object("Parameters").Has(p.Name); isNew && !passed && p.Default == nil {
+			s.result.Changed = s.result.Changed || s.base.deployed == nil
 			s.warn("the new parameter %s has no default, so the deploy fails unless it passes a value", p.Name)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // settings are what a deploy sends beside the template.
@@ -44,6 +45,9 @@ func noteSettings(s *stack) {
 		note("the app turns off the stack's termination protection")
 	} else if s.Protected && !old.protected {
 		note("the app turns on the stack's termination protection")
+	}
+	if betweenAssemblies && !value.Equal(s.base.templates.Template.Body.Value("Rules"), s.Template.Body.Value("Rules")) {
+		note("the template's Rules change, and they were not evaluated")
 	}
 	lacks := func(all, some []string) bool {
 		return slices.ContainsFunc(some, func(topic string) bool { return !slices.Contains(all, topic) })

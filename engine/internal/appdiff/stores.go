@@ -34,8 +34,11 @@ func (c *comparison) markEmptyStores(ctx context.Context, stacks []*stack) {
 	collect := func(s *stack) (all []move.Planned) {
 		for _, nested := range s.diff.Tree() {
 			planned := changedStores(nested.Plan)
+			if s.environment() != at { // it has the name of its successor
+				planned.Plan.Stack += " in " + s.result.Place()
+			}
 			for _, change := range planned.Plan.Changes {
-				stores[plan.Location{Stack: nested.Plan.Stack, LogicalID: change.LogicalID}] = store{change, s}
+				stores[plan.Location{Stack: planned.Plan.Stack, LogicalID: change.LogicalID}] = store{change, s}
 			}
 			all = append(all, planned)
 		}
@@ -53,7 +56,10 @@ func (c *comparison) markEmptyStores(ctx context.Context, stacks []*stack) {
 		}
 	}
 	// Nothing is deleted with a removed stack, so a mere guess would fail the check for an unrelated new one.
-	removed := slices.DeleteFunc(compared(c.removed), func(s *stack) bool { return s.environment() != at })
+	removed := slices.DeleteFunc(compared(c.removed), func(old *stack) bool {
+		movedHere := func(s *stack) bool { return s.Name == old.Name && s.base.templates == nil }
+		return old.environment() != at && !slices.ContainsFunc(stacks, movedHere)
+	})
 	left := map[*stack][]move.Planned{}
 	for _, s := range removed {
 		left[s] = collect(s)
@@ -61,8 +67,11 @@ func (c *comparison) markEmptyStores(ctx context.Context, stacks []*stack) {
 	succeed := func(from, to plan.Location) {
 		old, successor := stores[from], stores[to]
 		successor.Exchange = plan.Exchanged
-		successor.owner.warn("%s (%s) starts empty, and its data stays in the stack %s, which is not in the app. If this is a rename, restore the stack's name, or set its stackName to %[3]s",
-			to, successor.Type, old.owner.Name)
+		where := fmt.Sprintf("%s, which is not in the app. If this is a rename, restore the stack's name, or set its stackName to %[1]s", old.owner.Name)
+		if old.owner.environment() != at {
+			where = "of the same name in " + old.owner.result.Place()
+		}
+		successor.owner.warn("%s (%s) starts empty, and its data stays in the stack %s", to, successor.Type, where)
 		delete(stores, from)
 		delete(stores, to)
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/stackdiff"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/remote"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
@@ -24,8 +26,15 @@ func noteUnchecked(s *stack) {
 			s.result.Changed, s.diff.Plan.Undecided = true, run.AppendUnique(s.diff.Plan.Undecided, changed...)
 			s.warn("the transforms or Fn::ForEach loops of %s change, and this plan omits the resources that they add, change or delete", stackname.ToSlash(nested.Plan.Stack))
 		}
+		for _, c := range nested.Plan.Changes {
+			if isNestedStack(c.Type) && c.Action == plan.Update && len(c.Properties) > 0 && !nested.HasChild(c.LogicalID) {
+				s.diff.Plan.Undecided = run.AppendUnique(s.diff.Plan.Undecided, c.LogicalID)
+			}
+		}
 	}
 }
+
+func isNestedStack(typ string) bool { return typ == restype.NestedStack || remote.Is(typ) }
 
 // noteUncheckedIn does that for one template and those nested in it. base is nil for a new stack.
 func (s *stack) noteUncheckedIn(name string, base, head *assembly.Nested) {
@@ -46,7 +55,7 @@ func (s *stack) noteUncheckedIn(name string, base, head *assembly.Nested) {
 	for _, r := range t.Resources {
 		if child := head.Nested[r.LogicalID]; child != nil {
 			s.noteUncheckedIn(name+"/"+r.LogicalID, cmp.Or(base, &assembly.Nested{}).Nested[r.LogicalID], child)
-		} else if r.Type == restype.NestedStack {
+		} else if isNestedStack(r.Type) {
 			s.unchecked("the resources of nested stack %s/%s, whose template is not in the assembly", name, r.LogicalID)
 		}
 	}

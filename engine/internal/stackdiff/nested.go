@@ -45,6 +45,9 @@ func (c *Comparison) describeNested(in *plan.Input) {
 	}
 }
 
+// HasChild reports whether the templates of a nested stack were compared.
+func (c *Comparison) HasChild(logicalID string) bool { return c.children[logicalID] != nil }
+
 func (c *Comparison) changed() bool {
 	return c.Plan.Changed() || c.ChangedGenerators() != nil
 }

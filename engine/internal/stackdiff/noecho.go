@@ -78,10 +78,24 @@ func (c *Comparison) displaced(v, other any) (found []string) {
 		return append(found, c.displaced(unpaired, unpairedOthers)...)
 	}
 	if c.noEchoReferences(other) <= c.noEchoReferences(v) {
-		return nil
+		v = c.outdone(v, other)
 	}
 	kept := literals(other)
 	return slices.DeleteFunc(literals(v), func(text string) bool { return slices.Contains(kept, text) })
+}
+
+// outdone returns the elements of a list that have fewer NoEcho references than an element which only the
+// other list has. Such a reference may be new although another one was removed.
+func (c *Comparison) outdone(v, other any) []any {
+	list, _ := v.([]any)
+	others, _ := other.([]any)
+	most := 0
+	for _, element := range others {
+		if !slices.ContainsFunc(list, func(old any) bool { return value.Equal(old, element) }) {
+			most = max(most, c.noEchoReferences(element))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(element any) bool { return c.noEchoReferences(element) >= most })
 }
 
 // literals returns the text and numbers in v, without the names that its functions refer to.

@@ -33,7 +33,8 @@ func (c *Comparison) outputChanges() []plan.OutputChange {
 		}
 		change.Old, change.New = c.hideDisplaced(c.base.shown.fold(old.Value), change.New)
 		change.Action, change.HasOld = plan.Update, true
-		if c.compare(old.Value, o.Value) != nil && !value.Equal(change.Old, change.New) {
+		if _, conditional := c.conditionChange(old.Condition, o.Condition); conditional || c.compare(old.Value, o.Value) != nil {
+			change.Unresolved = value.Equal(change.Old, change.New) // only an input changes
 			values = append(values, change)
 		}
 		if c.compare(old.ExportName, o.ExportName) != nil {
@@ -144,11 +145,7 @@ func (c *Comparison) ChangedOutputs() (all []Output) {
 		}
 		if out.Export != "" {
 			out.ShownExport = plan.Readable(c.base.shown.fold(o.ExportName))
-			if kept := exports[out.Export]; kept != nil {
-				out.ExportValue = c.valueChange(o.Value, kept.Value)
-			} else {
-				out.ExportRemoved = true
-			}
+			out.ExportValue, out.ExportRemoved = c.exportChange(o, exports[out.Export])
 		}
 		if refs := c.base.references(value.NewObject("Value", o.Value))["Value"]; refs != nil {
 			out.Source, out.Attribute = c.Plan.Change(refs[0].LogicalID), refs[0].Attribute
@@ -158,6 +155,23 @@ func (c *Comparison) ChangedOutputs() (all []Output) {
 		}
 	}
 	return all
+}
+
+// exportChange says what becomes of an output's export. kept is the new output with the same export name,
+// or nil.
+func (c *Comparison) exportChange(old, kept *template.Output) (_ Certainty, removed bool) {
+	if kept != nil {
+		if a, _ := c.conditionChange(old.Condition, kept.Condition); a.MayRemove() {
+			return max(MayChange, c.valueChange(old.Value, kept.Value)), false
+		}
+		return c.valueChange(old.Value, kept.Value), false
+	}
+	if new := c.head.output(old.Name); new != nil && new.ExportName != nil {
+		if _, _, uncertain := c.settle(c.base.expected().fold(old.ExportName), c.head.expected().fold(new.ExportName)); uncertain {
+			return MayChange, false
+		}
+	}
+	return Same, true
 }
 
 func (s *side) exportName(v any) string {

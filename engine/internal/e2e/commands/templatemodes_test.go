@@ -184,6 +184,9 @@ func TestEveryModeGivesTheSameVerdictOnAnEdit(t *testing.T) {
 			deviations: []deviation{{[]mode{againstState, againstBase}, "changes", "our own deploy updates the importer first"}}},
 		{name: "an export in use is renamed", edits: []string{"RefOrders", "RefTable"}, verdict: "fails", says: "use two deploys"},
 		{name: "an export in use gets a new value", edits: []string{`"DeletionProtectionEnabled": false, `, otherKey}, verdict: "fails", says: "gets a new value"},
+		{name: "an export's name becomes a parameter's default", verdict: "changes", says: "may change while Api imports it",
+			edits:      []string{`"Name": "Data:ExportsOutputRefOrders"`, `"Name": {"Fn::Sub": "${Prefix}:ExportsOutputRefOrders"}`, `"Parameters": {`, `"Parameters": {"Prefix": {"Type": "String", "Default": "Data"}, `},
+			deviations: []deviation{{state, "same", "our own deploy applies the default"}}},
 		{name: "an exported table is updated", edits: []string{`Enabled": false`, `Enabled": true`}, verdict: "changes"},
 		{name: "an import is removed", edits: dropImport[:2], verdict: "changes"},
 		{name: "a renamed stack", edits: renameData, verdict: "fails", says: "its data stays in the stack Data"}, // two queues have fixed names
@@ -315,15 +318,19 @@ func TestNoModePrintsANoEchoValue(t *testing.T) {
 	}
 	use := []string{`"` + own + `"`, `{"Ref": "Word"}`}
 	for name, c := range map[string]struct {
-		edits      []string
-		parameters map[string]string
-		value      string
+		base, edits []string
+		parameters  map[string]string
+		value       string
 	}{
 		"a default":        {edits: append(use, declare(`, "Default": "`+own+`"`)...)},
 		"a passed value":   {edits: append(use, declare("")...), parameters: map[string]string{"Word": own}},
 		"no value":         {edits: append(use, declare("")...)},
 		"part of a string": {edits: append([]string{use[0], `{"Fn::Sub": "winter${Word}"}`}, declare("")...)},
 		"a reordered list": {edits: append([]string{`[{"Key": "hook", "Value": "` + own + `"}]`, `[{"Key": "a", "Value": "b"}, {"Key": "hook", "Value": {"Ref": "Word"}}]`}, declare("")...)},
+		"a list that also loses a reference": {
+			base:  append([]string{`[{"Key": "hook"`, `[{"Key": "old", "Value": {"Ref": "Word"}}, {"Key": "hook"`}, declare("")...),
+			edits: append(use, declare("")...),
+		},
 		"a nested default": {value: nested, edits: []string{`"` + nested + `"`, `{"Ref": "Word"}`,
 			`{"Resources": {"CDKMetadata"`, `{"Parameters": {"Word": {"Type": "String", "NoEcho": true, "Default": "` + nested + `"}}, "Resources": {"CDKMetadata"`}},
 		"through a nested stack's plain parameter": {value: nested, edits: append([]string{`"` + nested + `"`, `{"Ref": "Plain"}`,
@@ -331,7 +338,7 @@ func TestNoModePrintsANoEchoValue(t *testing.T) {
 			`"TemplateURL"`, `"Parameters": {"Plain": {"Ref": "Word"}}, "TemplateURL"`}, declare("")...)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forward, back := newModesAccount(t), newModesAccount(t, c.edits...)
+			forward, back := newModesAccount(t, c.base...), newModesAccount(t, c.edits...)
 			forward.parameters = c.parameters
 			for _, m := range templateModes {
 				for direction, update := range map[string]struct {
@@ -456,5 +463,32 @@ func TestAdviceInATemplatePlanWorks(t *testing.T) {
 		if v := verdict(run); v == "fails" || v == "destructive" || run.Stacks[0].Warnings != nil {
 			t.Errorf("after following %q:\n%s", advice, report.Text(run))
 		}
+	}
+}
+
+func TestChangeThatTemplatesOnlySuggestIsNeverCalledSafe(t *testing.T) {
+	t.Parallel()
+	const (
+		output = `"Outputs": {"Shown": {"Value": {"Ref": "Version"}}, `
+		vendor = `"Vendor": {"Type": "AWS::CloudFormation::Stack", "Properties": {"TemplateURL": "https://vendor/a.yaml"}}, "Hook": {`
+	)
+	base := []string{`"Outputs": {`, output, `"Hook": {`, vendor}
+	a := newModesAccount(t, base...)
+	for name, c := range map[string]struct {
+		edits          []string
+		verdict, lacks string
+	}{
+		"an output's default":       {[]string{`"1.0"`, `"1.1"`}, "changes", "No changes in 3"},
+		"an output's condition":     {[]string{`"Table": {`, `"Table": {"Condition": "Versioned", `}, "changes", "No changes in 3"},
+		"another nested template":   {[]string{"a.yaml", "b.yaml"}, "changes", "No destructive"},
+		"a stack in another region": {[]string{"123456789012/us-east-1", "123456789012/eu-west-1"}, "destructive", "No destructive"},
+	} {
+		if run, reports := a.plan(t, againstBase, writeModesApp(t, slices.Concat(base, c.edits)...)); verdict(run) != c.verdict || strings.Contains(reports, c.lacks) {
+			t.Errorf("%s:\n%s", name, report.Text(run))
+		}
+	}
+	a.CloudFormation.SetStatus("us-east-1", "Data", "CREATE_FAILED")
+	if run, _ := a.plan(t, againstCloudFormation, writeModesApp(t, append(base, nestedStack, "")...)); verdict(run) != "destructive" {
+		t.Errorf("a stack that was not rolled back has resources:\n%s", report.Text(run))
 	}
 }

@@ -113,14 +113,12 @@ func plannedCountsText(n plan.Counts) string {
 // outputsToDo formats the counts of output changes, such as "1 output to add".
 func outputsToDo(run *result.Run) []string {
 	n := plan.Counts{}
-	for _, s := range run.Stacks {
-		eachPlan(s.Plan, func(p *plan.Plan) {
-			for _, o := range p.Outputs {
-				if !madeByCDK(o.Name) {
-					n[o.Action]++
-				}
+	for _, in := range scopesOf(run) {
+		for _, o := range in.plan.Outputs {
+			if !madeByCDK(o.Name) && !in.passesReference(o.Name) {
+				n[o.Action]++
 			}
-		})
+		}
 	}
 	var parts []string
 	for _, kind := range []struct {

@@ -28,7 +28,7 @@ func describeDestructive(run *result.Run, rule loss.Rule) (lines []string) {
 			destructive := loss.Destructive(p, rule)
 			for _, c := range p.AllChanges() {
 				if reasons, ok := destructive[c]; ok {
-					lines = append(lines, oneLine(fmt.Sprintf("%s.%s (%s)", p.Stack, c.LogicalID, cmp.Or(strings.Join(reasons, "; "), string(c.Action)))))
+					lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, c.Path), cmp.Or(strings.Join(reasons, "; "), string(c.Action)))))
 				}
 			}
 		})

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,11 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
+// nameOf names a resource by its construct path, or else its location. Without a logical ID, it names the stack.
+func nameOf(stack, logicalID, path string) string {
+	return cmp.Or(ConstructName(path), strings.TrimSuffix(stack+"."+logicalID, "."))
+}
+
 // BroadeningChanges names the resources whose changes broaden permissions or network access, or may do so.
 func BroadeningChanges(run *result.Run) (lines []string) {
 	for _, s := range run.Stacks {
@@ -17,7 +23,7 @@ func BroadeningChanges(run *result.Run) (lines []string) {
 			rules := slices.Concat(exposure.Of(p), exposure.Of(&plan.Plan{Account: p.Account, Changes: p.Possible}))
 			for _, c := range slices.Concat(p.Changes, p.Possible) {
 				if c.Untold || slices.ContainsFunc(rules, func(r exposure.Rule) bool { return r.Change == c && r.Broadens() }) {
-					lines = append(lines, oneLine(fmt.Sprintf("%s.%s (%s)", p.Stack, c.LogicalID, c.Type)))
+					lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, c.Path), c.Type)))
 				}
 			}
 		})
@@ -30,7 +36,7 @@ func LikelyFailures(run *result.Run) (lines []string) {
 	for _, s := range run.Stacks {
 		for _, r := range s.Risks {
 			if r.Kind == result.LikelyToFail {
-				lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", strings.TrimSuffix(r.Stack+"."+r.LogicalID, "."), r.Message)))
+				lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(r.Stack, r.LogicalID, r.Path), r.Message)))
 			}
 		}
 	}

@@ -72,6 +72,8 @@ func (o *outline) findListings() {
 		for j, output := range in.plan.Outputs {
 			if name, ok := plan.GeneratedOutput(output.Name); ok {
 				generated[name] = true // an export counts with its output
+			} else if !o.piped && in.passesReference(output.Name) {
+				generated[output.Name] = true
 			} else {
 				l.rows = append(l.rows, outputRow(in, output, source.plan.Outputs[j]))
 			}

@@ -261,6 +261,15 @@ func (in *scope) behind(name string) (string, bool) {
 	return "", false
 }
 
+// passesReference reports whether the CDK generated an output of a nested stack for a reference to a resource in it.
+func (in *scope) passesReference(output string) bool {
+	if in.plan == in.stack.Plan {
+		return false
+	}
+	_, generated := in.behind(output)
+	return generated
+}
+
 // hashLength is the length of the hash with which the CDK ends a generated name.
 const hashLength = 8
 

@@ -233,7 +233,7 @@ func (s *sheet) detailLines(r *row, d detail) (lines []string, long []edit) {
 	}
 	add := func(path, text string) {
 		if r.action != changesOutput || path != d.path { // the row is named after its output
-			text = wrapped(path) + ": " + text
+			text = wrapped(printable(path)) + ": " + text
 		}
 		lines = append(lines, text)
 	}

@@ -95,6 +95,7 @@ func (p *page) pending(own *outline) {
 	part.destructive(o)
 	part.block(o.access.markdown())
 	part.warnings(o)
+	part.block(renameAdviceMarkdown(o.source))
 	if sheets := o.sheets(func(*row) bool { return true }); sheets != nil {
 		part.folded("Merged changes", false, func() { part.sheets(o, sheets) })
 	}
@@ -116,6 +117,7 @@ func (t *layout) pending() {
 	merged.paragraph(merged.likelyProblems())
 	merged.paragraph(merged.results())
 	merged.paragraph(merged.destructive())
+	merged.paragraph(renameAdviceText(merged.source))
 	for line := range strings.Lines(merged.b.String()) {
 		if line != "\n" {
 			line = "  " + line

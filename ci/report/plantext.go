@@ -36,7 +36,8 @@ func noChangesText(stack string) string {
 func (t *layout) plans() {
 	idle := ""
 	for _, s := range t.run.Stacks {
-		if s.Plan != nil && !s.Plan.Changed() && !onlyResumes(s) && !t.Terminal {
+		// A comparison of templates also finds changes outside the plan, such as a removed stack.
+		if s.Plan != nil && !s.Plan.Changed() && !onlyResumes(s) && !t.Terminal && !(s.Plan.FromTemplates && s.Changed) {
 			idle += noChangesText(s.Plan.Stack + t.run.Apart(s))
 		}
 	}

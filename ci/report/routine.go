@@ -31,7 +31,9 @@ func (n planNames) isRoutineGain(e exposure.Effect) bool {
 	switch e.Change.Type {
 	case lambdaPermission:
 		invokes := slices.Equal(e.Actions(), []string{"lambda:InvokeFunction"})
-		return invokes && strings.HasSuffix(e.Who, ".amazonaws.com") && n.inOwnStage(plan.Readable(e.Condition.Value("SourceArn")))
+		account, named := e.Condition.Get("SourceAccount")
+		ownAccount := !named || slices.Contains([]string{"${AWS::AccountId}", n.own.account()}, plan.Readable(account))
+		return invokes && ownAccount && strings.HasSuffix(e.Who, ".amazonaws.com") && n.inOwnStage(plan.Readable(e.Condition.Value("SourceArn")))
 	case "AWS::KMS::Key":
 		whole := slices.Equal(e.Actions(), []string{"kms:*"}) && e.On == "*" && e.Conditions == ""
 		principal, ok := n.ownARN(e.Who)

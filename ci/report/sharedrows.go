@@ -61,7 +61,7 @@ func (o *outline) rowKey(r *row) string {
 		return ""
 	}
 	m := r.members[0]
-	exact := r.unseen + strings.Join(o.losses[m.Change], "\n") + r.source.DeletionPolicy + r.source.UpdateReplacePolicy
+	exact := r.unseen + strings.Join(o.losses[m.Change], "\n") + r.policy().marks
 	if r.action == plan.Create {
 		properties := value.JSON(r.source.Desired)
 		if strings.Contains(properties, secret.Masked) {
@@ -107,6 +107,7 @@ func (o *outline) contrast(groups []*sharing[*row]) {
 		if all[0].items[0].action == plan.Create {
 			o.showDifferentProperties(all)
 		}
+		showDifferentPolicies(all)
 		looks := map[string][]*row{}
 		for _, g := range all {
 			if r := g.items[0]; o.rowKey(r) != "" {
@@ -119,6 +120,31 @@ func (o *outline) contrast(groups []*sharing[*row]) {
 					r.note = words("differs between Stages in a value that is not shown here")
 				}
 			}
+		}
+	}
+}
+
+// policy returns the policy that decides what becomes of a row's resource: when the row removes or replaces
+// it, or later if the row creates it.
+func (r *row) policy() detail {
+	switch c := r.source; c.Action {
+	case plan.Create, plan.Delete, plan.Retain:
+		return detail{path: "DeletionPolicy", marks: " " + oneLine(plan.DeletionPolicy(c.Type, c.Desired, c.DeletionPolicy))}
+	case plan.Replace, plan.MayReplace:
+		return detail{path: "UpdateReplacePolicy", marks: " " + oneLine(cmp.Or(c.UpdateReplacePolicy, "Delete"))}
+	}
+	return detail{}
+}
+
+func showDifferentPolicies(variants []*sharing[*row]) {
+	first := variants[0].items[0].policy().marks
+	if !slices.ContainsFunc(variants, func(g *sharing[*row]) bool { return g.items[0].policy().marks != first }) {
+		return
+	}
+	for _, g := range variants {
+		for _, r := range g.items {
+			r.details = append(r.details, r.policy())
+			r.diff = diffText(r.details...)
 		}
 	}
 }
@@ -157,7 +183,7 @@ func (o *outline) standFor(r *row, twins []*row) {
 	}
 	for i := range r.details {
 		d := &r.details[i]
-		d.marks = shared(d.marks)
+		d.path, d.marks = shared(d.path), shared(d.marks)
 		for j, name := range d.follows {
 			d.follows[j] = shared(name)
 		}

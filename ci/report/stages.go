@@ -61,6 +61,7 @@ func stagesOf(run *result.Run) stages {
 
 var (
 	notAlphanumeric = regexp.MustCompile(`[^A-Za-z0-9]`)
+	alphanumeric    = regexp.MustCompile(`[A-Za-z0-9]+`)
 	pathHash        = regexp.MustCompile(`[0-9A-F]{8,}`)
 )
 
@@ -106,13 +107,44 @@ func (all stages) neutral(in *scope, text string) string {
 			return reference
 		}
 		for pair := range slices.Chunk(st.uniqueIDs, 2) {
-			if strings.Contains(word, pair[0]) && pathHash.MatchString(word) {
-				return pathHash.ReplaceAllString(strings.ReplaceAll(word, pair[0], pair[1]), "$${Hash}")
+			if !strings.Contains(word, pair[0]) {
+				continue
 			}
+			// A unique ID has only letters and digits, so a number after a separator is the user's.
+			word = alphanumeric.ReplaceAllStringFunc(word, func(id string) string {
+				if !strings.Contains(id, pair[0]) || !pathHash.MatchString(id) {
+					return id
+				}
+				return pathHash.ReplaceAllString(strings.ReplaceAll(id, pair[0], pair[1]), "$${Hash}")
+			})
 		}
 		return word
 	})
+	for pair := range slices.Chunk(st.stacks, 2) {
+		text = replaceName(text, pair[0], pair[1])
+	}
 	return st.replacer(in.account(), in.plan.Region).Replace(text)
+}
+
+// replaceName replaces a name wherever it is not part of a longer run of letters and digits.
+func replaceName(text, name, with string) string {
+	continues := func(i int) bool {
+		inText := i >= 0 && i < len(text)
+		return inText && (text[i] == stageMark[0] || isWordByte(text[i]) && text[i] != '-' && text[i] != '_')
+	}
+	for from := 0; name != ""; {
+		i := strings.Index(text[from:], name)
+		if i < 0 {
+			break
+		}
+		start, end := from+i, from+i+len(name)
+		if continues(start-1) || continues(end) {
+			from = end
+		} else {
+			text, from = text[:start]+with+text[end:], start+len(with)
+		}
+	}
+	return text
 }
 
 // mapWords replaces each word that is long enough to be a generated ID.
@@ -147,7 +179,7 @@ func isWordByte(c byte) bool {
 func (st *stage) replacer(account, region string) *strings.Replacer {
 	key := [2]string{account, region}
 	if st.replacers[key] == nil {
-		pairs := slices.Clone(st.stacks)
+		var pairs []string
 		if st.ownAccount && account != "" {
 			pairs = append(pairs, account, "${AWS::AccountId}")
 		}

@@ -166,15 +166,17 @@ func TestSharedRowApprovesExactlyItsStages(t *testing.T) {
 func TestOnlyAServicesPermissionForTheOwnStageIsRoutine(t *testing.T) {
 	const api = "arn:aws:execute-api:eu-west-1:"
 	for source, routine := range map[string]bool{
-		`{"Fn::GetAtt": ["Rule", "Arn"]}`:             true,
-		`"` + api + `123456789012:http/*/GET/orders"`: true,
-		`"` + api + `${AWS::AccountId}:${Http}/*"`:    true,
-		`"` + api + `999999999999:http/*/GET/orders"`: false,
-		`"` + api + `123456789012:*"`:                 false,
-		`"` + api + `123456789012:another/*"`:         false,
-		`"${Rule.Arn}*"`:                              false,
-		`"arn:aws:s3:::theirs"`:                       false,
-		`null`:                                        false,
+		`{"Fn::GetAtt": ["Rule", "Arn"]}`:                                  true,
+		`"` + api + `123456789012:http/*/GET/orders"`:                      true,
+		`"` + api + `${AWS::AccountId}:${Http}/*"`:                         true,
+		`"` + api + `999999999999:http/*/GET/orders"`:                      false,
+		`"` + api + `123456789012:*"`:                                      false,
+		`"` + api + `123456789012:another/*"`:                              false,
+		`{"Fn::GetAtt": ["Rule", "Arn"]}, "SourceAccount": "123456789012"`: true,
+		`{"Fn::GetAtt": ["Rule", "Arn"]}, "SourceAccount": "999999999999"`: false,
+		`"${Rule.Arn}*"`:        false,
+		`"arn:aws:s3:::theirs"`: false,
+		`null`:                  false,
 		`{"Fn::ImportValue": "Other-Data:ExportsOutputFnGetAttFiles1A2B3C4DArn0A1B2C3D"}`: false,
 	} {
 		run := accessRun(accessChange("Http", "AWS::ApiGateway::RestApi", `{}`, `{}`), created("Rule", "Events::Rule", `{}`),
@@ -193,6 +195,42 @@ func TestOnlyANewKeysDefaultPolicyIsRoutine(t *testing.T) {
 		key := created("Key", "KMS::Key", `{"KeyPolicy": {"Statement": [{"Effect": "Allow", "Action": "kms:*", "Resource": "*", "Principal": {"AWS": "arn:aws:iam::`+principal+`"}}]}}`)
 		if visible := commenttest.Unexpanded(Markdown(accessRun(key))); strings.Contains(visible, "kms:*") == routine {
 			t.Errorf("%s: want routine to be %t:\n%s", principal, routine, visible)
+		}
+	}
+}
+
+func TestStagesShareOnlyWhatIsEqual(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit  func(n int, s *result.Stack, queue *plan.Change)
+		shown []string
+	}{
+		"a deletion policy": {
+			func(n int, _ *result.Stack, queue *plan.Change) { queue.DeletionPolicy = []string{"", "Retain"}[n] },
+			[]string{"`DeletionPolicy`: Delete", "`DeletionPolicy`: Retain"},
+		},
+		"a number after the stack's name": {
+			func(n int, _ *result.Stack, queue *plan.Change) {
+				queue.Desired.Set("QueueName", fmt.Sprintf("Stage%dApi-2024010%[1]d", n))
+			},
+			[]string{"Stage0Api-20240100", "Stage1Api-20240101"},
+		},
+		"the stack's name inside a word": {
+			func(n int, s *result.Stack, queue *plan.Change) {
+				s.Name = []string{"dev", "prod"}[n]
+				s.Plan.Stack = s.Name
+				queue.Desired.Set("QueueName", s.Name+"uct")
+			},
+			[]string{"devuct", "product"},
+		},
+	} {
+		run := stagesRun(2, -1, stageSettings{})
+		for n, s := range run.Stacks {
+			c.edit(n, s, s.Plan.Change("Jobs"))
+		}
+		for _, text := range c.shown {
+			if visible := commenttest.Unexpanded(Markdown(run)); !strings.Contains(visible, text) {
+				t.Errorf("%s: want %s in:\n%s", name, text, visible)
+			}
 		}
 	}
 }

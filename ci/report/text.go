@@ -39,7 +39,7 @@ func (opt TextOptions) Text(run *result.Run) string {
 	t := opt.layout(ownPart(run))
 	renames, links := "", seeText(pagesOf(run))
 	if len(run.PossibleMoves) == 0 { // otherwise the advice ends the report
-		renames = renameAdviceText(run)
+		renames = renameAdviceText(ownPart(run))
 	}
 	if len(t.refusals) > 0 {
 		t.paragraph(t.refused() + renames + links)

@@ -225,7 +225,7 @@ func wouldChange(run *result.Run, subject string) string {
 	case text != "":
 		return "This would " + text + " in " + subject
 	case templates && run.Changed():
-		return "Compared with " + baseline(run) + ", no resources change in " + subject
+		return "Compared with " + baseline(run) + ", this would change " + subject + ", but no resources"
 	case templates:
 		return "No changes in " + subject + " compared with " + baseline(run)
 	case slices.ContainsFunc(run.Stacks, onlyResumes):

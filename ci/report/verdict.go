@@ -75,7 +75,10 @@ func (o *outline) sumUp() {
 	if n := len(o.warnings); n > 0 {
 		o.figures = append(o.figures, amount.Of(n, "warning"))
 	}
-	idle := o.stacks(func(s *result.Stack) bool { return s.Outcome == result.NoChange && !s.Changed })
+	idle := o.stacks(func(s *result.Stack) bool {
+		undecided := s.Plan != nil && s.Plan.Undecided != nil
+		return s.Outcome == result.NoChange && !s.Changed && !undecided
+	})
 	if len(idle) > 0 && len(idle) < len(o.run.Stacks) {
 		// Naming them tells readers that these stacks were checked, and not left out of the run.
 		o.figures = append(o.figures, o.no("changes in ")+o.stackNames(idle))

@@ -52,10 +52,11 @@ func TestPlansOfShopEditsMissNothingThatCDKDiffReports(t *testing.T) {
 
 // A diffJudge gives each update a stack of its own in one assembly, so that the cdk CLI starts once.
 type diffJudge struct {
-	t      *testing.T
-	aws    *sandbox.Sandbox
-	dir    string
-	stages []string // the artifacts of the assembly's manifest
+	t       *testing.T
+	aws     *sandbox.Sandbox
+	dir     string
+	stages  []string // the artifacts of the assembly's manifest
+	updates map[string]evaluatedUpdate
 }
 
 func newDiffJudge(t *testing.T) *diffJudge {
@@ -63,7 +64,7 @@ func newDiffJudge(t *testing.T) *diffJudge {
 	aws, err := sandbox.StartFor(t, sandbox.Options{})
 	check(t, err)
 	t.Cleanup(func() { aws.Close() })
-	return &diffJudge{t: t, aws: aws, dir: t.TempDir()}
+	return &diffJudge{t: t, aws: aws, dir: t.TempDir(), updates: map[string]evaluatedUpdate{}}
 }
 
 func (j *diffJudge) add(name, baseDir, headDir string) {
@@ -80,7 +81,7 @@ func (j *diffJudge) add(name, baseDir, headDir string) {
 }
 
 func (j *diffJudge) addUpdate(name string, base, head assembly.Stack) {
-	base.Name = name
+	base.Name, j.updates[name] = name, evaluatedUpdate{j.t, name, base.Template, head.Template}
 	j.aws.CloudFormation.Declare(&base)
 	check(j.t, os.Mkdir(filepath.Join(j.dir, name), 0o755))
 	j.write(name+"/template.json", value.JSON(head.Template.Body))
@@ -164,7 +165,13 @@ func (j *diffJudge) judge() {
 	j.write("manifest.json", `{"version": "48.0.0", "artifacts": {`+strings.Join(j.stages, ",")+`}}`)
 	ours, theirs, tally := j.ourDiff(), j.cdkDiff(), map[string]int{}
 	for key, c := range theirs {
-		if ours[key] == nil {
+		if ours[key] != nil {
+			continue
+		}
+		if reason := j.evaluate(key, plan.NoChange); reason != "" {
+			j.t.Logf("%s: absent, cdk diff %v: %s", key, *c, reason)
+			tally[reason]++
+		} else {
 			j.t.Errorf("%s: cdk diff has %+v, and the plan lacks the resource", key, *c)
 		}
 	}
@@ -179,6 +186,9 @@ func (j *diffJudge) judge() {
 		}
 		reason, report := explainDifference(our, their), j.t.Logf
 		if reason == "" {
+			reason = j.evaluate(key, our.Action)
+		}
+		if reason == "" {
 			reason, report = "unexplained", j.t.Errorf
 		}
 		report("%s (%s): %s, cdk diff %v: %s", key, our.Type, our.Action, their, reason)
@@ -187,6 +197,11 @@ func (j *diffJudge) judge() {
 	counts, err := json.MarshalIndent(tally, "", "  ")
 	check(j.t, err)
 	j.t.Logf("differences: %s", counts)
+}
+
+func (j *diffJudge) evaluate(key string, our plan.Action) string {
+	stack, logicalID, _ := strings.Cut(key, ".")
+	return j.updates[stack].explain(logicalID, our)
 }
 
 // explainDifference returns why two actions may differ, or "" if the plan is wrong.

@@ -60,6 +60,7 @@ func TestNestedStackResultIsMergedIntoParentOnce(t *testing.T) {
 	want := result.Stack{
 		Name: "App", Counts: result.Counts{Created: 1},
 		Timeline: []result.Span{{LogicalID: "Db/Table"}}, Warnings: []string{"before", "after"},
+		WarningOrigins: []result.WarningOrigin{{Stack: "App~Db", Text: "before"}, {Stack: "App~Db", Text: "after"}},
 	}
 	if diff := cmp.Diff(want, top.Snapshot()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)

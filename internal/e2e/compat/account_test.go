@@ -46,7 +46,8 @@ type account struct {
 	behavior behavior
 	consent  bool // deploy and diff get --force-stateful-recreation
 	env      []string
-	comments []string // posted on a pull request
+	comments []string // posted on a pull request, or the bodies of issues
+	postEnv  []string // what a step saved for its post step, as NAME=value
 
 	mu      sync.Mutex
 	changes []request
@@ -74,6 +75,7 @@ type cloudState struct {
 	Stacks       []url.Values    `json:",omitempty"` // requests that create and update CloudFormation stacks
 	Buckets      []bucketRequest `json:",omitempty"`
 	Comments     []string        `json:",omitempty"`
+	PostEnv      []string        `json:",omitempty"`
 }
 
 const cloudFile = "cloud.json"
@@ -218,7 +220,7 @@ var userAtHost = regexp.MustCompile(`("owner": ?")[^":]+`)
 func (a *account) save() []byte {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	cloud, err := json.MarshalIndent(cloudState{a.changes, a.CloudControl.Resources(), a.stacks, a.buckets, a.comments}, "", "  ")
+	cloud, err := json.MarshalIndent(cloudState{a.changes, a.CloudControl.Resources(), a.stacks, a.buckets, a.comments, a.postEnv}, "", "  ")
 	check(a.t, err)
 	archive := &txtar.Archive{Files: []txtar.File{{Name: cloudFile, Data: cloud}}}
 	for _, o := range a.S3.Objects(bucket) {
@@ -277,6 +279,7 @@ func (a *account) restore(archive []byte) {
 		check(a.t, err)
 	}
 	a.stacks, a.comments = cloud.Stacks, cloud.Comments
+	a.postEnv = cloud.PostEnv
 	for _, r := range cloud.CloudControl {
 		_, err := a.CloudControl.Put(r.Region, r.TypeName, r.Model)
 		check(a.t, err)

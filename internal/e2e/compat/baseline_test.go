@@ -26,9 +26,10 @@ const (
 	seventhRelease release = "11dd8904"
 	eighthRelease  release = "c98e0975"
 	ninthRelease   release = "ebbe7358"
+	tenthRelease   release = "cc0e93c7"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease}
 
 // A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
@@ -41,7 +42,7 @@ func (r release) behaviors() []behavior {
 		return []behavior{"", "2"}
 	case fourthRelease:
 		return []behavior{"3"}
-	case fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease:
+	case fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease:
 		return []behavior{"4"}
 	}
 	return []behavior{""}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/ci/github/githubtest"
 )
 
 // The app declares no delay, so only the recorded baseline can show that it changed.
@@ -74,6 +76,50 @@ func TestPlanWarnsOfAValueThatAnEarlierReleaseAccepted(t *testing.T) {
 	})
 }
 
+// An issue's hidden lines identify its stack, the alerts that it announced, and what had drifted.
+func TestDriftIssueFromAnEarlierReleaseStaysOpenUntilItsDriftIsResolved(t *testing.T) {
+	drift := func(a *account, want int, checks string) {
+		a.t.Helper()
+		if stdout, code := a.runStep("schedule", "INPUT_COMMAND=drift", "INPUT_STACKS=App", "INPUT_DRIFT-ISSUES=true", "INPUT_DRIFT-CHECKS="+checks); code != want {
+			a.t.Fatalf("drift with the checks %q: exit code %d, want %d\n%s", checks, code, want, stdout)
+		}
+	}
+	scenario{name: "drift-issue", since: tenthRelease, marker: "cdkd-action subjects", write: func(a *account) {
+		hub := a.inWorkflow("c1")
+		a.wantExit(0, "deploy --app queue")
+		client, url := a.recordedQueue("jobs")
+		_, err := client.SetQueueAttributes(a.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: url, Attributes: map[string]string{"Policy": foreignPolicy}})
+		check(a.t, err)
+		drift(a, 1, "policies")
+		drift(a, 0, "") // adds the note on what could not be checked
+		a.comments = []string{hub.Issues(repository)[0].Body}
+	}}.forEachBucket(t, func(a *account) {
+		hub := a.inWorkflow("c1")
+		number := hub.AddIssue(repository, githubtest.Issue{Title: "Drift", Body: a.comments[0], User: githubtest.Actions})
+		onlyIssue := func() githubtest.Issue {
+			issues := hub.Issues(repository)
+			if len(issues) != 1 {
+				a.t.Fatalf("want only the earlier release's issue, got %+v", issues)
+			}
+			return issues[0]
+		}
+
+		drift(a, 0, "")
+		if issue := onlyIssue(); issue.Closed || strings.Count(issue.Body, "lacks policies") != 1 {
+			a.t.Errorf("the policy was not checked: want an open issue with one note, got %+v", issue)
+		}
+		drift(a, 1, "policies")
+		if comments := hub.Comments(repository, number); len(comments) > 0 {
+			a.t.Errorf("the policy was announced again: %+v", comments)
+		}
+		a.wantExit(0, "drift App --drift-checks policies --accept --resource Queue --yes")
+		drift(a, 0, "policies")
+		if !onlyIssue().Closed {
+			a.t.Error("the issue is still open")
+		}
+	})
+}
+
 // recordedQueue returns a queue's URL, and a client whose changes are saved with the bucket.
 func (a *account) recordedQueue(name string) (*sqs.Client, *string) {
 	client := sqs.NewFromConfig(a.Config(), func(o *sqs.Options) { o.BaseEndpoint = &a.url })
@@ -82,12 +128,13 @@ func (a *account) recordedQueue(name string) (*sqs.Client, *string) {
 	return client, queue.QueueUrl
 }
 
+const foreignPolicy = `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": "111111111111"}, "Action": "sqs:SendMessage", "Resource": "*"}]}`
+
 func (a *account) addQueuePolicy() {
 	client := sqs.NewFromConfig(a.Config())
 	queues, err := client.ListQueues(a.t.Context(), &sqs.ListQueuesInput{})
 	check(a.t, err)
-	const policy = `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": "111111111111"}, "Action": "sqs:SendMessage", "Resource": "*"}]}`
-	_, err = client.SetQueueAttributes(a.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queues.QueueUrls[0], Attributes: map[string]string{"Policy": policy}})
+	_, err = client.SetQueueAttributes(a.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queues.QueueUrls[0], Attributes: map[string]string{"Policy": foreignPolicy}})
 	check(a.t, err)
 }
 

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 // TestJSONOutputStaysCompatible runs the commands that print JSON, and compares exit codes, members and their types.
@@ -75,6 +77,32 @@ func TestJSONOfResourceMovesStaysCompatible(t *testing.T) {
 			"refactor --all --app moved --dry-run", "refactor --all --app moved --override-file moves.json --yes", "diff --app budget")
 		s.compare(t, r, "json-moves.txt")
 	})
+}
+
+func TestJSONOfUnfinishedRunsStaysCompatible(t *testing.T) {
+	t.Parallel()
+	s := &session{newAccount(t, "4"), surface{}}
+	s.wantExit(0, "deploy --app "+related("one", "ok"))
+
+	// Alone is retried until the failure of Second stops it.
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "alone", Status: 400, Code: "ThrottlingException"})
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "second", Status: 400, Code: "ValidationException"})
+	s.run("deploy --no-rollback --app " + related("two", "ok"))
+
+	s.AddFault(sandbox.Fault{Action: "DeleteQueue", Status: 403, Code: "AccessDenied"})
+	s.run("state destroy App --yes")
+	s.wantSuperset(t, tenthRelease, "json-unfinished.txt")
+}
+
+func TestOutputTellsARejectedPlanFromAFailedOne(t *testing.T) {
+	t.Parallel()
+	s := surface{}
+	for _, input := range []string{"INPUT_FAIL=false", "INPUT_FAIL=true", "INPUT_FAIL-ON=data-loss", "INPUT_APP=missing"} {
+		a := newAccount(t, "4")
+		_, code := a.runStep("push", "INPUT_COMMAND=diff", "INPUT_APP=v1", input)
+		s.add(input, fmt.Sprint("exit code ", code), "plan-rejected="+a.stepValues("outputs")["plan-rejected"])
+	}
+	s.wantSuperset(t, tenthRelease, "plan-rejected.txt")
 }
 
 // A session records the exit codes and JSON fields of the commands that it runs.

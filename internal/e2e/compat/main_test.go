@@ -14,8 +14,9 @@ import (
 
 // TestMain puts the current program on PATH. record.sh replaces it with the released one.
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) != program {
+	if name := filepath.Base(os.Args[0]); name != program && name != postProgram {
 		signal.Stop(early.Signals) // restore the default, so that Ctrl-C ends the tests
 	}
-	testscript.Main(m, map[string]func(){program: func() { cli.Main("") }})
+	main := func() { cli.Main("") }
+	testscript.Main(m, map[string]func(){program: main, postProgram: main})
 }

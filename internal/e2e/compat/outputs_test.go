@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -15,6 +16,26 @@ func (a *account) createDatabaseSecret() {
 		Name: new("database"), SecretString: new(`{"username": "admin", "password": "correct-horse-battery"}`),
 	})
 	check(a.t, err)
+}
+
+// Without the recorded fingerprint of its expression, any change of the secret would count as an edit.
+func TestSecretFromAnEarlierReleaseFollowsItsParameterWithoutDataLoss(t *testing.T) {
+	setHost := func(a *account, host string) {
+		client := ssm.NewFromConfig(a.Config(), func(o *ssm.Options) { o.BaseEndpoint = &a.url })
+		_, err := client.PutParameter(a.t.Context(), &ssm.PutParameterInput{Name: new("host"), Type: "String", Value: &host, Overwrite: new(true)})
+		check(a.t, err)
+	}
+	scenario{name: "following-secret", since: tenthRelease, marker: `"cdkd-action:sources"`, write: func(a *account) {
+		setHost(a, "old.example.com")
+		a.wantExit(0, "deploy --app secret")
+	}}.forEachBucket(t, func(a *account) {
+		a.consent = false
+		a.wantExit(0, "diff --app secret --fail")
+		setHost(a, "new.example.com")
+		a.wantExit(1, "diff --app secret --fail")
+		a.wantExit(0, "diff --app secret --fail-on data-loss")
+		a.wantExit(1, "diff --app secret --fail-on data-loss --parameters Port=8443")
+	})
 }
 
 // The release treated the user name "admin" as a secret, and replaced it in both outputs. Another

@@ -11,19 +11,28 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
-// A diffMode says what a diff compares the app with.
-type diffMode string
+// A verdictMode is the command that judges an edit.
+type verdictMode string
 
 const (
-	againstState          diffMode = "state"
-	againstCloudFormation diffMode = "cloudformation"
-	againstBaseApp        diffMode = "base-app"
+	// These run diff.
+	againstState          verdictMode = "state"
+	againstCloudFormation verdictMode = "cloudformation"
+	againstBaseApp        verdictMode = "base-app"
+	onlyNewChanges        verdictMode = "only-new-changes"
+
+	// approvalMode deploys the edit with require-approval.
+	approvalMode verdictMode = "approval"
+	// revertMode previews a revert of drift that would make the edit.
+	revertMode verdictMode = "revert"
 )
 
 var (
-	diffModes     = []diffMode{againstState, againstCloudFormation, againstBaseApp}
+	diffModes     = []verdictMode{againstState, againstCloudFormation, againstBaseApp}
 	templateModes = diffModes[1:]
 )
 
@@ -92,44 +101,109 @@ func joinMembers(members ...string) string {
 	return strings.Join(slices.DeleteFunc(members, func(m string) bool { return m == "" }), ", ")
 }
 
-// A verdictCase is one diff of one edit.
+// A verdictCase is one edit in one mode.
 type verdictCase struct {
 	appEdit
 	value    valueEdit // zero for an edit of the structure
 	form     string
-	mode     diffMode
+	mode     verdictMode
 	behavior behavior
 	nested   bool // Shop's template is that of a nested stack
-	pairwise bool // one of the cases that together cover every pair of edit, form, mode and version
+	sampled  bool // runs without -every-verdict
+	tier     tier.Tier
 }
 
 func (c verdictCase) String() string {
 	return path.Join(c.name, c.form, string(c.mode), "v"+string(c.behavior)+pick(c.nested, "", "-nested"))
 }
 
-// verdictCases crosses the edits with the forms and modes. Behavior versions and nesting alternate, so
-// that each meets every edit, form and mode. A new edit does not change the other cases.
+// verdictCases crosses the edits with the forms and modes. The unit tier samples every pair of value
+// edit, form, diff mode and version, and has every app edit in each diff mode.
 func verdictCases() (all []verdictCase) {
-	add := func(c verdictCase, turn int) {
-		turn += int(crc32.ChecksumIEEE([]byte(c.name)) % 12)
-		for i, mode := range diffModes {
-			c.mode, c.behavior = mode, pick[behavior]((turn+i)%2 == 1, "1", "4")
-			c.nested = (turn/2+i)%3 == 0 && len(c.before) == 1
-			c.pairwise = c.value == valueEdit{} || turn%len(diffModes) == i
-			if c.only == nil || slices.Contains(c.only, mode) {
+	for _, e := range valueEdits {
+		for i, f := range valueForms {
+			edit := appEdit{name: e.name, harm: e.harm, before: e.app(f.spell(e, false)), after: e.app(f.spell(e, true))}
+			base := verdictCase{appEdit: edit, value: e, form: f.name}
+			for j, c := range base.in(diffModes, i) {
+				c.sampled = base.turn(i)%len(diffModes) == j
 				all = append(all, c)
+			}
+			if f.name == "literal" {
+				all = append(all, base.inFurtherModes()...)
 			}
 		}
 	}
-	for _, e := range valueEdits {
-		for i, f := range valueForms {
-			add(verdictCase{appEdit: appEdit{name: e.name, before: e.app(f.spell(e, false)), after: e.app(f.spell(e, true))}, value: e, form: f.name}, i)
-		}
-	}
 	for _, e := range appEdits {
-		add(verdictCase{appEdit: e, form: "app"}, 0)
+		base := verdictCase{appEdit: e, form: "app", sampled: true}
+		all = slices.Concat(all, base.in(diffModes, 0), base.inFurtherModes())
+	}
+	for _, e := range slices.Concat(ruleEdits(), deployedEdits()) {
+		all = append(all, verdictCase{appEdit: e, form: "app", tier: tier.Integration}.inOwnModes()...)
 	}
 	return all
+}
+
+// turn spreads the edits over modes, versions and nesting, so that a new edit does not change the other cases.
+func (c verdictCase) turn(form int) int { return form + int(crc32.ChecksumIEEE([]byte(c.name))%12) }
+
+func (c verdictCase) has(mode verdictMode) bool {
+	return slices.Contains(pick(c.modes == nil, c.modes, diffModes), mode)
+}
+
+// in returns the case in those of the modes that its edit has.
+func (c verdictCase) in(modes []verdictMode, form int) (all []verdictCase) {
+	turn := c.turn(form)
+	for i, mode := range modes {
+		c.mode, c.behavior = mode, pick[behavior]((turn+i)%2 == 1, "1", "4")
+		c.nested = (turn/2+i)%3 == 0 && len(c.before) == 1 && !c.neverNested && mode != revertMode
+		if c.has(mode) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// inFurtherModes repeats a plan against CloudFormation beside a pending change, and one against state as
+// a deploy that may need approval. The integration tier runs one of the two.
+func (c verdictCase) inFurtherModes() []verdictCase {
+	var modes []verdictMode
+	if c.has(againstCloudFormation) {
+		modes = append(modes, onlyNewChanges)
+	}
+	if c.has(againstState) && c.harm != failsToDeploy {
+		modes = append(modes, approvalMode)
+	}
+	c.modes, c.tier = modes, tier.Integration
+	all := c.in(modes, 0)
+	for i := range all {
+		all[i].sampled = c.turn(0)%len(all) == i
+	}
+	return all
+}
+
+// inOwnModes returns the case in each mode of its edit. Of [diffModes] it samples one, and against state
+// only if it must, because that takes a deploy.
+func (c verdictCase) inOwnModes() []verdictCase {
+	diffs := c.in(diffModes, 0)
+	if last := len(diffs) - 1; last >= 0 {
+		diffs[max(0, last-c.turn(0)%2)].sampled = true
+	}
+	c.sampled = true
+	return append(diffs, c.in([]verdictMode{onlyNewChanges, approvalMode, revertMode}, 0)...)
+}
+
+// deployedApp returns the templates that CloudFormation has.
+func (c verdictCase) deployedApp() map[string]string {
+	switch {
+	case c.mode != onlyNewChanges:
+		return c.before
+	case c.deployed != nil:
+		return c.deployed
+	}
+	const resources = `"Resources": {`
+	app := maps.Clone(c.before)
+	app["Shop"] = strings.Replace(app["Shop"], resources, resources+resourceJSON("Legacy", "SQS::Queue", "")+", ", 1)
+	return app
 }
 
 // writeAssembly writes one side of the case. Every other stack depends on Shop.

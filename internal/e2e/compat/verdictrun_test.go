@@ -2,8 +2,10 @@ package compat
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"flag"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -15,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/org/cdkd-action/engine/assembly"
@@ -33,14 +37,40 @@ type verdictRun struct {
 	found  verdict
 }
 
-// observe returns the program's verdict. The conditions that pass in expected share one run, unless that
-// run fails, so expected affects only the time.
+// observe returns the program's verdict. expected affects only the time.
 func (c verdictCase) observe(t *testing.T, expected verdict) verdict {
 	r := &verdictRun{verdictCase: c, t: t, dir: t.TempDir(), found: verdict{}}
-	r.prepare()
+	r.writeAssembly(t, filepath.Join(r.dir, "base"), r.before)
+	r.writeAssembly(t, filepath.Join(r.dir, "head"), r.after)
+	r.env = append([]string{"HOME=" + r.dir, "AWS_EC2_METADATA_DISABLED=true", "GOMAXPROCS=1"}, rareCollections...)
+	r.inputs = append(strings.Fields(r.diffInput), "app=head", "all=true", "behavior-version="+string(r.behavior))
+	if r.form == passedParameter {
+		r.inputs = append(r.inputs, "parameters=Input="+r.value.new)
+	}
+	switch c.mode {
+	case againstBaseApp:
+		r.inputs = append(r.inputs, "base-app=base")
+		r.readDiff(expected)
+	case againstCloudFormation, onlyNewChanges:
+		r.declareBase()
+		r.readDiff(expected)
+	case againstState:
+		r.deployBase()
+		r.readDiff(expected)
+	case approvalMode:
+		r.readApprovals(r.deployBase())
+	case revertMode:
+		r.readRevert()
+	}
+	maps.DeleteFunc(r.found, func(_, value string) bool { return value == "" })
+	return r.found
+}
+
+// readDiff tries each fail-on condition. Those that pass in expected share one run, unless that run fails.
+func (r *verdictRun) readDiff(expected verdict) {
 	r.readJSON()
 	var alone, together []string
-	for _, condition := range []string{"destructive", "data-loss", "broadening", "likely-to-fail"} {
+	for _, condition := range failConditions {
 		if expected[condition] == "0" {
 			together = append(together, condition)
 		} else {
@@ -53,38 +83,37 @@ func (c verdictCase) observe(t *testing.T, expected verdict) verdict {
 	for _, condition := range alone {
 		r.readStep(condition)
 	}
-	maps.DeleteFunc(r.found, func(_, value string) bool { return value == "" })
-	return r.found
 }
 
-// prepare writes both assemblies, and deploys the base as the mode requires.
-func (r *verdictRun) prepare() {
-	r.writeAssembly(r.t, filepath.Join(r.dir, "base"), r.before)
-	r.writeAssembly(r.t, filepath.Join(r.dir, "head"), r.after)
-	r.env = append([]string{"HOME=" + r.dir, "AWS_EC2_METADATA_DISABLED=true", "GOMAXPROCS=1"}, rareCollections...)
-	r.inputs = append(strings.Fields(r.diffInput), "app=head", "all=true", "behavior-version="+string(r.behavior))
-	if r.form == passedParameter {
-		r.inputs = append(r.inputs, "parameters=Input="+r.value.new)
-	}
-	if r.mode == againstBaseApp {
-		r.inputs = append(r.inputs, "base-app=base")
-		return
-	}
+func (r *verdictRun) startCloud() *sandbox.Sandbox {
 	cloud, err := sandbox.StartFor(r.t, sandbox.Options{})
 	check(r.t, err)
 	r.t.Cleanup(func() { cloud.Close() })
 	r.env = append(r.env, cloud.Env()...)
-	if r.mode == againstState {
-		r.deployBase(cloud)
-		return
-	}
-	base, err := assembly.ReadAsWritten(filepath.Join(r.dir, "base"))
-	check(r.t, err)
-	cloud.CloudFormation.Declare(base.Stacks...)
-	r.inputs = append(r.inputs, "against=cloudformation")
+	return cloud
 }
 
-func (r *verdictRun) deployBase(cloud *sandbox.Sandbox) {
+func (r *verdictRun) stacksIn(dir string) []*assembly.Stack {
+	app, err := assembly.ReadAsWritten(filepath.Join(r.dir, dir))
+	check(r.t, err)
+	return app.Stacks
+}
+
+func (r *verdictRun) declareBase() {
+	cloud := r.startCloud()
+	r.writeAssembly(r.t, filepath.Join(r.dir, "deployed"), r.deployedApp())
+	cloud.CloudFormation.Declare(r.stacksIn("deployed")...)
+	if r.status != "" {
+		cloud.CloudFormation.SetStatus(region, "Shop", r.status)
+	}
+	r.inputs = append(r.inputs, "against=cloudformation")
+	if r.mode == onlyNewChanges {
+		r.inputs = append(r.inputs, "base-app=base", "only-new-changes=true")
+	}
+}
+
+func (r *verdictRun) deployBase() *sandbox.Sandbox {
+	cloud := r.startCloud()
 	store := func(name, text string) {
 		if strings.Contains(r.before["Shop"]+r.after["Shop"], name) {
 			_, err := ssm.NewFromConfig(cloud.Config()).PutParameter(r.t.Context(), &ssm.PutParameterInput{Name: &name, Value: &text, Type: "String", Overwrite: aws.Bool(true)})
@@ -95,14 +124,34 @@ func (r *verdictRun) deployBase(cloud *sandbox.Sandbox) {
 	store("/old", r.value.old)
 	store("/new", r.value.new)
 	store("/current", r.value.old)
-	cloud.S3.AddBucket(bucket, region, "")
+	if strings.Contains(r.before["Shop"], handlerToken) {
+		r.addHandler(cloud)
+	}
 	r.inputs = append(r.inputs, "state-bucket="+bucket)
 	// The emulator has these types only in Cloud Control.
-	line := "deploy --all --app base --via-cc-api AWS::RDS::DBInstance --via-cc-api AWS::EC2::SecurityGroup " + r.deployFlags
-	if _, _, code := r.run(append(strings.Fields(line), "--state-bucket", bucket, "--behavior-version", string(r.behavior)), nil); code != 0 {
-		r.t.Fatalf("the deploy of the base exited with %d", code)
-	}
+	r.deploy(cloud, "--app base --via-cc-api AWS::RDS::DBInstance --via-cc-api AWS::EC2::SecurityGroup "+r.deployFlags)
 	store("/current", r.value.new)
+	return cloud
+}
+
+// addHandler creates the function of [handlerToken], which accepts every request.
+func (r *verdictRun) addHandler(cloud *sandbox.Sandbox) {
+	_, err := lambda.NewFromConfig(cloud.Config()).CreateFunction(r.t.Context(), &lambda.CreateFunctionInput{
+		FunctionName: new("handler"), Role: new("arn:aws:iam::123456789012:role/handler"), Runtime: types.RuntimeNodejs22x,
+		Handler: new("index.handler"), Code: &types.FunctionCode{ZipFile: []byte("zip")},
+	})
+	check(r.t, err)
+	cloud.Handle("handler", func(ctx context.Context, event map[string]any) (any, error) {
+		return nil, sandbox.Respond(ctx, event, map[string]any{})
+	})
+}
+
+func (r *verdictRun) deploy(cloud *sandbox.Sandbox, flags string) {
+	cloud.S3.AddBucket(bucket, region, "")
+	args := append(strings.Fields("deploy --all "+flags), "--state-bucket", bucket, "--behavior-version", string(r.behavior))
+	if _, stderr, code := r.run(args, nil); code != 0 {
+		r.t.Fatalf("the first deploy exited with %d\n%s", code, stderr)
+	}
 }
 
 func (r *verdictRun) run(args, env []string) (stdout, stderr string, code int) {
@@ -154,21 +203,26 @@ var (
 	workflowAnnotation = regexp.MustCompile(`(?m)^::(error|warning)\b(.*)$`)
 	routingAnnotation  = regexp.MustCompile(`\[(?:via |returning to |recreate via )[^]]*]`)
 	digestOutput       = regexp.MustCompile(`(?m)^plan-digest<<.*\n(.*)`)
-	randomID           = regexp.MustCompile(`::(Secret|SecurityGroup)"`) // the digest covers physical IDs
+	randomID           = regexp.MustCompile(`::(Secret|SecurityGroup|BackupPlan)"`) // the digest covers physical IDs
 	declaredID         = regexp.MustCompile(`"(\w+)": {"Type": "\w+::[\w:]+", "Properties"`)
 )
 
-// readStep runs the diff as the Action, and returns its exit code.
-func (r *verdictRun) readStep(conditions ...string) int {
-	env := []string{"GITHUB_ACTIONS=true", "GITHUB_OUTPUT=outputs", "GITHUB_STEP_SUMMARY=summary", "INPUT_COMMAND=diff", "INPUT_FAIL-ON=" + strings.Join(conditions, ",")}
-	for _, input := range r.inputs {
+// runAction runs the Action with the case's inputs and the given ones.
+func (r *verdictRun) runAction(inputs ...string) (stdout, stderr string, code int) {
+	env := []string{"GITHUB_ACTIONS=true", "GITHUB_OUTPUT=outputs", "GITHUB_STEP_SUMMARY=summary"}
+	for _, input := range slices.Concat(inputs, r.inputs) {
 		name, text, _ := strings.Cut(input, "=")
 		env = append(env, "INPUT_"+strings.ToUpper(name)+"="+text)
 	}
 	for _, name := range []string{"outputs", "summary"} {
 		check(r.t, os.WriteFile(filepath.Join(r.dir, name), nil, 0o644))
 	}
-	stdout, stderr, code := r.run([]string{"action"}, env)
+	return r.run([]string{"action"}, env)
+}
+
+// readStep runs the diff as the Action, and returns its exit code.
+func (r *verdictRun) readStep(conditions ...string) int {
+	stdout, stderr, code := r.runAction("command=diff", "fail-on="+strings.Join(conditions, ","))
 	outputs := r.read("outputs")
 	for place, text := range map[string]string{"log": stdout + stderr, "summary": r.read("summary"), "outputs": outputs} {
 		r.findSecret(place, text)
@@ -216,11 +270,9 @@ func (r *verdictRun) findSecret(place, text string) {
 // resourcesIn returns the logical IDs that a text mentions, joined by "+".
 func (r *verdictRun) resourcesIn(text string) string {
 	named := map[string]bool{}
-	for _, template := range slices.AppendSeq(slices.Collect(maps.Values(r.before)), maps.Values(r.after)) {
-		for _, m := range declaredID.FindAllStringSubmatch(template, -1) {
-			if strings.Contains(text, m[1]) {
-				named[m[1]] = true
-			}
+	for _, m := range declaredID.FindAllStringSubmatch(fmt.Sprint(r.deployedApp(), r.before, r.after), -1) {
+		if strings.Contains(text, m[1]) {
+			named[m[1]] = true
 		}
 	}
 	return strings.Join(slices.Sorted(maps.Keys(named)), "+")

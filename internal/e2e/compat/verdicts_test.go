@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -17,14 +16,19 @@ import (
 
 const (
 	verdictsFile    = "verdicts.txt"
+	mistakesFile    = "testdata/verdict-mistakes.txt"
 	differencesFile = "testdata/verdict-differences.txt"
 )
 
-var everyVerdict = flag.Bool("every-verdict", false, "compare each form of each edit in all modes, instead of one")
+var verdictRelease = releases[len(releases)-1]
 
-// A verdict holds the facts about a diff that users depend on. It has no sentences, and no value has a space.
+var everyVerdict = flag.Bool("every-verdict", false, "compare each edit in all of its forms and modes, instead of a sample")
+
+// A verdict holds the facts about a run that users depend on. It has no sentences, and no value has a space.
 //
 //	destructive, data-loss, …  the exit code under that fail-on condition, and the resources that fail it
+//	approve-broadening, …      whether that require-approval stops the deploy, and for which resources
+//	revert-risks               whether drift lists risks of the revert, and for which resources
 //	changes, risks             the resources in the JSON
 //	annotations                the level of each workflow annotation that names resources, and those resources
 //	digest                     the end of plan-digest
@@ -59,17 +63,19 @@ func parseVerdict(line string) (name string, v verdict) {
 
 func TestVerdictsMatchTheLastRelease(t *testing.T) {
 	t.Parallel()
-	last := cmp.Or(release(*record), releases[len(releases)-1])
 	if *record != "" {
-		recordVerdicts(t, last)
+		recordVerdicts(t, release(*record))
 		return
 	}
-	released := readVerdicts(t, last)
+	released := readVerdicts(t, verdictRelease)
 	expected := withDifferences(t, released)
+	for _, problem := range slices.Concat(regressions(released, expected), misjudged(expected, readEntries(t, mistakesFile))) {
+		t.Error(problem)
+	}
 	forVerdictCases(t, func(t *testing.T, c verdictCase) {
 		want := expected[c.String()]
 		if want == nil {
-			t.Fatalf("the case is not recorded; run record.sh %s -run TestVerdicts", last)
+			return // misjudged has reported it
 		}
 		got, wanted, found := c.observe(t, want), verdict{}, verdict{}
 		for _, fact := range slices.AppendSeq(slices.Collect(maps.Keys(got)), maps.Keys(want)) {
@@ -88,7 +94,8 @@ func forVerdictCases(t *testing.T, test func(*testing.T, verdictCase)) {
 	var running sync.WaitGroup
 	slots := make(chan struct{}, 3*runtime.GOMAXPROCS(0))
 	for _, c := range verdictCases() {
-		if !c.pairwise && !*everyVerdict && *record == "" {
+		inSample := c.sampled && c.tier.Enabled()
+		if !inSample && !*everyVerdict && *record == "" {
 			continue
 		}
 		slots <- struct{}{}
@@ -134,11 +141,21 @@ func recordVerdicts(t *testing.T, r release) {
 	})
 }
 
-// withDifferences returns the released verdicts with the intended differences applied.
-func withDifferences(t *testing.T, released map[string]verdict) map[string]verdict {
-	text, err := os.ReadFile(differencesFile)
+// A verdictEntry is a line of the form "PATTERN fact=value …".
+type verdictEntry struct {
+	pattern string
+	facts   verdict
+}
+
+func (e verdictEntry) matches(name string) bool {
+	matches, _ := path.Match(e.pattern, name) // a malformed pattern is reported as one that matches nothing
+	return matches
+}
+
+// readEntries reads a file in which each paragraph of entries begins with a comment that gives their reason.
+func readEntries(t *testing.T, file string) (all []verdictEntry) {
+	text, err := os.ReadFile(file)
 	check(t, err)
-	expected := maps.Clone(released)
 	explained := false
 	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
@@ -147,21 +164,28 @@ func withDifferences(t *testing.T, released map[string]verdict) map[string]verdi
 		}
 		pattern, facts := parseVerdict(line)
 		if !explained {
-			t.Errorf("%s: %s has no reason above it", differencesFile, pattern)
+			t.Errorf("%s: %s has no reason above it", file, pattern)
 		}
+		all = append(all, verdictEntry{pattern, facts})
+	}
+	return all
+}
+
+// withDifferences returns the released verdicts with the intended differences applied.
+func withDifferences(t *testing.T, released map[string]verdict) map[string]verdict {
+	expected := maps.Clone(released)
+	for _, e := range readEntries(t, differencesFile) {
 		differs := false
 		for name, old := range expected {
-			matches, err := path.Match(pattern, name)
-			check(t, err)
-			if matches {
+			if e.matches(name) {
 				expected[name] = maps.Clone(old)
-				maps.Copy(expected[name], facts)
+				maps.Copy(expected[name], e.facts)
 				maps.DeleteFunc(expected[name], func(_, value string) bool { return value == "" })
 				differs = differs || !maps.Equal(old, expected[name])
 			}
 		}
 		if !differs {
-			t.Errorf("%s: remove the line for %s, which changes no recorded verdict", differencesFile, pattern)
+			t.Errorf("%s: remove the line for %s, which changes no recorded verdict", differencesFile, e.pattern)
 		}
 	}
 	return expected

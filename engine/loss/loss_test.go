@@ -73,8 +73,8 @@ func TestRemovingReplicaDeletionProtectionViaCloudControlRisksData(t *testing.T)
 			Path: "Replicas", HasOld: true, HasNew: true,
 			Old: []any{value.NewObject("Region", "a", "DeletionProtectionEnabled", true)}, New: []any{value.NewObject("Region", "a")},
 		}}}
-		if got := reasons(c); len(got) != want {
-			t.Errorf("provisioned by %s: got %q", by, got)
+		if got := Of(&plan.Plan{Changes: []*plan.Change{c}}); len(got) != want {
+			t.Errorf("provisioned by %s: got %v", by, got)
 		}
 	}
 }

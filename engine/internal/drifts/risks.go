@@ -10,9 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/losses"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
-	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -47,7 +47,7 @@ func (i *inspection) protects(d drift.Difference) bool {
 		return switchedOn(d) && backupTag.MatchString(value.JSON(keys))
 	}
 	undeclared := func(other drift.Difference) bool { return other.Undeclared && other.Path.Property() == property }
-	return loss.Of(i.plan("", undeclared)) != nil
+	return losses.For(i.plan("", undeclared), losses.Skip) != nil
 }
 
 // plan describes the revert of some differences as an update.
@@ -68,8 +68,8 @@ func (i *inspection) plan(logicalID string, selected func(drift.Difference) bool
 // risks returns what a revert can cost: data, capacity, availability and access.
 func (c *comparison) risks(r resolution) (all []string) {
 	p := r.plan(r.result.LogicalID, among(r.selected))
-	for _, l := range loss.Of(p) {
-		all = append(all, l.Why)
+	for _, f := range losses.For(p, losses.Drift) {
+		all = append(all, f.Why)
 	}
 	for _, d := range r.selected {
 		if all == nil && r.protects(d) {

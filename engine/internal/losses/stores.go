@@ -1,4 +1,4 @@
-package loss
+package losses
 
 import (
 	"slices"
@@ -11,55 +11,20 @@ import (
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
-// storedData returns those of a plan's destructive changes that can lose stored data, each with the
-// reasons that concern data.
-func storedData(p *plan.Plan, destructive map[*plan.Change][]string) map[*plan.Change][]string {
-	all := map[*plan.Change][]string{}
-	for c, why := range destructive {
-		removes := c.Action == plan.Delete || c.Action == plan.Replace || c.Action == plan.MayReplace
-		switch {
-		case fromTemplate(c.OldType()):
-		case planfact.Of(c).Effects != planfact.Effects{}, dataedit.EndsBackups(p, c):
-			all[c] = why
-		case c.Exchange == plan.Exchanged, removes && isStore(c) && !keepsLogs(c), removes && hidesContents(p, c):
-			all[c] = why
-		default:
-			if why = dataReasons(p, c); why != nil {
-				all[c] = why
-			}
-		}
-	}
-	return all
+func removes(c *plan.Change) bool {
+	return c.Action == plan.Delete || c.Action == plan.Replace || c.Action == plan.MayReplace
+}
+
+// concernsData reports whether a change's action affects stored data, whatever its settings.
+func concernsData(p *plan.Plan, c *plan.Change) bool {
+	affectsOthers := planfact.Of(c).Effects != planfact.Effects{} || dataedit.EndsBackups(p, c)
+	mayHaveData := isStore(c) && !keepsLogs(c) || hidesContents(p, c)
+	return affectsOthers || c.Exchange == plan.Exchanged || removes(c) && mayHaveData
 }
 
 // keepsLogs reports whether a replacement retains a log group. No app depends on reading its old logs.
 func keepsLogs(c *plan.Change) bool {
 	return c.Action != plan.Delete && plan.Keeps(c.UpdateReplacePolicy) && catalog.Of(c.OldType()).Data == catalog.Removable
-}
-
-// dataReasons is like updateReasons, but a condition, an expiry rule or a protection counts only if data
-// is at stake.
-func dataReasons(p *plan.Plan, c *plan.Change) []string {
-	narrowed := *c
-	narrowed.AtStake = slices.DeleteFunc(slices.Clone(c.AtStake), func(store *plan.Change) bool {
-		return fromTemplate(store.Type) || plan.Keeps(store.DeletionPolicy)
-	})
-	narrowed.Attributes = slices.DeleteFunc(slices.Clone(c.Attributes), plan.AttributeChange.MayRemove)
-	narrowed.Properties = slices.DeleteFunc(slices.Clone(c.Properties), func(p plan.PropertyChange) bool {
-		guardsNoData := slices.Contains(guards, p.Path) && !isStore(c)
-		return guardsNoData || dataedit.ExpiresNoSooner(c.Type, p)
-	})
-	why := updateReasons(&narrowed)
-	if slices.ContainsFunc(c.Attributes, plan.AttributeChange.MayRemove) && deletesData(p, c) {
-		why = append(why, deletedByCondition)
-	}
-	undecided := func(possible *plan.Change) bool {
-		return possible.LogicalID == c.LogicalID && possible.Action == plan.Delete
-	}
-	if slices.ContainsFunc(p.Possible, undecided) && deletesData(p, c) {
-		why = append(why, deletedIfUndecided)
-	}
-	return why
 }
 
 // deletesData reports whether removing an existing resource from its stack may delete data.

@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
-	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -24,7 +24,7 @@ func splitByMoves(records map[refgraph.Stack]*state.Record) (g refgraph.Graph) {
 			encoded[user] = value.JSON(user.Properties)
 		}
 		r := refgraph.Reference{Consumer: consumer, Producer: producer, Kind: assembly.NameRead}
-		if !slices.Contains(g, r) && staterow.JSONMentions(encoded[user], used) {
+		if !slices.Contains(g, r) && refmatch.JSONMentions(encoded[user], used) {
 			g = append(g, r)
 		}
 	}

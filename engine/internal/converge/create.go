@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
@@ -180,7 +181,7 @@ func (g *Template) freeName(ctx context.Context, c *plan.Change, req *provider.R
 // referenced reports whether an output or another logical ID may refer to the given resource,
 // including through an unfinished create or update.
 func (g *Template) referenced(in inventory.Instance) bool {
-	mentions := func(values *value.Object) bool { return values != nil && staterow.Mentions(values, in.Row) }
+	mentions := func(values *value.Object) bool { return values != nil && refmatch.Mentions(values, in.Row) }
 	pending := g.inv.AllInDoubt()
 	for id, row := range g.inv.All() {
 		if id != in.LogicalID && (mentions(row.Properties) || mentions(row.Begun) || pending[id] != nil && mentions(pending[id].Properties)) {

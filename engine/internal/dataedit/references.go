@@ -1,11 +1,11 @@
 package dataedit
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
@@ -66,7 +66,7 @@ func (all Stacks) refersTo(x expression, r resource, when moment) bool {
 	visited := map[*value.Object]bool{}
 	var search func(x expression) bool
 	search = func(x expression) bool {
-		if slices.ContainsFunc(names, func(name any) bool { return hasName(x.value, name) }) {
+		if slices.ContainsFunc(names, func(name any) bool { return refmatch.HasName(x.value, name) }) {
 			return true
 		}
 		members, _ := x.value.([]any)
@@ -86,20 +86,6 @@ func (all Stacks) refersTo(x expression, r resource, when moment) bool {
 		return slices.ContainsFunc(members, func(member any) bool { return search(expression{member, x.in}) })
 	}
 	return search(x)
-}
-
-// distinctiveLength is the length from which a name within a longer text is no coincidence.
-const distinctiveLength = 12
-
-var nameContinues = regexp.MustCompile(`^[\w.-]`)
-
-func hasName(v, name any) bool {
-	text, _ := v.(string)
-	if part, _ := name.(string); len(part) >= distinctiveLength {
-		head, tail, found := strings.Cut(text, part)
-		return found && !nameContinues.MatchString(tail) && !nameContinues.MatchString(head[max(0, len(head)-1):])
-	}
-	return !plan.Unset(name) && value.Equal(v, name)
 }
 
 // origins returns the expressions in other stacks from which a function call takes its value.

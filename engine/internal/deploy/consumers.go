@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -50,10 +51,10 @@ func (c *consumer) valuesRead() (all []state.ValueRead, known bool) {
 }
 
 func (c *consumer) addValues(properties *value.Object, row *state.Resource) {
-	texts := staterow.Strings(properties)
+	texts := refmatch.Strings(properties)
 	if row != nil {
 		c.hasInstances = true
-		texts = append(texts, staterow.Strings([]any{row.Properties, row.Begun})...)
+		texts = append(texts, refmatch.Strings([]any{row.Properties, row.Begun})...)
 	}
 	c.values = append(c.values, texts...)
 	for _, text := range texts {
@@ -92,7 +93,7 @@ func (c *consumer) addUnfinished(ctx context.Context, objects *state.Stack) erro
 	}
 	for _, op := range cmp.Or(pending, &state.Pending{}).Operations {
 		c.addValues(op.Properties, op.Previous)
-		c.sent = append(c.sent, staterow.Strings(op.Properties)...)
+		c.sent = append(c.sent, refmatch.Strings(op.Properties)...)
 	}
 	for _, in := range inventory.DeposedIn(pending) {
 		c.addValues(nil, in.Row)
@@ -214,11 +215,11 @@ func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leavin
 // ECS task definitions, that no output exposes. Such a deploy does not scan the state bucket for
 // consumers, so that its duration does not grow with the number of stacks.
 func (d *deployer) deletesOnlyOldRevisions(leaving []*converge.Leaving) bool {
-	outputs := staterow.Strings(d.before.Record.Outputs)
+	outputs := refmatch.Strings(d.before.Record.Outputs)
 	return len(d.plan.Plan.Outputs)+len(d.before.Record.CleanupAwaits) == 0 && !slices.ContainsFunc(leaving, func(in *converge.Leaving) bool {
 		typ, nested := in.Row.ResourceType, in.Path != in.LogicalID
 		superseded := plan.IsRevision(typ) && (in.Role == inventory.Deposed || plan.HasHashedLogicalID(typ))
-		return !superseded || nested || staterow.RefersTo(outputs, in.PhysicalID)
+		return !superseded || nested || refmatch.RefersTo(outputs, in.PhysicalID)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/converge"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -137,18 +138,18 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 func (d *deployer) distinctIdentifiers(ctx context.Context, leaving []*converge.Leaving, staying []*state.Resource) map[*converge.Leaving][]string {
 	current, all := map[string]bool{}, map[*converge.Leaving][]string{}
 	for _, row := range staying {
-		for _, id := range staterow.Identifiers(row) {
+		for _, id := range refmatch.Identifiers(row) {
 			current[id] = true
 		}
 	}
 	var outputs []string
 	for _, o := range d.plan.Scope.Outputs() {
 		if v, _, _, err := d.plan.Output(ctx, o.Name); err == nil {
-			outputs = append(outputs, staterow.Strings(v)...)
+			outputs = append(outputs, refmatch.Strings(v)...)
 		}
 	}
 	for _, in := range leaving {
-		all[in] = slices.DeleteFunc(staterow.Identifiers(in.Row), func(id string) bool {
+		all[in] = slices.DeleteFunc(refmatch.Identifiers(in.Row), func(id string) bool {
 			return current[id] || slices.Contains(outputs, id) && !plan.HoldsData(in.Row.ResourceType)
 		})
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/run"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/stackname"
@@ -144,8 +144,8 @@ func (p *proposal) droppedValues() (values []string) {
 	for _, planned := range p.planned.Tree() {
 		for _, c := range planned.Plan.Changes {
 			for _, property := range c.Properties {
-				kept := staterow.Strings(property.New)
-				values = append(values, slices.DeleteFunc(staterow.Strings(property.Old), func(v string) bool { return slices.Contains(kept, v) })...)
+				kept := refmatch.Strings(property.New)
+				values = append(values, slices.DeleteFunc(refmatch.Strings(property.Old), func(v string) bool { return slices.Contains(kept, v) })...)
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func (p *proposal) droppedValues() (values []string) {
 func (p *proposal) moveDestinations() (names []string) {
 	for _, planned := range p.planned.Tree() {
 		if record := planned.Compared(); record != nil {
-			for _, to := range staterow.Strings(record.MovedTo) {
+			for _, to := range refmatch.Strings(record.MovedTo) {
 				stack, _, _ := strings.Cut(to, ".")
 				names = run.AppendUnique(names, plan.Location{Stack: stack}.TopStack())
 			}
@@ -169,7 +169,7 @@ func (p *proposal) moveDestinations() (names []string) {
 func outputValues(records move.Records, references refgraph.Graph) (values []string) {
 	for _, r := range references {
 		if producer := records[r.Producer.Name]; producer != nil {
-			values = append(values, staterow.Strings(producer.Outputs.Value(r.Name))...)
+			values = append(values, refmatch.Strings(producer.Outputs.Value(r.Name))...)
 		}
 	}
 	return values
@@ -191,7 +191,7 @@ func resourcesBehind(records move.Records, values []string) map[plan.Location]*s
 	}
 	for stack, record := range records {
 		for id, row := range record.Resources {
-			if slices.ContainsFunc(staterow.Identifiers(row), func(id string) bool { return staterow.RefersTo(values, id) }) {
+			if slices.ContainsFunc(refmatch.Identifiers(row), func(id string) bool { return refmatch.RefersTo(values, id) }) {
 				visit(stack, id)
 			}
 		}

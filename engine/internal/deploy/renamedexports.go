@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
@@ -88,7 +89,7 @@ func (g exportGuard) withCurrentNames(references refgraph.Graph) (imports refgra
 }
 
 func mayHaveRead(consumer *state.Record, v any) bool {
-	texts := staterow.Strings(v)
+	texts := refmatch.Strings(v)
 	return consumer.ValuesRead == nil || slices.ContainsFunc(consumer.ValuesRead, func(read state.ValueRead) bool {
 		masked := read.Source.Name != "" && read.Value == state.Masked
 		return masked || slices.Contains(texts, read.Value)

@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/converge"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -77,7 +77,7 @@ func (t *tracer) uses(ctx context.Context, c *consumer, in *converge.Leaving, id
 }
 
 func refersToAny(texts, identifiers []string) bool {
-	return slices.ContainsFunc(identifiers, func(id string) bool { return staterow.RefersTo(texts, id) })
+	return slices.ContainsFunc(identifiers, func(id string) bool { return refmatch.RefersTo(texts, id) })
 }
 
 // received reports whether the consumer stack c obtained one of a resource's identifiers from the
@@ -138,7 +138,7 @@ func (t *tracer) outputsOf(ctx context.Context, s refgraph.Stack) []string {
 	t.outputs[s] = nil
 	if store, err := env.Store(ctx); err == nil {
 		if record, _, _ := store.Stack(s.Name, s.Region).Read(ctx); record != nil {
-			t.outputs[s] = staterow.Strings(record.Outputs)
+			t.outputs[s] = refmatch.Strings(record.Outputs)
 		}
 	}
 	return t.outputs[s]

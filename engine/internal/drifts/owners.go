@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
@@ -152,7 +153,7 @@ func (h host) isNamedBy(fact catalog.Owner, row *state.Resource, entry *value.Ob
 		case name == "", !near && !isARN:
 			return false
 		case fact.As == "":
-			return staterow.IsNameOf(name, h.row)
+			return refmatch.IsNameOf(name, h.row)
 		}
 		return name == as || near && isARN && (strings.HasSuffix(name, "/"+as) || strings.HasSuffix(name, ":"+as))
 	})
@@ -179,7 +180,7 @@ func (h host) explains(fact catalog.Owner, owner *state.Resource, d drift.Differ
 	case catalog.Upgrades:
 		return isUpgrade(text(d.Expected), text(d.Actual))
 	case catalog.Shifts:
-		return shiftsBetween(staterow.Strings(owner.Properties), h.live.Value(d.Path.Property()))
+		return shiftsBetween(refmatch.Strings(owner.Properties), h.live.Value(d.Path.Property()))
 	}
 	_, lostEntries := d.Expected.([]any)
 	turnedOff := d.Actual == nil || text(d.Actual) == "false"
@@ -234,7 +235,7 @@ func within(v, limit any) bool {
 // shiftsBetween reports whether a listener's actions forward only to target groups that are among
 // the given names and ARNs.
 func shiftsBetween(named []string, actions any) bool {
-	groups := slices.DeleteFunc(staterow.Strings(actions), func(s string) bool { return !strings.Contains(s, ":targetgroup/") })
+	groups := slices.DeleteFunc(refmatch.Strings(actions), func(s string) bool { return !strings.Contains(s, ":targetgroup/") })
 	return len(groups) > 0 && !slices.ContainsFunc(groups, func(arn string) bool {
 		return !slices.Contains(named, arn) && !slices.Contains(named, strings.Split(arn, "/")[1])
 	})

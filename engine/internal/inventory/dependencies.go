@@ -1,8 +1,7 @@
 package inventory
 
 import (
-	"strings"
-
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
@@ -15,10 +14,8 @@ func LikelyDependencies(row *state.Resource, instances []Instance) (logicalIDs [
 		if typ := in.Row.ResourceType; typ == row.ResourceType || restype.Service(typ) != restype.Service(row.ResourceType) {
 			continue
 		}
-		for _, property := range row.Properties.Keys() {
-			if text := row.Properties.String(property); text != "" && (text == in.PhysicalID || strings.HasSuffix(text, "/"+in.PhysicalID)) {
-				logicalIDs = run.AppendUnique(logicalIDs, in.LogicalID)
-			}
+		if refmatch.NamesParent(row.Properties, in.PhysicalID) {
+			logicalIDs = run.AppendUnique(logicalIDs, in.LogicalID)
 		}
 	}
 	return logicalIDs

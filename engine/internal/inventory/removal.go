@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
@@ -102,7 +103,7 @@ func DeletionOrder(all []Instance) (keys []string, waits graph.Edges) {
 			for _, j := range byID[id] {
 				switch u := (use{keys[i], keys[j]}); {
 				case id == in.LogicalID, i == j:
-				case (several || all[j].Role == Deposed) && staterow.Mentions(in.Row.Properties, all[j].Row):
+				case (several || all[j].Role == Deposed) && refmatch.Mentions(in.Row.Properties, all[j].Row):
 					named = append(named, u)
 				case !several:
 					sole = append(sole, u)

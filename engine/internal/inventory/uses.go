@@ -3,6 +3,7 @@ package inventory
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -10,10 +11,6 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
-
-// shortestOutput is the length below which a nested stack's output is too likely
-// to match by chance to be treated as an identifier.
-const shortestOutput = 6
 
 // Heir returns another logical ID whose state entry refers to the same AWS resource as row, or "".
 // It ignores the entries in leaving, which are being removed.
@@ -65,18 +62,11 @@ func (v *Inventory) Serves(router *provider.Router, logicalID string, properties
 	}
 	var named []string
 	for id, row := range v.All() {
-		if staterow.Mentions(properties, row) || mentionsOutput(properties, row) {
+		if refmatch.Mentions(properties, row) || refmatch.MentionsOutput(properties, row) {
 			named = append(named, id)
 		}
 	}
 	return slices.Contains(v.WithDependencies(named), logicalID) || len(v.PlacesOf(router, logicalID, named)) > 0
-}
-
-func mentionsOutput(properties *value.Object, row *state.Resource) bool {
-	return row.ResourceType == restype.NestedStack && slices.ContainsFunc(row.Attributes.Keys(), func(output string) bool {
-		text := row.Attributes.String(output)
-		return len(text) >= shortestOutput && staterow.Mentions(properties, staterow.New("", text, nil))
-	})
 }
 
 // PlacesOf returns the resources that logicalID is attached to, as a policy is to a role. It

@@ -3,7 +3,7 @@ package move
 import (
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -57,7 +57,7 @@ func (r Records) uses() func(user, used plan.Location) bool {
 		case properties[user] == "":
 			properties[user] = value.JSON(from.Properties)
 		}
-		return staterow.JSONMentions(properties[user], to)
+		return refmatch.JSONMentions(properties[user], to)
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
@@ -136,5 +136,5 @@ func (e *Edit) moveOldRevisions(app App) {
 // isRevisionOf reports whether row is an immutable copy of source, as a Lambda version is of its
 // function.
 func isRevisionOf(row, source *state.Resource) bool {
-	return restype.CapturesContent(row.ResourceType) && staterow.Mentions(row.Properties, source)
+	return restype.CapturesContent(row.ResourceType) && refmatch.Mentions(row.Properties, source)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -21,7 +22,7 @@ func (p *Prover) foreignHost(typ string, properties *value.Object) (s slot, ok b
 	s = slot{typ: typ, hostProperty: host.Property, host: properties.String(host.Property)}
 	for at := p; at != nil && s.host != ""; at = at.Parent {
 		for _, row := range at.Stack.Inventory.All() {
-			if row.ResourceType == host.Type && staterow.IsNameOf(s.host, row) {
+			if row.ResourceType == host.Type && refmatch.IsNameOf(s.host, row) {
 				return s, false
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/naming"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -173,7 +174,7 @@ func (p *Prover) sentEarlier(s slot) bool {
 
 func (p *Prover) hasHost(s slot) bool {
 	for _, row := range p.Stack.Inventory.All() {
-		if s.host != "" && p.CanHost(row) && staterow.IsNameOf(s.host, row) {
+		if s.host != "" && p.CanHost(row) && refmatch.IsNameOf(s.host, row) {
 			return true
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -96,7 +97,7 @@ func (s slot) heldBy(row *state.Resource) bool {
 		return false
 	}
 	for _, form := range catalog.InlineForms() {
-		if form.Type == s.typ && form.Host == row.ResourceType && form.HostProperty == s.hostProperty && staterow.IsNameOf(s.host, row) {
+		if form.Type == s.typ && form.Host == row.ResourceType && form.HostProperty == s.hostProperty && refmatch.IsNameOf(s.host, row) {
 			return slices.ContainsFunc(row.Sent().List(form.List), func(v any) bool {
 				entry, _ := v.(*value.Object)
 				return staterow.BothHave(s.key, entry, form.Key)

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -178,7 +179,7 @@ func (p *Prover) ownsHost(ctx context.Context, attachment *state.Resource, name 
 			// An attachment that has its own ID can have attachments itself. For example, a load
 			// balancer's listener has certificates.
 			ownID := staterow.IsUpsert(router, row) && row.ResourceType != attachment.ResourceType && !catalog.Of(row.ResourceType).Slot.Defined()
-			if (p.CanHost(row) || ownID) && staterow.IsNameOf(name, row) && (anyType || staterow.IsAttached(router, attachment, row)) {
+			if (p.CanHost(row) || ownID) && refmatch.IsNameOf(name, row) && (anyType || staterow.IsAttached(router, attachment, row)) {
 				return id, row
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
@@ -266,7 +267,7 @@ func deposedDependencyAdvice(stack *checkpoint.Stack, logicalID string, row *sta
 	for _, in := range stack.Inventory.Inherited() {
 		current := stack.AsRead().Row(in.LogicalID)
 		if current != nil && in.Reason == state.LeftReplaced && !in.Undone && in.Status != inventory.DeleteUnknown &&
-			slices.Contains(row.Dependencies, in.LogicalID) && staterow.Mentions(row.Properties, in.Row) {
+			slices.Contains(row.Dependencies, in.LogicalID) && refmatch.Mentions(row.Properties, in.Row) {
 			return fmt.Sprintf("%s still uses %s, which an earlier run replaced and the next successful deploy will delete. To keep "+
 				"it, roll back: `%s`. If there is no rollback journal, %s\nTo continue instead: ",
 				logicalID, in.PhysicalID, stack.Report.RollbackCommand(), state.ImportAdvice(stack.Target.Name, in.LogicalID, in.PhysicalID, current.PhysicalID))

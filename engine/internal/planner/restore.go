@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
@@ -152,6 +153,6 @@ func (p *Plan) usesRestored(c *plan.Change, row *state.Resource) bool {
 		return false
 	}
 	return slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool {
-		return slices.Contains(row.Dependencies, in.LogicalID) && staterow.Mentions(row.Properties, in.Row) && p.expectsRestore(in)
+		return slices.Contains(row.Dependencies, in.LogicalID) && refmatch.Mentions(row.Properties, in.Row) && p.expectsRestore(in)
 	})
 }

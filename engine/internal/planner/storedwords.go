@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -135,7 +135,7 @@ func (p *Plan) actualAttribute(ctx context.Context, logicalID string, row *state
 // withWord returns live if it is the stored attribute with an ordinary word in place of its masks.
 func (p *Plan) withWord(ctx context.Context, attribute string, live any) (plain string, ok bool) {
 	for _, row := range p.ownRows() {
-		for _, word := range p.wordsIn(ctx, strings.Join(staterow.Strings(row.Properties), " ")) {
+		for _, word := range p.wordsIn(ctx, strings.Join(refmatch.Strings(row.Properties), " ")) {
 			if plain := strings.ReplaceAll(attribute, secret.Masked, word); plain == live {
 				return plain, true
 			}

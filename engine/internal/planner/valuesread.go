@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
@@ -21,7 +22,7 @@ func (ev *Evaluator) record(v state.ValueRead) {
 // recordValue records the value of another stack's output or export. source is zero if the value
 // came from a CloudFormation stack.
 func (ev *Evaluator) recordValue(source state.StackAddress, v any) {
-	for _, text := range staterow.Strings(v) {
+	for _, text := range refmatch.Strings(v) {
 		ev.record(state.ValueRead{Source: source, Value: text})
 	}
 }

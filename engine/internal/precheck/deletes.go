@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/probe"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -34,7 +35,7 @@ func (s *pass) checkDelete(ctx context.Context, r *resource) {
 		s.likelyToFail(r, fmt.Sprintf("%s cannot be deleted while %s is on", r.PhysicalID, setting), "to delete it with any data, first deploy it with the protection explicitly off"+keep)
 	}
 	mayEmpty := func(other *resource) bool {
-		return restype.IsCustom(other.Type) && other.Action != plan.NoChange && staterow.Mentions(other.old, r.row)
+		return restype.IsCustom(other.Type) && other.Action != plan.NoChange && refmatch.Mentions(other.old, r.row)
 	}
 	if !isContainer || slices.ContainsFunc(s.resources, mayEmpty) {
 		return

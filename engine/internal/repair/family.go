@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -149,7 +150,7 @@ func (f family) host(mark string) (row *state.Resource, stack string, owned bool
 	for _, s := range f.stacks {
 		for id, row := range s.Record.Resources {
 			switch {
-			case row.ResourceType != marked.ResourceType || !staterow.IsNameOf(marked.PhysicalID, row):
+			case row.ResourceType != marked.ResourceType || !refmatch.IsNameOf(marked.PhysicalID, row):
 			case s.Live == nil:
 				// This run has not processed the resource's stack. If that stack has pending
 				// operations, it is uncertain whether it still owns the resource.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -27,7 +28,7 @@ func (r *Repairer) ReportOtherStacks(ctx context.Context, logicalID string, host
 	own := r.stack.Target
 	// Resources that refer to host need to be checked for deletion only if host has a fixed name.
 	// If AWS generates its ID, the new ID causes the dependents to be replaced anyway.
-	named := plan.PhysicalName(own.Name, logicalID, host.ResourceType, host.Properties).Value != "" || staterow.Mentions(host.Properties, host)
+	named := plan.PhysicalName(own.Name, logicalID, host.ResourceType, host.Properties).Value != "" || refmatch.Mentions(host.Properties, host)
 	stacks, err := r.cloud.AllRecords(ctx)
 	if err != nil {
 		r.report.Warn("%s (%s): could not check whether its deletion removed resources attached by other stacks: %v", logicalID, host.ResourceType, err)
@@ -49,7 +50,7 @@ func (r *Repairer) ReportOtherStacks(ctx context.Context, logicalID string, host
 				if !r.prover.DeletedWith(row, host) {
 					remedy = "run drift on that stack to see the missing resources, and drift --revert --declared-only to restore them"
 				}
-			} else if named && sameRegion && r.MayCascade(row, host.ResourceType) && staterow.Mentions(row.Properties, host) {
+			} else if named && sameRegion && r.MayCascade(row, host.ResourceType) && refmatch.Mentions(row.Properties, host) {
 				if removed, err = r.Cascaded(ctx, selector, row, logicalID); err != nil {
 					reportUnread(r.report, selector, row, logicalID, err)
 				}

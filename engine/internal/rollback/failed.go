@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/converge"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -102,7 +103,7 @@ func (g *goal) failedUser(op *state.Operation, completed []*state.Operation, per
 	u := user{logicalID: op.LogicalID, permanent: permanent, failedUpdate: true, properties: op.Properties}
 	u.dependencies = slices.Clone(g.attemptedDependencies(op.LogicalID))
 	for _, other := range completed {
-		if staterow.Replaced(other) && other.LogicalID != op.LogicalID && staterow.Mentions(op.Properties, rowAfter(other)) {
+		if staterow.Replaced(other) && other.LogicalID != op.LogicalID && refmatch.Mentions(op.Properties, rowAfter(other)) {
 			u.dependencies = append(u.dependencies, other.LogicalID)
 		}
 	}

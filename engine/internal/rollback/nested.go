@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
@@ -78,7 +79,7 @@ func (g *goal) usedBy(child *Stack, dependencies, previous []string) (used []str
 			continue
 		}
 		for _, row := range child.inv.All() {
-			if staterow.Mentions(row.Properties, dependency) {
+			if refmatch.Mentions(row.Properties, dependency) {
 				used = run.AppendUnique(used, id)
 			}
 		}

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
@@ -117,7 +117,7 @@ func (o *outlook) refuseBrokenReferences(report *run.Reporter) (refused bool) {
 	}
 	alive := map[string]bool{}
 	for _, row := range o.survivors {
-		for _, name := range staterow.Identifiers(row) {
+		for _, name := range refmatch.Identifiers(row) {
 			alive[name] = true
 		}
 	}
@@ -133,21 +133,10 @@ func (o *outlook) refuseBrokenReferences(report *run.Reporter) (refused bool) {
 	return refused
 }
 
-// needs reports whether the restored properties gain a reference to a deleted resource. alive holds
-// the identifiers that other resources still have.
+// needs reports whether the restored properties gain a reference to a deleted resource.
 func (r restoration) needs(gone located, alive map[string]bool) bool {
 	depends := gone.owner == r.owner && slices.Contains(r.previous.Dependencies, gone.logicalID)
-	restored, current := staterow.Strings(r.previous.Properties), staterow.Strings(r.row.Properties)
-	if slices.ContainsFunc(staterow.Identifiers(gone.row), func(name string) bool {
-		distinctive := name == gone.row.PhysicalID || strings.ContainsAny(name, ":/.-") // unlike a word that matches by chance
-		identifies := (depends || distinctive) && !alive[name]
-		return identifies && staterow.RefersTo(restored, name) && !staterow.RefersTo(current, name)
-	}) {
-		return true
-	}
-	// An alias refers to a version only by its number, which is too short to search for.
-	version := gone.row.Attributes.String("Version")
-	return depends && !alive[gone.row.PhysicalID] && version != "" && r.previous.Properties.String("FunctionVersion") == version
+	return refmatch.GainsReference(r.row.Properties, r.previous.Properties, gone.row, depends, alive)
 }
 
 // warnings returns what a user needs to know before confirming the rollback.

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -184,7 +185,7 @@ func (s *Stack) readUnjournaledUpdates(ctx context.Context, parent *state.Journa
 }
 
 func refersToResult(properties *value.Object, op *state.Operation, result *state.Resource) bool {
-	return properties != nil && staterow.Mentions(properties, result) && (op.Previous == nil || !staterow.Mentions(properties, op.Previous))
+	return properties != nil && refmatch.Mentions(properties, result) && (op.Previous == nil || !refmatch.Mentions(properties, op.Previous))
 }
 
 // unjournaledUser returns the logical ID of a resource that refers to the resource which op

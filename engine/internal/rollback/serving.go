@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/undoorder"
@@ -32,7 +33,7 @@ func (g *goal) mayStillServe(replacement *state.Resource) bool {
 	}
 	partOfOrigin := slices.ContainsFunc(g.inv.WithDependencies(replacement.Dependencies), func(id string) bool { return isOrigin(g.inv.Row(id)) })
 	return partOfOrigin || slices.ContainsFunc(g.failedUpdates, func(op *state.Operation) bool {
-		return restype.IsCustom(op.ResourceType) && staterow.Mentions(op.Properties, replacement) // it is reverted last
+		return restype.IsCustom(op.ResourceType) && refmatch.Mentions(op.Properties, replacement) // it is reverted last
 	})
 }
 

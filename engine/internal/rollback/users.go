@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -126,7 +127,7 @@ func (g *goal) laterUser(logicalID string, replacement *state.Resource) string {
 			continue
 		}
 		concerns := func(op *state.Operation) bool { return op.LogicalID == id }
-		uses := row.ResourceType == restype.NestedStack && row.Properties.Len() == 0 || staterow.Mentions(row.Properties, replacement)
+		uses := row.ResourceType == restype.NestedStack && row.Properties.Len() == 0 || refmatch.Mentions(row.Properties, replacement)
 		if uses && !slices.ContainsFunc(g.operations, concerns) && !slices.ContainsFunc(g.older, concerns) {
 			return id
 		}
@@ -184,7 +185,7 @@ func (g *goal) findInUse(ctx context.Context) {
 			continue
 		}
 		used := slices.DeleteFunc(slices.Clone(pending.Dependencies), func(id string) bool {
-			return rows[id] == nil || !staterow.Mentions(pending.Properties, rows[id])
+			return rows[id] == nil || !refmatch.Mentions(pending.Properties, rows[id])
 		})
 		keep(used, &run.SkipError{Reason: "kept because " + id + " may refer to it after an earlier run"})
 	}
@@ -231,7 +232,7 @@ func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*stat
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(row.Dependencies), func(id string) bool {
-		return created[id] == nil || !staterow.Mentions(row.Properties, created[id])
+		return created[id] == nil || !refmatch.Mentions(row.Properties, created[id])
 	})
 }
 

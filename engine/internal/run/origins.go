@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/org/cdkd-action/engine/internal/iosync"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -68,20 +69,11 @@ func (r *Run) SwitchesFrom(origin *state.Resource) (switches []*OriginSwitch) {
 	r.switches.mu.Lock()
 	defer r.switches.mu.Unlock()
 	for _, s := range r.switches.all {
-		if slices.ContainsFunc(s.domains, func(domain string) bool { return hasDomain(origin, domain) }) {
+		if slices.ContainsFunc(s.domains, func(domain string) bool { return refmatch.HasDomain(origin, domain) }) {
 			switches = append(switches, s)
 		}
 	}
 	return switches
-}
-
-// hasDomain reports whether a domain starts with a resource's ID, as for a bucket or an API, or is the
-// host of one of its attributes.
-func hasDomain(row *state.Resource, domain string) bool {
-	return strings.HasPrefix(domain+".", row.PhysicalID+".") || slices.ContainsFunc(row.Attributes.Keys(), func(name string) bool {
-		host, _, _ := strings.Cut(strings.TrimPrefix(row.Attributes.String(name), "https://"), "/")
-		return strings.EqualFold(host, domain)
-	})
 }
 
 // Await calls wait once for all callers, and returns its error.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -36,7 +37,7 @@ func (u *Unconfirmed) saveRecovered(ctx context.Context, deposed []inventory.Ins
 		key := recovered[i]
 		u.addDefiningProperties(key, u.prover.Cloud.Redact(actual))
 		for _, in := range all {
-			if in.LogicalID != key && staterow.Mentions(actual, in.Row) {
+			if in.LogicalID != key && refmatch.Mentions(actual, in.Row) {
 				mentioned[key] = run.AppendUnique(mentioned[key], in.LogicalID)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -20,7 +21,7 @@ func IsAttached(router *provider.Router, row, owner *state.Resource) bool {
 func OwnerNames(router *provider.Router, part, owner *state.Resource) (names []string) {
 	for _, property := range NamingProperties(router, part, owner.ResourceType) {
 		for _, v := range append(slices.Clone(part.Properties.List(property)), part.Properties.Value(property)) {
-			if name, ok := v.(string); ok && IsNameOf(name, owner) && !slices.Contains(names, name) {
+			if name, ok := v.(string); ok && refmatch.IsNameOf(name, owner) && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}

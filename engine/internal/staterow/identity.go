@@ -1,11 +1,10 @@
 package staterow
 
 import (
-	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
@@ -50,17 +49,12 @@ func SameScope(typ string, a, b *value.Object) bool {
 	return true
 }
 
-// IsNameOf reports whether name is the resource's physical ID, name or ARN.
-func IsNameOf(name string, row *state.Resource) bool {
-	return name == row.PhysicalID || name == state.NameIn(row.ResourceType, row.PhysicalID) || name == row.Attributes.Value("Arn")
-}
-
 // WithoutName reports whether v, a string or a list, refers to owner by physical ID, name or ARN.
 // If v is a list, rest is that list without those references.
 func WithoutName(v any, owner *state.Resource) (rest any, found bool) {
 	switch v := v.(type) {
 	case string:
-		return v, IsNameOf(v, owner)
+		return v, refmatch.IsNameOf(v, owner)
 	case []any:
 		others := slices.DeleteFunc(slices.Clone(v), func(v any) bool {
 			_, is := WithoutName(v, owner)
@@ -69,21 +63,6 @@ func WithoutName(v any, owner *state.Resource) (rest any, found bool) {
 		return others, len(others) < len(v)
 	}
 	return v, false
-}
-
-// Mentions reports whether values contain the resource's name as a whole word.
-func Mentions(values *value.Object, used *state.Resource) bool {
-	return JSONMentions(value.JSON(values), used)
-}
-
-// JSONMentions is Mentions for values that are already encoded.
-func JSONMentions(text string, used *state.Resource) bool {
-	name := strings.TrimPrefix(cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID), "/")
-	if !strings.Contains(text, name) {
-		return false
-	}
-	found, _ := regexp.MatchString(`[^\w-]`+regexp.QuoteMeta(name)+`[^\w-]`, text)
-	return found
 }
 
 // BothHave reports whether a and b both have every property named in key, with equal values.

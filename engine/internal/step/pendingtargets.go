@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
@@ -25,7 +26,7 @@ func (s Delete) withPendingTargets(x *Executor) *state.Resource {
 	for _, property := range spread.Targets {
 		for _, target := range op.Properties.List(property) {
 			name, _ := target.(string)
-			isHost := func(other *state.Resource) bool { return x.prover.CanHost(other) && staterow.IsNameOf(name, other) }
+			isHost := func(other *state.Resource) bool { return x.prover.CanHost(other) && refmatch.IsNameOf(name, other) }
 			covers := func(other *state.Resource) bool { return staterow.SharesOn(s.Row, other, property, target) }
 			if slices.ContainsFunc(rows, isHost) && !slices.ContainsFunc(rows, covers) {
 				row.Properties.Set(property, append(slices.Clone(row.Properties.List(property)), target))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -55,7 +56,7 @@ func (s Reattach) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 	// Remove only Host from the list of detached targets, because other steps may be reattaching
 	// the resource to other targets concurrently.
 	x.stack.Commit(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) {
-		if row.Off = slices.DeleteFunc(slices.Clone(row.Off), func(name string) bool { return staterow.IsNameOf(name, s.Host) }); len(row.Off) == 0 {
+		if row.Off = slices.DeleteFunc(slices.Clone(row.Off), func(name string) bool { return refmatch.IsNameOf(name, s.Host) }); len(row.Off) == 0 {
 			row.Off = nil
 		}
 		row.PhysicalID, row.Attributes = out.PhysicalID, staterow.Merge(attributes, row.Attributes)

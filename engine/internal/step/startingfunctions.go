@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -65,7 +65,7 @@ func (x *Executor) startingFunctions(c *plan.Change, properties *value.Object) [
 	present := x.stack.Top().Presence()
 	resumed := present.Journal || checkpoint.Unfinished(present)
 	return slices.DeleteFunc(x.prover.RowsOfRun(restype.FunctionHandler, !resumed), func(function *state.Resource) bool {
-		named := slices.Contains(texts, function.PhysicalID) || staterow.RefersTo(texts, "function:"+function.PhysicalID)
+		named := slices.Contains(texts, function.PhysicalID) || refmatch.RefersTo(texts, "function:"+function.PhysicalID)
 		return !named || !startsSlowly(function)
 	})
 }
@@ -75,14 +75,14 @@ func (x *Executor) startingFunctions(c *plan.Change, properties *value.Object) [
 // has its inner functions in the environment of the handler.
 func (x *Executor) mayInvoke(c *plan.Change, properties *value.Object) []string {
 	if !restype.IsCustom(c.Type) {
-		return staterow.Strings(properties.Value(invokedAtDeploy[c.Type]))
+		return refmatch.Strings(properties.Value(invokedAtDeploy[c.Type]))
 	}
 	if c.Type == "Custom::LogRetention" { // depends on a function only for the name of its log group
 		return nil
 	}
-	texts := staterow.Strings(properties)
+	texts := refmatch.Strings(properties)
 	for _, row := range prerequisites(x.prover, c.LogicalID) {
-		texts = append(append(texts, row.PhysicalID), staterow.Strings(row.Properties)...)
+		texts = append(append(texts, row.PhysicalID), refmatch.Strings(row.Properties)...)
 	}
 	return texts
 }

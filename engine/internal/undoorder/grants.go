@@ -3,7 +3,7 @@ package undoorder
 import (
 	"strings"
 
-	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -39,7 +39,7 @@ func policyOf(properties *value.Object) policy {
 				p.addDocument(inline.Value("PolicyDocument"))
 			}
 		case "ManagedPolicyArns", "Roles", "Users", "Groups":
-			for _, text := range staterow.Strings(v) {
+			for _, text := range refmatch.Strings(v) {
 				p.allowed[grant{resource: text, terms: name}] = true
 			}
 		case "PermissionsBoundary":
@@ -79,7 +79,7 @@ func listed(statement *value.Object, member string) []string {
 	if !statement.Has(member) {
 		return []string{"*"}
 	}
-	return staterow.Strings(statement.Value(member))
+	return refmatch.Strings(statement.Value(member))
 }
 
 func (g grants) cover(others grants) bool {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -42,7 +42,7 @@ func (s *stack) handlerReaders(steps []*Step) map[*Step][]*Step {
 		switch {
 		case step.Failed, step.Op.ChangeType != state.OpUpdate:
 		case restype.IsCustom(r.typ):
-			handlers = s.names.in([]string{step.Op.Properties.String("ServiceToken")}, r)
+			handlers = s.names.In([]string{step.Op.Properties.String("ServiceToken")}, r)
 		case r.typ == restype.NestedStack:
 			handlers = []*resource{r}
 		}
@@ -131,7 +131,7 @@ func (s *stack) namedBy(r *resource, types ...string) []*resource {
 	if types == nil {
 		return nil
 	}
-	return slices.DeleteFunc(s.names.in(staterow.Strings(r.restored), nil), func(other *resource) bool { return !slices.Contains(types, other.typ) })
+	return slices.DeleteFunc(s.names.In(refmatch.Strings(r.restored), nil), func(other *resource) bool { return !slices.Contains(types, other.typ) })
 }
 
 func changesProperties(op *state.Operation) bool {

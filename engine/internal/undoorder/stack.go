@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
@@ -27,12 +28,12 @@ type resource struct {
 // A stack holds the resources of a rollback, and the references between them.
 type stack struct {
 	resources map[string]*resource
-	names     names
+	names     refmatch.Index[*resource]
 	policies  map[string][]*resource // by role name; a role counts as one of its policies
 }
 
 func newStack(segment Segment, steps []*Step, rows map[string]*state.Resource) *stack {
-	s := &stack{resources: map[string]*resource{}, names: names{}, policies: map[string][]*resource{}}
+	s := &stack{resources: map[string]*resource{}, names: refmatch.Index[*resource]{}, policies: map[string][]*resource{}}
 	for id, row := range rows {
 		s.add(id, row).restored = row.Properties
 	}
@@ -48,7 +49,10 @@ func newStack(segment Segment, steps []*Step, rows map[string]*state.Resource) *
 	}
 	ids := slices.Sorted(maps.Keys(s.resources))
 	for _, id := range ids {
-		s.names.add(s.resources[id])
+		r := s.resources[id]
+		for _, v := range r.versions {
+			s.names.Add(r, r.typ, v)
+		}
 	}
 	for _, id := range ids {
 		s.addPolicies(s.resources[id])
@@ -74,7 +78,7 @@ func (s *stack) addPolicies(r *resource) {
 	for _, v := range r.versions {
 		switch {
 		case r.typ == restype.Role:
-			attached := s.names.in(staterow.Strings(v.Properties.Value("ManagedPolicyArns")), r)
+			attached := s.names.In(refmatch.Strings(v.Properties.Value("ManagedPolicyArns")), r)
 			s.policies[v.PhysicalID] = append(append(s.policies[v.PhysicalID], r), attached...)
 		case restype.IsRolePolicy(r.typ):
 			for _, role := range rolesIn(v.Properties) {
@@ -91,7 +95,7 @@ func (s *stack) addReferences(r *resource) {
 				r.dependencies = append(r.dependencies, other)
 			}
 		}
-		named := s.names.in(staterow.Strings(v.Properties), r)
+		named := s.names.In(refmatch.Strings(v.Properties), r)
 		r.mentioned = append(r.mentioned, named...)
 		if restype.IsRolePolicy(r.typ) {
 			continue // the policies of one role do not use each other
@@ -115,7 +119,7 @@ func (s *stack) addReferences(r *resource) {
 func rolesIn(properties *value.Object) (roles []string) {
 	for name, v := range properties.All() {
 		if strings.Contains(name, "Role") {
-			for _, text := range staterow.Strings(v) {
+			for _, text := range refmatch.Strings(v) {
 				roles = append(roles, path.Base(text))
 			}
 		}

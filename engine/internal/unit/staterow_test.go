@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -41,7 +42,7 @@ func TestReferenceToADatabaseIsRecognizedWithoutFalsePositives(t *testing.T) {
 		"new-orders.c1.example.com": false, "GET /orders": false,
 		"5432": false, "us-east-1a": false, "available": false, "key-1": false, "16.3": false,
 	} {
-		if got := slices.ContainsFunc(staterow.Identifiers(row), func(id string) bool { return staterow.RefersTo([]string{text}, id) }); got != want {
+		if got := slices.ContainsFunc(refmatch.Identifiers(row), func(id string) bool { return refmatch.RefersTo([]string{text}, id) }); got != want {
 			t.Errorf("%q: got %t, want %t", text, got, want)
 		}
 	}

@@ -1,4 +1,5 @@
-package staterow
+// Package refmatch decides whether a value refers to a resource. It performs no I/O.
+package refmatch
 
 import (
 	"regexp"
@@ -6,10 +7,11 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
+
+const nestedStack = "AWS::CloudFormation::Stack"
 
 var (
 	plainWord = regexp.MustCompile(`^[A-Za-z]*$`)
@@ -29,7 +31,7 @@ func Identifiers(row *state.Resource) (all []string) {
 	}
 	inputs := Strings(row.Properties)
 	for _, text := range Strings(row.Attributes) {
-		if !generic.MatchString(text) && !slices.Contains(inputs, text) && (!plainWord.MatchString(text) || row.ResourceType == restype.NestedStack) {
+		if !generic.MatchString(text) && !slices.Contains(inputs, text) && (!plainWord.MatchString(text) || row.ResourceType == nestedStack) {
 			all = append(all, text)
 		}
 	}

@@ -1,0 +1,92 @@
+package refmatch
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// IsNameOf reports whether name is the resource's physical ID, name or ARN.
+func IsNameOf(name string, row *state.Resource) bool {
+	return name == row.PhysicalID || name == state.NameIn(row.ResourceType, row.PhysicalID) || name == row.Attributes.Value("Arn")
+}
+
+// Mentions reports whether values contain the resource's name as a whole word.
+func Mentions(values *value.Object, used *state.Resource) bool {
+	return JSONMentions(value.JSON(values), used)
+}
+
+// JSONMentions is Mentions for values that are already encoded.
+func JSONMentions(text string, used *state.Resource) bool {
+	name := strings.TrimPrefix(cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID), "/")
+	if !strings.Contains(text, name) {
+		return false
+	}
+	found, _ := regexp.MatchString(`[^\w-]`+regexp.QuoteMeta(name)+`[^\w-]`, text)
+	return found
+}
+
+// shortestOutput is the length below which a nested stack's output is too likely
+// to match by chance to be treated as an identifier.
+const shortestOutput = 6
+
+// MentionsOutput reports whether properties contain an output of a nested stack.
+func MentionsOutput(properties *value.Object, row *state.Resource) bool {
+	return row.ResourceType == nestedStack && slices.ContainsFunc(row.Attributes.Keys(), func(output string) bool {
+		text := row.Attributes.String(output)
+		return len(text) >= shortestOutput && Mentions(properties, &state.Resource{PhysicalID: text})
+	})
+}
+
+// NamesParent reports whether a top-level property is a physical ID, or an ARN that ends with it.
+func NamesParent(properties *value.Object, physicalID string) bool {
+	return slices.ContainsFunc(properties.Keys(), func(property string) bool {
+		text := properties.String(property)
+		return text != "" && (text == physicalID || strings.HasSuffix(text, "/"+physicalID))
+	})
+}
+
+// distinctiveLength is the length from which a name within a longer text is no coincidence.
+const distinctiveLength = 12
+
+var nameContinues = regexp.MustCompile(`^[\w.-]`)
+
+// HasName reports whether v is a name, or a text that contains a distinctive one.
+func HasName(v, name any) bool {
+	text, _ := v.(string)
+	if part, _ := name.(string); len(part) >= distinctiveLength {
+		head, tail, found := strings.Cut(text, part)
+		return found && !nameContinues.MatchString(tail) && !nameContinues.MatchString(head[max(0, len(head)-1):])
+	}
+	return !plan.Unset(name) && value.Equal(v, name)
+}
+
+// GainsReference reports whether a change of properties adds a reference to a deleted resource. alive
+// holds the identifiers that other resources still have.
+func GainsReference(from, to *value.Object, gone *state.Resource, depends bool, alive map[string]bool) bool {
+	restored, current := Strings(to), Strings(from)
+	if slices.ContainsFunc(Identifiers(gone), func(name string) bool {
+		distinctive := name == gone.PhysicalID || strings.ContainsAny(name, ":/.-") // unlike a word that matches by chance
+		identifies := (depends || distinctive) && !alive[name]
+		return identifies && RefersTo(restored, name) && !RefersTo(current, name)
+	}) {
+		return true
+	}
+	// An alias refers to a version only by its number, which is too short to search for.
+	version := gone.Attributes.String("Version")
+	return depends && !alive[gone.PhysicalID] && version != "" && to.String("FunctionVersion") == version
+}
+
+// HasDomain reports whether a domain starts with a resource's ID, as for a bucket or an API, or is the
+// host of one of its attributes.
+func HasDomain(row *state.Resource, domain string) bool {
+	return strings.HasPrefix(domain+".", row.PhysicalID+".") || slices.ContainsFunc(row.Attributes.Keys(), func(name string) bool {
+		host, _, _ := strings.Cut(strings.TrimPrefix(row.Attributes.String(name), "https://"), "/")
+		return strings.EqualFold(host, domain)
+	})
+}

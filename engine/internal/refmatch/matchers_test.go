@@ -1,0 +1,98 @@
+package refmatch
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+func row(typ, id string, attributes ...any) *state.Resource {
+	return &state.Resource{ResourceType: typ, PhysicalID: id, Attributes: value.NewObject(attributes...)}
+}
+
+func holding(text string) *value.Object { return value.NewObject("Value", text) }
+
+// matchers are the columns of the table below.
+var matchers = []struct {
+	name    string
+	matches func(text string, used *state.Resource) bool
+}{
+	{"mentions", func(text string, used *state.Resource) bool { return Mentions(holding(text), used) }},
+	{"output", func(text string, used *state.Resource) bool { return MentionsOutput(holding(text), used) }},
+	{"hasName", func(text string, used *state.Resource) bool { return HasName(text, used.PhysicalID) }},
+	{"refers", func(text string, used *state.Resource) bool {
+		return slices.ContainsFunc(Identifiers(used), func(id string) bool { return RefersTo([]string{text}, id) })
+	}},
+	{"gains", func(text string, used *state.Resource) bool {
+		return GainsReference(nil, holding(text), used, false, nil)
+	}},
+	{"index", func(text string, used *state.Resource) bool {
+		index := Index[string]{}
+		index.Add("Used", used.ResourceType, used)
+		return index.In([]string{text}, "User") != nil
+	}},
+	{"name", IsNameOf},
+	{"parent", func(text string, used *state.Resource) bool { return NamesParent(holding(text), used.PhysicalID) }},
+	{"domain", func(text string, used *state.Resource) bool { return HasDomain(used, text) }},
+}
+
+func TestWhereTheMatchersDiffer(t *testing.T) {
+	const balancerARN = "arn:aws:elasticloadbalancing:us-east-1:123456789012:loadbalancer/app/web/50dc6c49"
+	var (
+		short    = row("AWS::S3::Bucket", "data", "Arn", "arn:aws:s3:::data")
+		long     = row("AWS::S3::Bucket", "shop-uploads-1234")
+		policy   = row("AWS::S3::BucketPolicy", "shop-uploads-1234")
+		queue    = row("AWS::SQS::Queue", "https://sqs.us-east-1.amazonaws.com/123456789012/jobs")
+		balancer = row("AWS::ElasticLoadBalancingV2::LoadBalancer", balancerARN, "DNSName", "Web-123.elb.amazonaws.com", "CanonicalHostedZoneID", "Z35SXDOTRQ7X7K")
+		address  = row("AWS::EC2::EIP", "203.0.113.7|eipalloc-1a", "AllocationId", "eipalloc-1a")
+		database = row("AWS::RDS::DBInstance", "orders", "Endpoint", value.NewObject("Address", "db1.c1.example.com", "Port", "5432", "HostedZoneId", "Z2R2ITUGPM61AM"))
+		instance = row("AWS::EC2::Instance", "i-0abc", "VpcId", "vpc-0abc")
+		stage    = row("AWS::ApiGateway::Stage", "prod")
+		nested   = row(nestedStack, "arn:cdkd-local:us-east-1:123456789012:nested-stack/App/Inner", "Outputs.Table", "orders", "Outputs.Key", "id", "Outputs.Region", "us-east-1")
+	)
+	for _, tt := range []struct {
+		used       *state.Resource
+		text, want string
+	}{
+		{short, "data", "mentions hasName refers gains index name parent domain"},
+		{short, "s3://data/in", "mentions index"},
+		{short, "arn:aws:s3:::data", "mentions refers gains index name domain"},
+		{short, "arn:aws:s3:::data/*", "mentions refers gains index"},
+		{short, "data.example.com", "mentions index domain"},
+		{short, "metadata", ""},
+		{long, "s3://shop-uploads-1234/in", "mentions hasName refers gains index"},
+		{long, "shop-uploads-1234.s3.amazonaws.com", "mentions refers gains index domain"},
+		{long, "shop-uploads-1234-logs", ""},
+		{policy, "shop-uploads-1234", "mentions hasName name parent domain"},
+		{queue, "jobs", "mentions refers index name"},
+		{queue, "arn:aws:sqs:us-east-1:123456789012:jobs", "mentions index"},
+		{balancer, balancerARN, "mentions hasName refers gains index name parent domain"},
+		{balancer, "https://Web-123.elb.amazonaws.com/health", "refers gains index"},
+		{balancer, "web-123.elb.amazonaws.com", "domain"},
+		{balancer, "Z35SXDOTRQ7X7K", "refers index domain"},
+		{address, "203.0.113.7", ""},
+		{address, "eipalloc-1a", "refers gains index domain"},
+		{database, "db1.c1.example.com:5432", "refers gains index"},
+		{database, "5432", ""},
+		{database, "Z2R2ITUGPM61AM", "refers index"},
+		{instance, "arn:aws:ec2:us-east-1:123456789012:instance/i-0abc", "mentions refers gains index parent"},
+		{instance, "vpc-0abc", "refers gains index domain"},
+		{stage, "prod", "mentions hasName refers gains name parent domain"},
+		{nested, "table/orders", "output index"},
+		{nested, "id", "refers index domain"},
+		{nested, "us-east-1", "output domain"},
+	} {
+		var matching []string
+		for _, m := range matchers {
+			if m.matches(tt.text, tt.used) {
+				matching = append(matching, m.name)
+			}
+		}
+		if got := strings.Join(matching, " "); got != tt.want {
+			t.Errorf("%s %s in %q: got %q, want %q", tt.used.ResourceType, tt.used.PhysicalID, tt.text, got, tt.want)
+		}
+	}
+}

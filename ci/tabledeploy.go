@@ -9,7 +9,7 @@ var approvalSection = []Input{
 		Allowed:     []string{string(ApprovalNever), string(ApprovalBroadening), string(ApprovalAnyChange), string(ApprovalDestructive)},
 		DefaultNote: "With `cdk-compat`, `requireApproval` in `cdk.json` overrides the default.",
 		Description: "Which changes need approval.",
-		Details:     "`broadening` covers wider IAM or network access, and possible data loss such as a deletion, a shorter retention or a removed protection. `destructive` covers resources that are replaced, deleted or removed from the stack. In a terminal, the deploy asks you. In a workflow, you approve with `approved-plan`, `require-reviewed-plan` or `yes`. Without an approval, the deploy changes nothing and ends with the outcome `approval-required`."},
+		Details:     "`broadening` covers wider IAM or network access, and possible data loss such as a deleted data store, a shorter retention or an edited expiry rule. It misses some changes that `fail-on: data-loss` finds, such as a regenerated password, a switch to an empty store, and the lost backups or protection of some types. `destructive` covers resources that are replaced, deleted or removed from the stack. In a terminal, the deploy asks you. In a workflow, you approve with `approved-plan`, `require-reviewed-plan` or `yes`. Without an approval, the deploy changes nothing and ends with the outcome `approval-required`."},
 	{Name: "allow-older-commit", Field: func(in *Inputs) any { return &in.AllowOlderCommit }, Default: "false", Commands: []Name{Deploy},
 		Description: "Allow deploying a commit that is older than the deployed one.",
 		Details:     "Such a deploy deletes the resources that later commits added. Without this input it is refused, except that `behavior-version` 1 only warns."},

@@ -68,14 +68,7 @@ func (i *inspection) plan(logicalID string, selected func(drift.Difference) bool
 // risks returns what a revert can cost: data, capacity, availability and access.
 func (c *comparison) risks(r resolution) (all []string) {
 	p := r.plan(r.result.LogicalID, among(r.selected))
-	for _, f := range losses.For(p, losses.Drift) {
-		all = append(all, f.Why)
-	}
-	for _, d := range r.selected {
-		if all == nil && r.protects(d) {
-			all = append(all, d.Path.String()+" may protect its data or limit its permissions")
-		}
-	}
+	all = r.dataRisks(p)
 	for _, d := range r.selected {
 		all = run.AppendUnique(all, r.disruptions(c.redacted(d))...)
 	}
@@ -94,6 +87,22 @@ func (c *comparison) risks(r resolution) (all []string) {
 		}
 	}
 	return append(all, access...)
+}
+
+// dataRisks returns the losses of a revert. If none of them is a reason to skip a value, it also names
+// the first value that is protected for another reason. Each property is named once.
+func (r resolution) dataRisks(p *plan.Plan) (all []string) {
+	protected := slices.IndexFunc(r.selected, r.protects)
+	found := losses.For(p, losses.Drift)
+	if protected >= 0 && losses.For(p, losses.Skip) == nil {
+		path := r.selected[protected].Path
+		found = slices.DeleteFunc(found, func(f losses.Finding) bool { return f.Property == path.Property() })
+		all = append(all, path.String()+" may protect its data or limit its permissions")
+	}
+	for _, f := range found {
+		all = append(all, f.Why)
+	}
+	return all
 }
 
 // disruptions describes how the revert of a difference affects a running app.

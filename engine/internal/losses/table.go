@@ -90,7 +90,7 @@ var table = [kinds]Decision{
 	replicaLost:        Review | Alert | DataLoss | Drift | Skip,
 	keyDropped:         Review | Alert | DataLoss,
 	valueOverwritten:   Review | Alert | DataLoss,
-	safeguardLost:      Alert | DataLoss,
+	safeguardLost:      Alert | DataLoss | Drift,
 	secretOverwritten:  Alert | DataLoss,
 	indexRemoved:       Alert,
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -41,6 +42,28 @@ func TestSuspendedBucketFeaturesEqualAbsentOnes(t *testing.T) {
 	a.wantDrift("It.AccelerateConfiguration", "It.VersioningConfiguration")
 	a.drift(revert, 2)
 	a.wantDrift("It.VersioningConfiguration")
+}
+
+func TestRevertWarnsOfLostBackupsOrProtectionAndStillRuns(t *testing.T) {
+	t.Parallel()
+	const cache = `"ClusterName": "cache", "ACLName": "open-access", "NodeType": "db.t4g.small"`
+	const backups = "SnapshotRetentionLimit may end or shorten its backups"
+	for _, tt := range []struct{ typ, declared, change, risk string }{
+		{"MemoryDB::Cluster", cache + `, "SnapshotRetentionLimit": 1`, `"SnapshotRetentionLimit": 35`, backups},
+		{"MemoryDB::Cluster", cache, `"SnapshotRetentionLimit": 35`, backups},
+		{"OpenSearchServerless::Collection", `"Name": "search", "DeletionProtection": "DISABLED"`, `"DeletionProtection": "ENABLED"`,
+			"DeletionProtection may turn off its deletion protection"},
+	} {
+		a := newAccount(t, sandbox.None)
+		a.deployIt(tt.typ, tt.declared, "")
+		a.change("It", "{"+tt.change+"}")
+		for _, run := range []*result.DriftRun{a.drift(engine.DriftOptions{}, 1), a.drift(revert, 0)} {
+			if text := report.DriftText(run); strings.Count(text, tt.risk) != 1 {
+				t.Errorf("the report must say %q once:\n%s", tt.risk, text)
+			}
+		}
+		a.wantDrift()
+	}
 }
 
 func TestMistypedInputsAreRefusedWithASuggestion(t *testing.T) {

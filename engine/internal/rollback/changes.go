@@ -60,7 +60,8 @@ func (g *goal) tryCompleted(ctx context.Context, op *state.Operation, retried bo
 	case errors.Is(err, errRunAlone):
 		return false, err
 	case skipped:
-		if g.progress.report(op, err); !s.Restored {
+		g.progress.report(op, err)
+		if !s.Restored {
 			g.progress.markPermanent(id)
 			return false, nil
 		}

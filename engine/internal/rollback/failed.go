@@ -173,7 +173,8 @@ func (g *goal) undoFailedCreate(ctx context.Context, op *state.Operation) {
 		}
 		return
 	}
-	if g.concluded.Add(op); err != nil && op.PhysicalID != "" {
+	g.concluded.Add(op)
+	if err != nil && op.PhysicalID != "" {
 		g.progress.markPermanent(op.LogicalID)
 	}
 }

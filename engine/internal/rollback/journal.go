@@ -26,7 +26,7 @@ func (s *Stack) undoJournal(ctx context.Context, journal *state.Journal, in scop
 		g := s.newGoal(in, nil)
 		switch err := s.undoSegment(ctx, g, journal, segment); {
 		case run.Is[*state.ConflictError](err), errors.Is(err, run.ErrLockLost):
-			s.report.Unaddressed("", "", "", err.Error(), "find the other process that is changing the stack, then roll back again; the rollback journal was kept")
+			s.report.StackUnaddressed(err.Error(), "find the other process that is changing the stack, then roll back again; the rollback journal was kept")
 			s.report.Edit(func(r *result.Stack) { r.Page = s.stack.Run.Env.PageURL(err) })
 			return nil
 		case g.progress.failed > 0:

@@ -125,7 +125,7 @@ func (o *outlook) refuseBrokenReferences(report *run.Reporter) (refused bool) {
 		missing := slices.DeleteFunc(slices.Clone(o.deleted), func(gone located) bool { return !r.needs(gone, alive) })
 		if len(missing) > 0 {
 			refused = true
-			report.Skipped("", "", "", // it concerns the whole stack
+			report.StackSkipped(
 				"the new release stays: a rollback would point "+r.String()+" at "+list(missing)+", which the deploy has already deleted",
 				"deploy the same version again to finish the release, then deploy the version that you want")
 		}

@@ -109,7 +109,8 @@ func (g *goal) freeName(ctx context.Context, req *provider.Request, original *st
 		if !g.deletes(id, row) {
 			return &run.SkipError{Reason: id + ", created by the deploy, uses its name and is retained", Next: "deploy the version of the app that contains " + id}
 		}
-		if g.removeEarly(ctx, id); g.inv.Row(id) != nil {
+		g.removeEarly(ctx, id)
+		if g.inv.Row(id) != nil {
 			return &run.RemedyError{Next: "delete " + id, Err: fmt.Errorf("%s, created by the deploy, still uses its name", id)}
 		}
 	}
@@ -125,7 +126,8 @@ func (g *goal) findCascaded(ctx context.Context, parent *state.Operation) error 
 	deletedTypes := map[string]string{parent.LogicalID: parent.Previous.ResourceType}
 	operations := map[string]*state.Operation{}
 	for _, op := range g.operations {
-		if operations[op.LogicalID] = op; g.inv.Row(op.LogicalID) == nil {
+		operations[op.LogicalID] = op
+		if g.inv.Row(op.LogicalID) == nil {
 			deletedTypes[op.LogicalID] = op.ResourceType
 		}
 	}

@@ -80,7 +80,7 @@ func (g *goal) recreateCascaded(ctx context.Context, op *state.Operation) error 
 func (g *goal) reportStaleOutputs() {
 	if _, changed := g.restored.rewrite(g.inv.Header().Outputs, g.inv.LogicalIDs()); changed != "" {
 		g.progress.skipped++
-		g.report.Unaddressed("", "", "", "an output of stack "+g.stack.Target.Name+" has "+changed,
+		g.report.StackUnaddressed("an output of stack "+g.stack.Target.Name+" has "+changed,
 			"deploy the intended version of the app, including the stacks that read its outputs")
 	}
 }

@@ -189,8 +189,10 @@ func (g *goal) removeReplacement(ctx context.Context, op *state.Operation, row *
 	}
 	u := &unwanted{deposed, op, row}
 	used := g.stillNeeded(op.LogicalID) != nil || g.hasUnwantedDependent(op.LogicalID) || g.mayStillServe(row)
-	if used && g.postpone(u) {
-		return nil
+	if used {
+		if postponed := g.postpone(u); postponed {
+			return nil
+		}
 	}
 	return u.remove(ctx, g)
 }

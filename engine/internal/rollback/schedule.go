@@ -53,8 +53,10 @@ func (g *goal) undoChanges(ctx context.Context) {
 		}
 	}
 	s := &schedule{goal: g}
-	for order := slices.Clone(attempts); slices.ContainsFunc(order, s.due); slices.Reverse(order) {
+	order := slices.Clone(attempts)
+	for slices.ContainsFunc(order, s.due) {
 		s.pass(ctx, order, after)
+		slices.Reverse(order)
 		after, opposite = opposite, after
 	}
 	for _, a := range attempts {
@@ -103,7 +105,8 @@ func (s *schedule) together(ctx context.Context, attempts []*attempt, after grap
 	g.concurrent = false
 	for _, a := range attempts {
 		outcome := outcomes[a.task]
-		if a.Alone = errors.Is(outcome.Err, errRunAlone); outcome.Err != nil && !a.Alone {
+		a.Alone = errors.Is(outcome.Err, errRunAlone)
+		if outcome.Err != nil && !a.Alone {
 			panic(outcome.Err) // the task panicked
 		}
 		if outcome.Status != graph.Succeeded {

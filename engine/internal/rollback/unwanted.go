@@ -103,10 +103,12 @@ func (g *goal) batch(ctx context.Context, instances map[string]*unwanted) conver
 		seen[id] = true
 		u := *instances[id]
 		if u.kind == created {
-			if u.row = g.inv.Row(id); u.row == nil {
+			u.row = g.inv.Row(id)
+			if u.row == nil {
 				continue // already deleted
 			}
-			if g.leaving[id] = u.row; g.deletes(id, u.row) {
+			g.leaving[id] = u.row
+			if g.deletes(id, u.row) {
 				toVerify[id] = u.row
 			}
 		}

@@ -118,6 +118,12 @@ func (r *Reporter) Skipped(logicalID, typ, physicalID, reason, remedy string) {
 	r.Observe(Event{Kind: ResourceSkipped, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Text: reason})
 }
 
+// StackSkipped is [Reporter.Skipped] for a change that concerns the whole stack.
+func (r *Reporter) StackSkipped(reason, remedy string) { r.Skipped("", "", "", reason, remedy) }
+
+// StackUnaddressed is [Reporter.Unaddressed] for a change that concerns the whole stack.
+func (r *Reporter) StackUnaddressed(reason, remedy string) { r.Unaddressed("", "", "", reason, remedy) }
+
 // CountForeign records that one of the skipped resources may not belong to this stack, so that
 // [Reporter.HasOwnUnaddressed] does not count it.
 func (r *Reporter) CountForeign() {

@@ -47,6 +47,39 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 	for _, t := range s.targets {
 		t.Replacements = r
 	}
+	if err := s.checkEntries(r); err != nil {
+		return err
+	}
+	for _, input := range r.lists() {
+		for _, entry := range input.entries {
+			if isPath := strings.LastIndex(entry, "/") > strings.LastIndex(entry, ":"); isPath {
+				s.env.WarnConfig("%s: %q has no effect, because it is a construct path; specify LogicalID or Stack:LogicalID", input.name, entry)
+			}
+		}
+	}
+	for _, entry := range r.ViaCloudControl {
+		if slices.Contains(r.ViaSDK, entry) {
+			return &run.InputError{What: entry + " cannot be recreated through both providers", Next: "use either recreate-via-cc-api or recreate-via-sdk-provider"}
+		}
+	}
+	return nil
+}
+
+// A resourceList is an input that names resources.
+type resourceList struct {
+	name    string
+	entries []string
+}
+
+func (r Replacements) lists() []resourceList {
+	return []resourceList{
+		{"force-stateful-recreation", r.LoseData}, {"recreate", r.Recreate},
+		{"recreate-via-cc-api", r.ViaCloudControl}, {"recreate-via-sdk-provider", r.ViaSDK},
+	}
+}
+
+// checkEntries rejects an entry of r that names no resource of the stacks.
+func (s *Stacks) checkEntries(r Replacements) error {
 	known, loops := map[string]bool{}, false
 	for _, t := range withNested(s.targets) {
 		loops = loops || t.Template.Loops()
@@ -56,13 +89,7 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 			}
 		}
 	}
-	for _, input := range []struct {
-		name    string
-		entries []string
-	}{
-		{"force-stateful-recreation", r.LoseData}, {"recreate", r.Recreate},
-		{"recreate-via-cc-api", r.ViaCloudControl}, {"recreate-via-sdk-provider", r.ViaSDK},
-	} {
+	for _, input := range r.lists() {
 		for _, entry := range input.entries {
 			// With ProtectData, force-stateful-recreation also approves deleting resources that are
 			// no longer in the app, so an unknown name is accepted. A misspelled name is harmless,
@@ -75,14 +102,6 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 					Page: guide.UnknownResource,
 				}
 			}
-			if isPath := strings.LastIndex(entry, "/") > strings.LastIndex(entry, ":"); isPath {
-				s.env.WarnConfig("%s: %q has no effect, because it is a construct path; specify LogicalID or Stack:LogicalID", input.name, entry)
-			}
-		}
-	}
-	for _, entry := range r.ViaCloudControl {
-		if slices.Contains(r.ViaSDK, entry) {
-			return &run.InputError{What: entry + " cannot be recreated through both providers", Next: "use either recreate-via-cc-api or recreate-via-sdk-provider"}
 		}
 	}
 	return nil

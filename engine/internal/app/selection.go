@@ -200,6 +200,7 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 		t.Assets, t.Features, t.AppStacks = a.AssetsOf(stack), s.Features, names
 		t.FailedLookups = s.lookupError(a, a.MissingInStages([]*assembly.Stack{stack}))
 		t.Dependency = !slices.Contains(requested, stack)
+		t.selection, t.otherParameters = s.Selection, checkUnusedParameters([]*assembly.Stack{stack}, parameters) != nil
 		if err := cmp.Or(ValidateStackName(t.Name), t.chooseTags()); err != nil {
 			return nil, err
 		}

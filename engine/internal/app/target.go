@@ -55,6 +55,10 @@ type Target struct {
 	// user did not pass. It maps each to the names of those NoEcho parameters.
 	Withheld map[string][]string
 
+	selection assembly.Selection // the run's; set only on a top-level stack
+	// otherParameters means that the run was given parameters that this stack does not have.
+	otherParameters bool
+
 	id          string
 	anyRegion   bool           // the app gives the stack no region
 	dependsOn   []string       // assembly IDs of the stacks that it depends on

@@ -163,7 +163,7 @@ func (s *stack) adviseRefactorBeforeImport(failures []result.Failure) {
 	for i, f := range failures {
 		importsAtDestination := slices.ContainsFunc(s.session.selected.Moves(s.target), func(m plan.Move) bool { return strings.Contains(f.Remedy, m.To.LogicalID+"=") })
 		if importsAtDestination && s.session.run.Options.DryRun && !strings.Contains(f.Remedy, note) {
-			failures[i].Remedy = note + " " + advice.Code(advice.Command("refactor", s.target.Name)) + "\n" + f.Remedy
+			failures[i].Remedy = note + " " + advice.Code(advice.Command("refactor", s.target.AdvisedSelection(s.session.run.Options.Router)...)) + "\n" + f.Remedy
 		}
 	}
 }

@@ -79,7 +79,8 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 func (p *Plan) consentCommand(logicalID string) string {
 	chosen := p.target.Replacements
 	entries := append(slices.Clone(chosen.LoseData), p.target.Name+":"+logicalID)
-	args := []string{p.stack.Top().Target.Name, "--force-stateful-recreation", strings.Join(entries, ",")}
+	args := p.stack.Top().Target.AdvisedSelection(p.stack.Run.Options.Router)
+	args = append(args, "--force-stateful-recreation", strings.Join(entries, ","))
 	if chosen.DeleteFirst {
 		args = append(args, "--replace")
 	}

@@ -4,19 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // holdOrigins makes the removal of an origin wait until its distribution has stopped using it. The
-// removals that are connected to it and Lambda permissions wait too, because the origin may need them
-// to answer. tasks[i] removes instances[i]. It returns the tasks that do the waiting.
+// removals that are connected to it and the permissions of its function wait too, because the origin may
+// need them to answer. tasks[i] removes instances[i]. It returns the tasks that do the waiting.
 func (l *Loop) holdOrigins(instances []inventory.Instance, tasks []graph.Task, after graph.Edges) (waits []graph.Task) {
 	origins := map[*run.OriginSwitch][]string{}
 	for i, in := range instances {
@@ -34,8 +39,14 @@ func (l *Loop) holdOrigins(instances []inventory.Instance, tasks []graph.Task, a
 			return nil
 		}}
 		held := connected(after, ids)
+		var parts []*state.Resource
+		for i, in := range instances {
+			if held[tasks[i].ID] && in.Row.ResourceType != restype.LambdaPermission {
+				parts = append(parts, in.Row)
+			}
+		}
 		for i, task := range tasks {
-			if !held[task.ID] && instances[i].Row.ResourceType != restype.LambdaPermission {
+			if !held[task.ID] && !permitsFunctionOf(instances[i].Row, parts) {
 				continue
 			}
 			after.Add(task.ID, wait.ID)
@@ -49,6 +60,21 @@ func (l *Loop) holdOrigins(instances []inventory.Instance, tasks []graph.Task, a
 		waits = append(waits, wait)
 	}
 	return waits
+}
+
+// permitsFunctionOf reports whether row is a Lambda permission of a function that one of an origin's
+// parts invokes, such as a function URL or an API's integration.
+func permitsFunctionOf(row *state.Resource, parts []*state.Resource) bool {
+	if row.ResourceType != restype.LambdaPermission {
+		return false
+	}
+	name := row.Properties.String("FunctionName") // a name or an ARN, with or without an alias
+	if _, rest, isARN := strings.Cut(name, ":function:"); isARN {
+		name = rest
+	}
+	name, _, _ = strings.Cut(name, ":")
+	function := staterow.New(restype.LambdaFunction, name, nil)
+	return slices.ContainsFunc(parts, func(part *state.Resource) bool { return refmatch.Mentions(part.Properties, function) })
 }
 
 // awaitDistribution returns an error that wraps [step.ErrLingering] if the former origins must stay.

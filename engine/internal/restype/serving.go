@@ -4,6 +4,7 @@ package restype
 const (
 	Distribution     = "AWS::CloudFront::Distribution"
 	ECSService       = "AWS::ECS::Service"
+	LambdaFunction   = "AWS::Lambda::Function"
 	LambdaPermission = "AWS::Lambda::Permission"
 	Role             = "AWS::IAM::Role"
 	Secret           = "AWS::SecretsManager::Secret"

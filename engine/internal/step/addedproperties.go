@@ -71,7 +71,9 @@ func (s Revert) restore(req *provider.Request, send func(*provider.Request) (pro
 		}
 	}
 	updated, err := send(&full)
-	if err == nil || paths == nil || provider.Ambiguous(err) || run.Cancelled(err) {
+	mayBeRejection := err != nil && !provider.Ambiguous(err) && !run.Cancelled(err)
+	endedEarly := s.Mode.EndEarly && TasksFailed(err)
+	if paths == nil || !mayBeRejection || endedEarly {
 		return updated, err
 	}
 	rest := *req

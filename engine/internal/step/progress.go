@@ -55,8 +55,9 @@ func (x *Executor) reportStart(ev run.Event) {
 }
 
 func (x *Executor) reportEnd(ev run.Event, start time.Time, err error) {
-	// The resource was not deleted, but that is not a failure. The caller reports the reason.
-	if errors.Is(err, run.ErrKept) || errors.Is(err, ErrLingering) {
+	// The resource was not deleted or is not reverted yet, but that is not a failure. The caller reports
+	// the reason.
+	if errors.Is(err, run.ErrKept) || errors.Is(err, ErrLingering) || run.Is[provisionalError](err) {
 		x.report.Took(ev, start, nil)
 		x.report.Observe(run.Event{Kind: run.ResourceOver, LogicalID: ev.LogicalID, Type: ev.Type})
 		return

@@ -3,10 +3,12 @@ package step
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/revertmode"
 	"github.com/org/cdkd-action/engine/internal/rollout"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -26,7 +28,22 @@ type Revert struct {
 	Leaving map[string]*state.Resource // the resources that the rollback is removing
 	// SkipRollout sends the update without waiting for its rollout.
 	SkipRollout bool
+	// Provisional means that the rollback sends the update again if the service's tasks fail, so that
+	// such a failure is not reported.
+	Provisional bool
+	Mode        revertmode.Mode
 }
+
+// TasksFailed reports whether the wait for an ECS service ended because its tasks did not keep running.
+func TasksFailed(err error) bool {
+	failure, ok := errors.AsType[*provider.SettleError](err)
+	return ok && (failure.State == revertmode.Failing || failure.State == "FAILED")
+}
+
+// A provisionalError is the failure of a [Revert] that will be sent again.
+type provisionalError struct{ error }
+
+func (e provisionalError) Unwrap() error { return e.error }
 
 // rollbackRequest returns the request that gives row's resource the properties that it had before
 // op.
@@ -93,7 +110,8 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		defer mu.Unlock()
 		out.Unreverted = append(out.Unreverted, change)
 	}
-	updated, err := s.send(ctx, x, effects, decision, req)
+	s.Mode.UpdateFailed = s.Unsure
+	updated, err := s.send(revertmode.With(ctx, s.Mode), x, effects, decision, req)
 	if out.Err = err; err != nil {
 		return out
 	}
@@ -133,6 +151,9 @@ func (s Revert) send(ctx context.Context, x *Executor, effects SideEffects, deci
 		updated, err = s.restore(req, func(req *provider.Request) (provider.Updated, error) {
 			return call.update(provider.Observing(ctx, &effect), rollout.Wrap(x.updater(decision), previous.UpdatePolicy), req)
 		})
+		if s.Provisional && TasksFailed(err) {
+			err = provisionalError{err}
+		}
 		if err == nil {
 			err = effects.AfterUpdate(ctx, req)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
+	"github.com/org/cdkd-action/engine/internal/revertmode"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -246,7 +247,7 @@ func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (
 	if code {
 		calls = append(calls, func() error { return updateCode(ctx, r) })
 	}
-	if r.Rollback && onlyRemovesVariables(d) {
+	if restoresCodeFirst(ctx, r, d) {
 		slices.Reverse(calls)
 	}
 	for i, call := range calls {
@@ -274,9 +275,20 @@ func updateCode(ctx context.Context, r *provider.Request) error {
 	return nil
 }
 
+// restoresCodeFirst reports whether a rollback restores the code before the configuration. The running
+// code may need the variables that its release added, while the restored code ignores them.
+func restoresCodeFirst(ctx context.Context, r *provider.Request, d provider.Diff) bool {
+	// After a failed update, the new code may never have arrived, and Lambda may refuse the old code too.
+	if !r.Rollback || revertmode.Of(ctx).UpdateFailed {
+		return false
+	}
+	// The call that sends the code also publishes the function, with the configuration that it has then.
+	publishes := text(r.Properties, "PublishToLatestPublished") == "true"
+	return !publishes && onlyRemovesVariables(d)
+}
+
 // onlyRemovesVariables reports whether an update removes environment variables, and changes no other
-// setting on which code depends. The running code may need those variables, while the code that a
-// rollback restores ignores them, so that code goes first.
+// setting on which code depends.
 func onlyRemovesVariables(d provider.Diff) bool {
 	harmless := []string{"Code", "Environment", "MemorySize", "Timeout", "Description"}
 	if slices.ContainsFunc(d.Properties(), func(name string) bool { return !slices.Contains(harmless, name) }) {

@@ -30,7 +30,9 @@ func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
 }
 
 func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
-	if r.Unsure {
+	// A resource that cannot stabilize without the revert would never become idle.
+	mends := r.Rollback && d.res.Wait != nil && d.res.Wait.Mendable
+	if r.Unsure && !mends {
 		if err := d.AwaitIdle(ctx, r); err != nil {
 			return Updated{}, err
 		}

@@ -22,6 +22,8 @@ type rolloutDiagnosis struct {
 	// failing means that the deployment is failing now. It is false once the deployment has
 	// recovered.
 	failing bool
+	// failures counts the deployment's tasks that have failed.
+	failures int
 }
 
 // problemEvent matches the service events that report a failure to place, start or keep a task.
@@ -42,6 +44,7 @@ func diagnoseRollout(ctx context.Context, r *provider.Request, s *types.Service,
 	if err != nil {
 		found.sentences = append(found.sentences, "Stopped tasks could not be read (ecs:ListTasks, ecs:DescribeTasks).")
 	}
+	found.failures = max(int(d.FailedTasks), len(tasks))
 	if len(tasks) == 0 {
 		return found
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ecs/types"
 
+	"github.com/org/cdkd-action/engine/internal/revertmode"
 	"github.com/org/cdkd-action/engine/provider"
 )
 
@@ -21,12 +22,16 @@ const progressing = "progressing"
 func serviceRollout(started *types.Deployment) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitRollouts, What: "the service to be steady and rolled out",
-		OK: []string{"steady"}, Failed: []string{"FAILED", "INACTIVE"}, Progressing: progressing,
+		OK: []string{"steady"}, Failed: []string{"FAILED", "INACTIVE", revertmode.Failing}, Progressing: progressing,
 		First: 5 * time.Second, Mendable: true, Abortable: true,
 		Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			s, err := describeService(ctx, r, *serviceARN(r))
 			if s == nil || err != nil {
 				return provider.Invisible, "", err
+			}
+			mode := revertmode.Of(ctx)
+			if runs(s, mode.Abandoned) {
+				return "FAILED", "the service has returned to " + aws.ToString(s.TaskDefinition), nil
 			}
 			state, detail = rolloutState(s, started)
 			if state == "steady" {
@@ -34,8 +39,14 @@ func serviceRollout(started *types.Deployment) *provider.Waiter {
 			}
 			d := followedDeployment(s, started)
 			found := diagnoseRollout(ctx, r, s, d)
-			if (state == "IN_PROGRESS" || state == "starting tasks") && !found.failing && isProgressing(s, d) {
+			switch rolling := state == "IN_PROGRESS" || state == "starting tasks"; {
+			case !rolling:
+			case mode.EndEarly && lacksTasks(d) && found.failures >= failureLimit(s):
+				state = revertmode.Failing
+			case !found.failing && isProgressing(s, d):
 				state = progressing
+			case mode.TaskFailed != nil && lacksTasks(d) && found.failures > 0:
+				mode.TaskFailed(failureLimit(s))
 			}
 			return state, strings.TrimSpace(detail + " " + strings.Join(found.sentences, " ")), nil
 		},
@@ -43,6 +54,21 @@ func serviceRollout(started *types.Deployment) *provider.Waiter {
 			return "aws ecs wait services-stable --region " + r.Stack.Region + " --cluster " + aws.ToString(clusterOf(r)) + " --services " + *serviceARN(r)
 		},
 	}
+}
+
+// runs reports whether an active service is set to a task definition, given as an ARN or as family:revision.
+func runs(s *types.Service, taskDefinition string) bool {
+	same := lastSegment(aws.ToString(s.TaskDefinition), "/") == lastSegment(taskDefinition, "/")
+	return taskDefinition != "" && same && aws.ToString(s.Status) == "ACTIVE"
+}
+
+// failureLimit returns how many tasks must fail to show that a deployment cannot start. Like the limit of
+// ECS's circuit breaker, it is half the desired tasks. A single failure can be an accident.
+func failureLimit(s *types.Service) int { return max(2, int(s.DesiredCount+1)/2) }
+
+// lacksTasks is false for a complete deployment with all its tasks. Any failures of that one are history.
+func lacksTasks(d *types.Deployment) bool {
+	return d.RolloutState != types.DeploymentRolloutStateCompleted || d.RunningCount < d.DesiredCount
 }
 
 // primaryDeployment returns the service's PRIMARY deployment, or nil if the service uses task sets

@@ -11,6 +11,7 @@ import (
 	ecsdocument "github.com/aws/aws-sdk-go-v2/service/ecs/document"
 	"github.com/aws/aws-sdk-go-v2/service/ecs/types"
 
+	"github.com/org/cdkd-action/engine/internal/revertmode"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -79,7 +80,14 @@ func ecsService() provider.Resource {
 			if d.Changed("LaunchType") && !d.Changed("CapacityProviderStrategy") {
 				return provider.Updated{}, &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"LaunchType"}}
 			}
-			out, err := provider.Invoke(ctx, r, ecsClient, (*ecs.Client).UpdateService, updateServiceInput)
+			in, err := updateServiceInput.Input(r)
+			if err != nil {
+				return provider.Updated{}, err
+			}
+			if revertmode.Of(ctx).Restart && deploysItself(r) {
+				in.ForceNewDeployment = true
+			}
+			out, err := ecsClient(r.Session).UpdateService(ctx, in)
 			if err != nil || out.Service == nil {
 				return provider.Updated{}, err
 			}
@@ -125,6 +133,12 @@ func ecsService() provider.Resource {
 			},
 		},
 	}
+}
+
+// deploysItself reports whether ECS controls the service's deployments. Otherwise it rejects a forced one.
+func deploysItself(r *provider.Request) bool {
+	controller := text(r.Properties.Object("DeploymentController"), "Type")
+	return controller == "" || controller == string(types.DeploymentControllerTypeEcs)
 }
 
 // serviceARN returns the service's ARN without the cluster that Cloud Control appends to it.

@@ -49,13 +49,13 @@ func equivalent(replacement, original *state.Resource) bool {
 
 // tryCompleted makes one attempt to undo a completed operation. It returns an error only if another
 // attempt may succeed.
-func (g *goal) tryCompleted(ctx context.Context, op *state.Operation, retried bool) (undone bool, _ error) {
+func (g *goal) tryCompleted(ctx context.Context, a *attempt) (undone bool, _ error) {
 	if g.stopped() {
 		return false, errStopped
 	}
-	id := op.LogicalID
+	op, id := a.Op, a.Op.LogicalID
 	alreadyUndone := staterow.AlreadyUndone(op, g.inv.Row(id))
-	err := g.undoChange(ctx, op)
+	err := g.undoChange(ctx, a)
 	switch s, skipped := errors.AsType[*run.SkipError](err); {
 	case errors.Is(err, errRunAlone):
 		return false, err
@@ -69,7 +69,7 @@ func (g *goal) tryCompleted(ctx context.Context, op *state.Operation, retried bo
 		g.progress.setStuck(id, true)
 		return false, err
 	}
-	if retried {
+	if a.tries > 0 {
 		g.inv.Apply(inventory.PartialResolved{LogicalID: id})
 		g.progress.setStuck(id, false)
 	}
@@ -124,7 +124,8 @@ func (g *goal) unblocks(undone *state.Operation, a *attempt) bool {
 }
 
 // undoChange picks and applies the steps that undo one operation.
-func (g *goal) undoChange(ctx context.Context, op *state.Operation) error {
+func (g *goal) undoChange(ctx context.Context, a *attempt) error {
+	op := a.Op
 	row := g.inv.Row(op.LogicalID)
 	switch {
 	case op.ChangeType == state.OpDelete:
@@ -162,10 +163,7 @@ func (g *goal) undoChange(ctx context.Context, op *state.Operation) error {
 	case replaced:
 		return g.undoReplacement(ctx, op, row)
 	}
-	if err := g.awaitEarlierRevert(ctx, op, row); err != nil {
-		return err
-	}
-	return g.revert(ctx, step.Revert{Operation: g.restored.rebaseInPlace(g.router, op), Row: row})
+	return g.revertInPlace(ctx, op, row, g.revertOf(a))
 }
 
 func errOtherResource(row *state.Resource) error {
@@ -178,7 +176,7 @@ func (g *goal) revert(ctx context.Context, s step.Revert) (err error) {
 	if s.Row, err = g.spareExisting(ctx, op, s.Row); err != nil {
 		return err
 	}
-	s.Leaving, s.SkipRollout = g.leaving, op.ResourceType == restype.ECSService && g.isIntermediate()
+	s.Leaving, s.SkipRollout = g.leaving, g.isIntermediate(op)
 	out := func() step.Outcome {
 		defer g.prover.Claims.Serialize(op.ResourceType, s.Row, op.Previous.Properties)()
 		return g.repairer.Apply(ctx, s)

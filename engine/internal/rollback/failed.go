@@ -52,11 +52,12 @@ func (g *goal) deleteRemnants(ctx context.Context) {
 
 // tryFailed makes one attempt to send the old properties to a resource whose update failed, as
 // CloudFormation does. It returns an error only if another attempt may succeed.
-func (g *goal) tryFailed(ctx context.Context, op *state.Operation, retried bool) (undone bool, _ error) {
+func (g *goal) tryFailed(ctx context.Context, a *attempt) (undone bool, _ error) {
+	op := a.Op
 	id, err := op.LogicalID, errStopped
 	automatic := g.inv.IsPartlyApplied(id)
 	if !g.stopped() {
-		err = g.undoFailure(ctx, op)
+		err = g.undoFailure(ctx, op, g.revertOf(a))
 	}
 	if err != nil && !isSkip(err) {
 		g.progress.addUser(g.failedUser(op, g.operations, false))
@@ -78,7 +79,7 @@ func (g *goal) tryFailed(ctx context.Context, op *state.Operation, retried bool)
 			g.countUndone(op)
 		}
 	}
-	if retried {
+	if a.tries > 0 {
 		g.progress.dropFailedUser(id)
 		g.progress.setStuck(id, false)
 	}
@@ -161,7 +162,7 @@ func (g *goal) olderRunsFollow() bool {
 
 // undoFailedCreate also accepts a failed delete, which leaves nothing to undo.
 func (g *goal) undoFailedCreate(ctx context.Context, op *state.Operation) {
-	err := g.undoFailure(ctx, op)
+	err := g.undoFailure(ctx, op, step.Revert{})
 	if staterow.IsPartialCreate(op) {
 		g.progress.report(op, err)
 	} else {
@@ -207,7 +208,8 @@ func (g *goal) mayUseNewOutside() bool {
 	})
 }
 
-func (g *goal) undoFailure(ctx context.Context, op *state.Operation) error {
+// undoFailure undoes a failed operation. For an update, s has the settings of this try.
+func (g *goal) undoFailure(ctx context.Context, op *state.Operation, s step.Revert) error {
 	recorded, remnants := g.inv.Row(op.LogicalID), g.owner.loop.Remnants()
 	row, create := rowAfterFailure(op, recorded), op.ChangeType == state.OpCreate
 	switch {
@@ -231,7 +233,8 @@ func (g *goal) undoFailure(ctx context.Context, op *state.Operation) error {
 	case row == nil:
 		return errNotInState
 	}
-	return g.revert(ctx, step.Revert{Operation: op, Row: row, Unsure: true})
+	s.Operation, s.Row, s.Unsure = op, row, true
+	return g.revert(ctx, s)
 }
 
 // rowAfterFailure returns a state entry that describes a resource as a failed operation may have

@@ -3,10 +3,12 @@ package rollback
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/converge"
@@ -72,6 +74,8 @@ type goal struct {
 	// and leaving and cascaded do not change.
 	concurrent bool
 	mu         sync.Mutex
+	// rolloutFailed is set once the first wait for an ECS service has failed.
+	rolloutFailed atomic.Bool
 
 	progress *progress
 	restored *restored
@@ -139,6 +143,7 @@ func (g *goal) Finish(ctx context.Context) error {
 	if !g.progress.stopped {
 		g.warnOfMismatches()
 	}
+	g.warnOfDeposedOriginals()
 	// Skip resources that were removed from the app, and new resources that a later rollback will
 	// delete.
 	damaged := slices.DeleteFunc(g.repairer.Damaged(), func(id string) bool {
@@ -153,6 +158,10 @@ func (g *goal) Finish(ctx context.Context) error {
 	g.repairer.ClearFamilyMarks(ctx)
 	g.releaseTakenBack(ctx)
 	return nil
+}
+
+func (g *goal) notice(op *state.Operation, format string, args ...any) {
+	g.report.Observe(run.Event{Kind: run.Notice, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: op.PhysicalID, Text: fmt.Sprintf(format, args...)})
 }
 
 // sameRun reports whether a deploy is rolling back its own operations.

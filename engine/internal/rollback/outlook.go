@@ -2,7 +2,6 @@ package rollback
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -167,13 +166,7 @@ func (o *outlook) warnings(report *run.Reporter) (all []string) {
 
 // reportDeletedStores names the data stores that the rollback deleted, alone or with their nested stack.
 func (s *Stack) reportDeletedStores() {
-	deleted := slices.DeleteFunc(s.family.outlook.stores, func(store located) bool {
-		at := store.path()
-		for at != "." && !s.family.removed.Has(at) {
-			at = path.Dir(at)
-		}
-		return at == "."
-	})
+	deleted := slices.DeleteFunc(s.family.outlook.stores, func(store located) bool { return !s.family.hasRemoved(store.path()) })
 	if len(deleted) > 0 {
 		s.report.Warn("the rollback deleted these data stores, which the deploy had created: %s", list(deleted))
 	}

@@ -235,8 +235,8 @@ func (p *progress) record(op *state.Operation, err error, summary, retry string)
 		remedy = retry
 	default:
 		remedy = advice.Then(remedy, retry)
-		waitFailed := run.Is[*provider.SettleError](err) || run.Is[*run.TimeoutError](err)
-		if p.owner.family.requested && op.ResourceType == restype.ECSService && waitFailed {
+		optionalWait := run.Is[*provider.SettleError](err) || run.Is[*run.TimeoutError](err)
+		if p.owner.family.requested && op.ResourceType == restype.ECSService && optionalWait {
 			remedy += ". To skip the wait, and delete the new resources even if tasks still use them, set `wait` to `default`"
 		}
 	}

@@ -6,14 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -217,4 +220,42 @@ func (g *goal) revertRestored(ctx context.Context, op *state.Operation, current 
 	actual := current.Clone()
 	actual.Properties = pending.Properties
 	return g.revert(ctx, step.Revert{Operation: op, Row: actual, Unsure: true})
+}
+
+// warnOfDeposedOriginals warns if resources use the original of a replacement again, although that
+// replacement was not undone. The original then still awaits deletion, with the consent of the failed deploy.
+func (g *goal) warnOfDeposedOriginals() {
+	for _, original := range slices.Concat(g.inv.Replaced(), g.inv.Inherited()) {
+		id := original.LogicalID
+		replacedIt := func(op *state.Operation) bool {
+			return op.LogicalID == id && staterow.Replaced(op) && op.Previous.Is(original.Row)
+		}
+		current := g.inv.Row(id)
+		stillReplaced := current != nil && !staterow.SameInstance(current, original.Row) && slices.ContainsFunc(g.operations, replacedIt)
+		if !stillReplaced || g.inv.IsDisposed(original.Row) || !step.Decide(g.stack, original, inventory.OnCleanup).Deletes() {
+			continue
+		}
+		users := g.returnedTo(id, original.Row)
+		if users == nil {
+			continue
+		}
+		loss := "it"
+		if plan.HoldsData(original.Row.ResourceType) {
+			loss = "it and its data without asking again"
+		}
+		g.report.Warn("the rollback returned %s to the original %s (%s), which still awaits deletion: the next deploy of the failed release deletes %s",
+			strings.Join(users, ", "), id, original.Row.PhysicalID, loss)
+	}
+}
+
+// returnedTo returns the sorted logical IDs of the reverted resources that refer to the original of logicalID.
+func (g *goal) returnedTo(logicalID string, original *state.Resource) (users []string) {
+	for _, op := range g.reverted {
+		row := g.inv.Row(op.LogicalID)
+		if row != nil && !g.scope.excludes(op.LogicalID) && slices.Contains(row.Dependencies, logicalID) && refmatch.Mentions(row.Properties, original) {
+			users = run.AppendUnique(users, op.LogicalID)
+		}
+	}
+	slices.Sort(users)
+	return users
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/internal/undoorder"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -38,7 +40,10 @@ type schedule struct {
 // undoChanges tries every step once. Some resources need their dependencies restored first, so it
 // then retries the failed steps in the opposite order, for as long as a retry may succeed.
 func (g *goal) undoChanges(ctx context.Context) {
-	segment := undoorder.Segment{Completed: g.operations, Failed: g.failedUpdates, Attempted: graph.Edges{}}
+	segment := undoorder.Segment{
+		Completed: g.operations, Failed: g.failedUpdates, Attempted: graph.Edges{},
+		Services: g.findServices(ctx), Attached: g.findAttachments(),
+	}
 	for _, op := range g.failedUpdates {
 		segment.Attempted[op.LogicalID] = g.attemptedDependencies(op.LogicalID)
 	}
@@ -66,11 +71,10 @@ func (g *goal) undoChanges(ctx context.Context) {
 			g.progress.report(a.Op, a.err)
 		}
 	}
-	for i, step := range s.undone {
+	for _, step := range s.undone {
 		if !step.Failed {
 			g.reverted = append(g.reverted, step.Op)
 		}
-		g.warnOfLateValues(step, s.undone[:i])
 	}
 }
 
@@ -137,11 +141,20 @@ func (s *schedule) try(ctx context.Context, a *attempt) error {
 	if a.Failed {
 		undo = g.tryFailed
 	}
-	undone, err := undo(ctx, a.Op, a.tries > 0)
+	record := tryRecord{
+		began: g.owner.family.timeline.now(), forced: g.revertOf(a).Mode.Restart,
+		repeated: !a.Failed && staterow.AlreadyUndone(a.Op, g.inv.Row(a.Op.LogicalID)),
+	}
+	undone, err := undo(ctx, a)
 	if errors.Is(err, errRunAlone) {
 		return err
 	}
+	record.undone = undone
+	g.noteTry(a.Step, record)
 	a.tries, a.err, a.seen = a.tries+1, err, seen
+	if g.awaitsRestart(a) {
+		g.noteFailedRollout(a)
+	}
 	if undone {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -159,6 +172,8 @@ func (s *schedule) due(a *attempt) bool {
 		return false
 	case a.EarlyFor != nil && a.tries == 1, g.rivalOf(a) != "":
 		return true
+	case g.awaitsRestart(a): // after a timeout, only another revert can have changed the outcome
+		return step.TasksFailed(a.err) || len(s.undoneSince(a.seen)) > 0
 	}
 	return slices.ContainsFunc(s.undoneSince(a.seen), func(undone *undoorder.Step) bool {
 		return slices.Contains(a.Needs, undone) && !isReplacement(a.Op) || s.goal.unblocks(undone.Op, a)

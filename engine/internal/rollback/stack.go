@@ -2,6 +2,7 @@ package rollback
 
 import (
 	"context"
+	"path"
 	"sync"
 
 	"github.com/org/cdkd-action/engine/internal/app"
@@ -56,10 +57,19 @@ type family struct {
 	orphans   []user          // created resources that the orphan option keeps; set while planning
 	outlook   outlook         // set while planning
 	removed   run.Set[string] // the paths of the resources that the rollback has deleted
+	timeline  *timeline
 
 	mu sync.Mutex
 	// latest holds, by stack name, the progress of the most recent rollback of a run.
 	latest map[string]*progress
+}
+
+// hasRemoved reports whether the rollback deleted the resource at a path, alone or with its nested stack.
+func (f *family) hasRemoved(at string) bool {
+	for at != "." && !f.removed.Has(at) {
+		at = path.Dir(at)
+	}
+	return at != "."
 }
 
 // New returns the rollback of a stack. parent is nil for a top-level stack.
@@ -67,7 +77,7 @@ func New(host Host, parent *Stack) *Stack {
 	settler := host.Loop().Settler()
 	stack := settler.Stack()
 	s := &Stack{
-		host: host, parent: parent, family: &family{latest: map[string]*progress{}},
+		host: host, parent: parent, family: &family{latest: map[string]*progress{}, timeline: newTimeline()},
 		loop: host.Loop(), stack: stack, inv: stack.Inventory, report: stack.Report,
 		cloud: settler.Cloud(), prover: settler.Prover(), settler: settler,
 	}
@@ -100,6 +110,7 @@ func (s *Stack) begin() (end func()) {
 	s.report.Observe(run.Event{Kind: run.RollbackStarted})
 	s.report.Emit(state.Event{EventType: state.RollbackBegan})
 	return func() {
+		s.warnOfLateValues()
 		s.report.Observe(run.Event{Kind: run.RollbackFinished})
 		s.report.Emit(state.Event{EventType: state.RollbackFinished})
 	}

@@ -5,6 +5,8 @@
 //     the grants and indexes that it added. Unrelated operations are undone in parallel.
 //   - What a release took away from the old code, such as a grant, is restored immediately before
 //     the revert that needs it.
+//   - Older operations wait for an ECS service, whose tasks can use resources that it does not refer
+//     to, such as a rule that admits its security group.
 //   - An undo that can affect any other resource, such as a recreate, runs alone.
 //
 // The operations are first put in a sequence. Every edge follows that sequence, so there is no cycle.
@@ -26,6 +28,10 @@ type Segment struct {
 	Failed    []*state.Operation // the failed updates to revert, oldest first
 	// Attempted holds the new dependencies of the failed updates, which are not in state.
 	Attempted graph.Edges
+	// Services lists the ECS services whose rollouts are waited for, and the nested stacks that have one.
+	Services []string
+	// Attached holds the resources to which each replacement is attached.
+	Attached graph.Edges
 }
 
 // A Step is the undo of one operation.
@@ -49,7 +55,10 @@ func Of(segment Segment, rows map[string]*state.Resource) []*Step {
 	}
 	app := newStack(segment, steps, rows)
 	steps = app.withPrerequisitesFirst(steps)
-	link(steps, app.relations(steps))
+	related := app.relations(steps)
+	related.holdForServices(steps, segment.Services)
+	app.holdAttachments(related, steps, segment.Attached)
+	link(steps, related)
 	return steps
 }
 

@@ -17,12 +17,15 @@ import (
 // An entry describes a resource of a release. <a|b> stands for a before the release and b after it.
 type entry struct {
 	id, typ, physicalID, properties, dependencies string
-	failed, deletedFirst                          bool
+	failed, deletedFirst, awaited                 bool
+	attachedTo                                    string
 }
 
-func (e entry) failing() entry         { e.failed = true; return e }
-func (e entry) recreated() entry       { e.deletedFirst = true; return e }
-func (e entry) using(ids string) entry { e.dependencies = ids; return e }
+func (e entry) failing() entry           { e.failed = true; return e }
+func (e entry) recreated() entry         { e.deletedFirst = true; return e }
+func (e entry) awaiting() entry          { e.awaited = true; return e }
+func (e entry) attached(id string) entry { e.attachedTo = id; return e }
+func (e entry) using(ids string) entry   { e.dependencies = ids; return e }
 
 var alternatives = regexp.MustCompile(`<([^<>|]*)\|([^<>|]*)>`)
 
@@ -37,13 +40,17 @@ func (e entry) row(side string) *state.Resource {
 
 // orderOf returns the steps for entries, which are in the order of their completion.
 func orderOf(entries []entry) []*Step {
-	segment, rows := Segment{Attempted: graph.Edges{}}, map[string]*state.Resource{}
+	segment, rows := Segment{Attempted: graph.Edges{}, Attached: graph.Edges{}}, map[string]*state.Resource{}
 	for _, e := range entries {
 		old, new := e.row("$1"), e.row("$2")
 		op := &state.Operation{
 			LogicalID: e.id, ResourceType: e.typ, ChangeType: state.OpUpdate, PhysicalID: new.PhysicalID, Previous: old, Properties: new.Properties,
 			OldDeletedFirst: e.deletedFirst, OldRetained: old.PhysicalID != new.PhysicalID && !e.deletedFirst,
 		}
+		if e.awaited {
+			segment.Services = append(segment.Services, e.id)
+		}
+		segment.Attached[e.id] = strings.Fields(e.attachedTo)
 		switch rows[e.id] = new; {
 		case e.failed:
 			rows[e.id], segment.Failed, segment.Attempted[e.id] = old, append(segment.Failed, op), new.Dependencies
@@ -95,6 +102,10 @@ func alias(id, function string) entry {
 	return declare(id, "Lambda::Alias", "arn:aws:lambda:r:1:function:fn-"+function+":live", `"Name": "live", "FunctionName": "fn-`+function+`", "FunctionVersion": "<1|2>"`)
 }
 
+func subscription(id string) entry {
+	return declare(id, "SNS::Subscription", "subscription-"+id+"-<1|2>", `"Endpoint": "<a|b>"`).using("X").attached("X")
+}
+
 const gains, loses, swaps = `"a"<|, "b">`, `"a"<, "b"|>`, `"<a|b>"`
 
 var (
@@ -102,8 +113,10 @@ var (
 	group     = declare("Group", "ElasticLoadBalancingV2::TargetGroup", "arn:aws:elb:r:1:targetgroup/group/1", `"HealthCheckPath": "</a|/b>"`)
 	task      = declare("Task", "ECS::TaskDefinition", "arn:aws:ecs:r:1:task-definition/task:<1|2>", `"TaskRoleArn": "arn:aws:iam::1:role/app", "ExecutionRoleArn": "arn:aws:iam::1:role/exec",
 		"ContainerDefinitions": [{"Image": "<1|2>", "Secrets": [{"ValueFrom": "arn:aws:ssm:r:1:parameter/config/mode"}]}]`)
-	service   = declare("Web", "ECS::Service", "service-web", `"TaskDefinition": "`+task.physicalID+`", "LoadBalancers": [{"TargetGroupArn": "`+group.physicalID+`"}]`)
-	migration = entry{id: "Migration", typ: "Custom::Migration", physicalID: "m-1", properties: `"ServiceToken": "arn:aws:lambda:r:1:function:fn-Handler", "Version": <1|2>`}
+	service     = declare("Web", "ECS::Service", "service-web", `"TaskDefinition": "`+task.physicalID+`", "LoadBalancers": [{"TargetGroupArn": "`+group.physicalID+`"}]`)
+	worker      = declare("Jobs", "ECS::Service", "service-jobs", `"DesiredCount": <1|2>`)
+	oneRoleTask = declare("Task", "ECS::TaskDefinition", task.physicalID, strings.Replace(task.properties, "role/exec", "role/app", 1))
+	migration   = entry{id: "Migration", typ: "Custom::Migration", physicalID: "m-1", properties: `"ServiceToken": "arn:aws:lambda:r:1:function:fn-Handler", "Version": <1|2>`}
 )
 
 func TestOrder(t *testing.T) {
@@ -135,12 +148,22 @@ func TestOrder(t *testing.T) {
 		{"an added execution grant", "Web>Task Task>P", []entry{grantsTo("exec", "P", gains), task, service.failing()}},
 		{"a swapped task grant", "Web>Task Task>P", []entry{grantsTo("app", "P", swaps), task, service}},
 		{"a swapped task grant and a failed service", "P>Web Web>Task", []entry{grantsTo("app", "P", swaps), task, service.failing()}},
+		{"a swapped grant of a role with both purposes", "Web>Task Task>P", []entry{grantsTo("app", "P", swaps), oneRoleTask, service}},
+		{"a lost grant of a role with both purposes", "P>Web Web>Task", []entry{grantsTo("app", "P", loses), oneRoleTask, service}},
 		{"prerequisites wait until the service is next", "A>Group A>Mode Group>Web Mode>Web Web>Task", []entry{parameter, group, task, service, topic("A").using("Web")}},
 		{"a health check and a changed listener", "Group>Web Web>Rule", []entry{group, rule("Rule", "1").using("Group"), service.using("Rule")}},
 		{"no revert needs it", "Task>Mode", []entry{parameter, task}},
 		{"it names a resource to recreate", "Fn>Mode Mode>A", []entry{topic("A").recreated(), parameter.using("A"), function("Fn", "/config/mode")}},
 		{"a handler reads it later", "Fn>Migration Migration>Mode Mode>Handler",
 			[]entry{parameter, function("Handler", "/config/mode"), migration, function("Fn", "/config/mode").using("Migration")}},
+
+		{"older steps wait for a service", "Web>B Web>Task Web>A", []entry{topic("A"), task, topic("B"), service.awaiting(), topic("C")}},
+		{"a service that is not waited for", "Web>Task", []entry{topic("A"), task, service}},
+		{"services and their prerequisites do not wait", "Mode>Web Jobs>Task Web>Task", []entry{parameter, task, service.awaiting(), worker.awaiting()}},
+		{"a prerequisite waits with its user", "Jobs>P P>Fn", []entry{grantsTo("app", "P", loses), function("Fn", ""), worker.awaiting()}},
+		{"an attachment waits for newer users of its owner", "Fn>Sub",
+			[]entry{unchanged("X"), function("Older", "").using("X"), subscription("Sub"), subscription("Sub2").attached(""), function("Other", ""), function("Fn", "").using("X")}},
+		{"attachments do not wait for each other", "", []entry{unchanged("X"), subscription("Sub"), subscription("Sub2")}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := text(orderOf(c.entries)); got != c.want {
@@ -236,6 +259,7 @@ func TestEveryReleaseHasOneCompleteOrder(t *testing.T) {
 		for i := range entries {
 			kind := rapid.IntRange(0, 11).Draw(t, "kind")
 			entries[i].failed, entries[i].deletedFirst = kind == 10, kind == 11
+			entries[i].awaited = entries[i].id == service.id || kind == 9
 		}
 		steps := orderOf(entries)
 		if len(steps) != len(entries) || text(steps) != text(orderOf(entries)) {

@@ -75,30 +75,22 @@ func (s *stack) needsOf(step *Step) (needs []*Step) {
 			}
 		}
 	}
-	values := []string{restype.SSMParameter}
-	if step.Op.ResourceType == restype.ECSService { // its tasks also read secrets only when they start
-		values = append(values, restype.Secret)
-	}
-	needParameters := func(reader *resource) {
-		for _, parameter := range s.namedBy(reader, values...) {
-			need(parameter, changesProperties)
-		}
-	}
 	r := s.resources[step.Op.LogicalID]
 	if restype.RegistersTargets(r.typ) {
 		for _, group := range s.namedBy(r, restype.TargetGroup) {
 			need(group, changesHealthCheck)
 		}
 	}
+	for _, value := range s.valuesReadBy(r) {
+		need(value, changesProperties)
+	}
 	for _, part := range s.withParts(r) {
 		for _, role := range rolesIn(part.restored) {
 			// Running tasks hardly use the execution role, and a service whose update did not
 			// complete still has its old tasks. Elsewhere, the new code needs the grants that it gained.
-			startsTasks := role == path.Base(part.restored.String("ExecutionRoleArn"))
-			oldGrantsWin := r.typ == restype.ECSService && (startsTasks || step.Failed)
-			needParameters(part)
+			onlyStartsTasks := role == path.Base(part.restored.String("ExecutionRoleArn")) && role != path.Base(part.restored.String("TaskRoleArn"))
+			oldGrantsWin := r.typ == restype.ECSService && (onlyStartsTasks || step.Failed)
 			for _, policy := range s.policies[role] {
-				needParameters(policy)
 				need(policy, func(op *state.Operation) bool {
 					lost, gained := compareGrants(op.Previous.Properties, op.Properties)
 					return lost && (!gained || oldGrantsWin)

@@ -1,6 +1,9 @@
 package undoorder
 
 import (
+	"slices"
+
+	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/constraint"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/state"
@@ -45,6 +48,45 @@ func (s *stack) relations(steps []*Step) relation {
 		byID[op.PhysicalID] = append(byID[op.PhysicalID], i)
 	}
 	return related
+}
+
+// holdForServices makes every older step wait for the services, apart from other services. A step that was
+// moved forward waits for whatever its user waits for.
+func (r relation) holdForServices(steps []*Step, services []string) {
+	isService := func(s *Step) bool { return slices.Contains(services, s.Op.LogicalID) }
+	for i, service := range steps {
+		if !isService(service) {
+			continue
+		}
+		for j := i + 1; j < len(steps); j++ {
+			if older := steps[j]; older.EarlyFor == nil && !isService(older) {
+				r.add(i, j)
+			}
+		}
+	}
+}
+
+// holdAttachments makes the undo of a replaced attachment, such as a subscription, wait for the newer
+// reverts of the resources that use its owner. If one of those fails, it still needs the replacement.
+func (s *stack) holdAttachments(related relation, steps []*Step, attached graph.Edges) {
+	var attachments []int
+	for j, step := range steps {
+		if len(attached[step.Op.LogicalID]) > 0 {
+			attachments = append(attachments, j)
+		}
+	}
+	for i, newer := range steps {
+		if attachments == nil || !inPlace(newer.Op) {
+			continue
+		}
+		used := usedBy(s.resources[newer.Op.LogicalID])
+		isUsed := func(owner string) bool { return used[s.resources[owner]] }
+		for _, j := range attachments {
+			if j > i && slices.ContainsFunc(attached[steps[j].Op.LogicalID], isUsed) {
+				related.add(i, j)
+			}
+		}
+	}
 }
 
 // changesKey reports whether op changed a value that must be unique, such as a rule's priority.

@@ -155,8 +155,12 @@ func (r *release) fail(version int, opt engine.DeployOptions) *result.Stack {
 }
 
 func (r *release) rollback(opt engine.RollbackOptions) *result.Stack {
+	return r.rollbackWithWait(provider.WaitRollouts, opt)
+}
+
+func (r *release) rollbackWithWait(wait provider.WaitMode, opt engine.RollbackOptions) *result.Stack {
 	r.forget()
-	opt.Wait, opt.ResourceTimeout = provider.WaitRollouts, time.Minute
+	opt.Wait, opt.ResourceTimeout = wait, time.Minute
 	return r.stackOf(r.Process().Engine.Rollback(r.context(), enginetest.RollbackOptions(r.T, opt)))
 }
 

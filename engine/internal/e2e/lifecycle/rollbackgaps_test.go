@@ -53,8 +53,54 @@ func TestRollbackRestoresCodeFirstOnlyIfItRunsWithTheNewSettings(t *testing.T) {
 		{"a changed variable too", variable(`<"a"|"c", "ADDED": "b">`), codeLast},
 		{"a renamed variable", variable(`"a", "<OLD|NEW>": "b"`), codeLast},
 		{"another setting too", variable(`"a"<|, "ADDED": "b">`) + `, "EphemeralStorage": {"Size": <1024|512>}`, codeLast},
+		{"a published function", variable(`"a"<|, "ADDED": "b">`) + `, "PublishToLatestPublished": true`, codeLast},
 	} {
 		t.Run(c.name, orderCase{order: c.order, resources: []string{lambdaRole, changedFunction(c.settings)}}.run)
+	}
+}
+
+func TestFunctionGetsItsSettingsBackAlthoughItsCodeIsRefused(t *testing.T) {
+	r := startRelease(t, []string{lambdaRole, changedFunction(variable(`"a"<|, "ADDED": "b">`) + `, "Timeout": <60|10>`)}, nil)
+	r.AddFault(sandbox.Fault{Action: "UpdateFunctionCode", Code: "CodeStorageExceededException"})
+	r.fail(1, engine.DeployOptions{})
+	r.wantOrder("Fn UpdateFunctionConfiguration", "Fn UpdateFunctionCode")
+}
+
+func TestReplacedSubscriptionStaysIfItsPublisherCannotBeReverted(t *testing.T) {
+	const topic = `{"Ref": "<A|B>"}`
+	r := startRelease(t, []string{
+		lambdaRole, topicNamed("A", "a"), topicNamed("B", "b"), resource("Inbox", "AWS::SQS::Queue", ""),
+		resource("Subscription", "AWS::SNS::Subscription", `"Protocol": "sqs", "Endpoint": {"Fn::GetAtt": ["Inbox", "Arn"]}, "TopicArn": `+topic),
+		changedFunction(variable(topic)),
+	}, nil)
+	r.slow = []string{"Fn UpdateFunctionConfiguration", "Fn UpdateFunctionCode"}
+	r.AddFault(sandbox.Fault{Action: "UpdateFunctionCode", Code: "CodeStorageExceededException"})
+	r.AddFault(sandbox.Fault{Action: "UpdateFunctionConfiguration", Mentions: `:a"`, Code: "ValidationException"})
+	if st := r.fail(1, engine.DeployOptions{}); !st.RollbackIncomplete {
+		t.Fatalf("the rollback is complete:\n%s", &r.Output)
+	}
+	r.wantUnsent("Subscription Unsubscribe")
+}
+
+func TestRollbackWarnsOfAnOriginalThatStillAwaitsDeletion(t *testing.T) {
+	const table = `{"Ref": "Table"}`
+	r := startRelease(t, []string{
+		lambdaRole, resource("Table", "AWS::DynamoDB::Table", `"BillingMode": "PAY_PER_REQUEST", "KeySchema": [{"AttributeName": "<id|key>", "KeyType": "HASH"}],
+			"AttributeDefinitions": [{"AttributeName": "<id|key>", "AttributeType": "S"}]`),
+		resource("User", "AWS::SSM::Parameter", `"Type": "String", "Value": `+table), changedFunction(variable(table), "User"),
+	}, nil)
+	const warning = "which still awaits deletion: the next deploy of the failed release deletes it and its data"
+	fault := r.AddFault(sandbox.Fault{Action: "UpdateFunctionCode", Code: "CodeStorageExceededException"})
+	r.fail(1, engine.DeployOptions{NoRollback: true})
+	r.RemoveFault(fault)
+	warnings := r.rollback(engine.RollbackOptions{}).Warnings
+	wantWarning(t, warnings, "returned User to the original Table")
+	wantWarning(t, warnings, warning)
+
+	st := r.rollback(engine.RollbackOptions{RevertFailed: true})
+	r.Want(st, result.Success)
+	if strings.Contains(fmt.Sprint(st.Warnings), warning) {
+		t.Errorf("the original is back in state: %q", st.Warnings)
 	}
 }
 
@@ -110,6 +156,8 @@ func startOriginRelease(t *testing.T) *release {
 		lambdaRole, functionNamed("Blue", "blue", "1", ""), functionNamed("Green", "green", "1", ""), topicNamed("Unrelated", "<old|new>"),
 		resource("Url", "AWS::Lambda::Url", `"AuthType": "NONE", "TargetFunctionArn": {"Fn::GetAtt": ["<Blue|Green>", "Arn"]}`),
 		resource("Permission", "AWS::Lambda::Permission", `"Action": "lambda:InvokeFunctionUrl", "Principal": "*", "FunctionUrlAuthType": "NONE", "FunctionName": {"Ref": "<Blue|Green>"}`),
+		removed(resource("Partner", "AWS::Lambda::Permission", `"Action": "lambda:InvokeFunction", "Principal": "111122223333", "FunctionName": {"Ref": "Other"}`)),
+		functionNamed("Other", "blue-2", "1", ""),
 		resource("Site", "AWS::CloudFront::Distribution", `"DistributionConfig": {"Enabled": true,
 			"DefaultCacheBehavior": {"TargetOriginId": "app", "ViewerProtocolPolicy": "https-only", "CachePolicyId": "658327ea-f89d-4fab-a63d-7e88639e58f6"},
 			"Origins": [{"Id": "app", "CustomOriginConfig": {"OriginProtocolPolicy": "https-only"},
@@ -170,6 +218,7 @@ func TestOriginIsKeptIfItsDistributionDoesNotFinish(t *testing.T) {
 	st := r.deploy(1, engine.DeployOptions{TypeTimeouts: timeouts})
 	r.Want(st, result.Success)
 	wantKept(st)
+	r.wantOrder("Partner RemovePermission")
 	r.Want(r.deploy(1, engine.DeployOptions{}), result.Success)
 	r.wantOrder("Url DeleteFunctionUrlConfig")
 	r.WantSettled()

@@ -156,7 +156,7 @@ func startOriginRelease(t *testing.T) *release {
 		lambdaRole, functionNamed("Blue", "blue", "1", ""), functionNamed("Green", "green", "1", ""), topicNamed("Unrelated", "<old|new>"),
 		resource("Url", "AWS::Lambda::Url", `"AuthType": "NONE", "TargetFunctionArn": {"Fn::GetAtt": ["<Blue|Green>", "Arn"]}`),
 		resource("Permission", "AWS::Lambda::Permission", `"Action": "lambda:InvokeFunctionUrl", "Principal": "*", "FunctionUrlAuthType": "NONE", "FunctionName": {"Ref": "<Blue|Green>"}`),
-		removed(resource("Partner", "AWS::Lambda::Permission", `"Action": "lambda:InvokeFunction", "Principal": "111122223333", "FunctionName": {"Ref": "Other"}`)),
+		resource("Partner", "AWS::Lambda::Permission", `"Action": "lambda:InvokeFunction", "Principal": "<111122223333|444455556666>", "FunctionName": {"Ref": "Other"}`),
 		functionNamed("Other", "blue-2", "1", ""),
 		resource("Site", "AWS::CloudFront::Distribution", `"DistributionConfig": {"Enabled": true,
 			"DefaultCacheBehavior": {"TargetOriginId": "app", "ViewerProtocolPolicy": "https-only", "CachePolicyId": "658327ea-f89d-4fab-a63d-7e88639e58f6"},

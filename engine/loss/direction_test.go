@@ -83,6 +83,11 @@ func TestEveryExpiryIsJudgedByItsDirection(t *testing.T) {
 			{backups(daily + `, "CopyActions": [{}]`), backups(daily), false},
 			{backups(daily + `, "EnableContinuousBackup": true`), backups(daily), false},
 			{backups(rule("a", "monthly", "365"), rule("b", "daily", "7")), backups(daily), true},
+			{backups(rule("a", "monthly", "35"), rule("b", "daily", "7")), backups(daily), true},
+			{backups(daily, rule("b", "yearly", "730")), backups(rule("a", "yearly", "730")), false},
+			{backups(daily, rule("b", "weekly", "90")), backups(rule("a", "weekly", "90"), rule("b", "monthly", "365")), true},
+			{backups(daily, rule("b", "daily", "365")), backups(rule("a", "daily", "365")), false},
+			{backups(rule("a", "daily", "365"), rule("b", "daily", "90")), backups(daily, rule("b", "daily", "365")), false},
 		},
 		"TimeToLiveSpecification": {
 			{"", ttl, false},

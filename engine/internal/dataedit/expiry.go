@@ -153,24 +153,57 @@ func imageRules(policy any) (rules []any, known bool) {
 	return slices.SortedStableFunc(slices.Values(document.List("rules")), func(a, b any) int { return cmp.Compare(priority(a), priority(b)) }), true
 }
 
-// keepsBackups requires a successor for each rule of a backup plan. The CDK numbers unnamed rules, so a
-// schedule identifies a rule better than its name.
+// keepsBackups requires a successor of its own for each rule of a backup plan. The CDK numbers unnamed
+// rules, so a schedule identifies a rule better than its name.
 func (e edit) keepsBackups() bool {
-	return every(elements(at(e.old, "BackupPlanRule")), func(old any) bool {
-		var successors []any
-		for _, key := range []string{"ScheduleExpression", "RuleName"} {
-			successors = slices.DeleteFunc(slices.Clone(elements(at(e.new, "BackupPlanRule"))), func(new any) bool { return !e.same(at(old, key), at(new, key)) })
-			if len(successors) > 0 {
-				break
+	old, new := elements(at(e.old, "BackupPlanRule")), elements(at(e.new, "BackupPlanRule"))
+	agree := func(was, is any, member string) bool { return e.same(at(was, member), at(is, member)) }
+	succeeds := func(was, is any) bool {
+		identity := "RuleName"
+		if slices.ContainsFunc(new, func(rule any) bool { return agree(was, rule, "ScheduleExpression") }) {
+			identity = "ScheduleExpression"
+		}
+		return agree(was, is, identity) && e.keepsRule(was, is)
+	}
+	hasSuccessor := func(was any) bool {
+		return slices.ContainsFunc(new, func(is any) bool { return succeeds(was, is) })
+	}
+	return every(old, hasSuccessor) && pairsOff(old, new, func(was, is any) bool {
+		// A rule with a new schedule may also have a new number, and leave either to another rule.
+		rescheduled := agree(was, is, "Lifecycle") && e.keepsRule(was, is)
+		return rescheduled || succeeds(was, is)
+	})
+}
+
+// pairsOff reports whether each old item can have a new one that fits it, and that no other item has.
+func pairsOff(old, new []any, fits func(old, new any) bool) bool {
+	owners := map[int]any{}
+	var place func(item any, tried map[int]bool) bool
+	place = func(item any, tried map[int]bool) bool {
+		for i, candidate := range new {
+			if tried[i] || !fits(item, candidate) {
+				continue
+			}
+			tried[i] = true
+			owner, free := owners[i], owners[i] == nil
+			if !free {
+				free = place(owner, tried)
+			}
+			if free {
+				owners[i] = item
+				return true
 			}
 		}
-		return slices.ContainsFunc(successors, func(new any) bool {
-			keepsCopies := every(elements(at(old, "CopyActions")), func(was any) bool {
-				return slices.ContainsFunc(elements(at(new, "CopyActions")), func(is any) bool { return e.keepsRecoveryPoints(was, is) })
-			})
-			return keepsCopies && e.keepsRecoveryPoints(old, new) && !e.lowers(at(old, "EnableContinuousBackup"), at(new, "EnableContinuousBackup"), 0)
-		})
+		return false
+	}
+	return every(old, func(item any) bool { return place(item, map[int]bool{}) })
+}
+
+func (e edit) keepsRule(old, new any) bool {
+	keepsCopies := every(elements(at(old, "CopyActions")), func(was any) bool {
+		return slices.ContainsFunc(elements(at(new, "CopyActions")), func(is any) bool { return e.keepsRecoveryPoints(was, is) })
 	})
+	return keepsCopies && e.keepsRecoveryPoints(old, new) && !e.lowers(at(old, "EnableContinuousBackup"), at(new, "EnableContinuousBackup"), 0)
 }
 
 func (e edit) keepsRecoveryPoints(old, new any) bool {

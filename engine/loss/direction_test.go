@@ -79,6 +79,8 @@ func TestEveryExpiryIsJudgedByItsDirection(t *testing.T) {
 		},
 		"BackupPlan": {
 			{backups(rule("a", "daily", "365")), backups(daily), false},
+			{backups(rule("a", "daily", "-1")), backups(daily), false},
+			{backups(daily + `, "CopyActions": [{"Lifecycle": {"DeleteAfterDays": "-1"}}]`), backups(daily + `, "CopyActions": [{"Lifecycle": {"DeleteAfterDays": 7}}]`), false},
 			{backups(rule("a", "monthly", "365"), rule("b", "daily", "35")), backups(daily), false},
 			{backups(daily + `, "CopyActions": [{}]`), backups(daily), false},
 			{backups(daily + `, "EnableContinuousBackup": true`), backups(daily), false},

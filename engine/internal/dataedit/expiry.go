@@ -206,7 +206,9 @@ func (e edit) keepsRule(old, new any) bool {
 	return keepsCopies && e.keepsRecoveryPoints(old, new) && !e.lowers(at(old, "EnableContinuousBackup"), at(new, "EnableContinuousBackup"), 0)
 }
 
+// keepsRecoveryPoints compares the lifecycles of two rules or copies. AWS Backup defines -1 days as indefinite.
 func (e edit) keepsRecoveryPoints(old, new any) bool {
-	days := at(new, "Lifecycle", "DeleteAfterDays")
-	return days == nil || e.atLeast(at(old, "Lifecycle", "DeleteAfterDays"), days)
+	unlimited := func(days any) bool { return days == nil || isText(days, "-1") }
+	was, is := at(old, "Lifecycle", "DeleteAfterDays"), at(new, "Lifecycle", "DeleteAfterDays")
+	return unlimited(is) || !unlimited(was) && e.atLeast(was, is)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -96,6 +97,27 @@ func (c *comparison) markEmptyStores(ctx context.Context, stacks []*stack) {
 			}
 		}
 	}
+	if len(removed) == 0 {
+		return
+	}
+	readers := dataStacks(slices.Concat(stacks, removed))
+	locations := slices.SortedFunc(maps.Keys(stores), func(a, b plan.Location) int { return cmp.Compare(a.String(), b.String()) })
+	for _, from := range locations {
+		for _, to := range locations {
+			if old, new := stores[from], stores[to]; old.mayPrecede(new) && readers.MovesReader(old.Change, new.Change) {
+				succeed(from, to)
+			}
+		}
+	}
+}
+
+// mayPrecede reports whether s is in a removed stack, and next is a new store of its type. The zero value
+// stands for a store that is already paired.
+func (s store) mayPrecede(next store) bool {
+	if s.Change == nil || next.Change == nil {
+		return false
+	}
+	return s.owner.Template == nil && next.Action == plan.Create && s.Type == next.Type
 }
 
 // sameIDs pairs each store of a removed stack with the new stores of the same logical ID and type. The
@@ -109,7 +131,7 @@ func sameIDs(stores map[plan.Location]store) (pairs []plan.Move) {
 	}
 	for from, old := range stores {
 		for _, to := range created[from.LogicalID] {
-			if old.owner.Template == nil && old.Type == stores[to].Type {
+			if old.mayPrecede(stores[to]) {
 				pairs = append(pairs, plan.Move{From: from, To: to})
 			}
 		}

@@ -62,14 +62,25 @@ func (all Stacks) successor(old resource) string {
 	return ""
 }
 
-// hasMovingReader also counts a stack's outputs as a reader. Between the stores of different services,
-// the reference must keep its place: a function may well drop a table and gain an unrelated bucket.
+// MovesReader reports whether a reader of a removed store moves to a new one.
+func (all Stacks) MovesReader(old, new *plan.Change) bool {
+	from := all.resources(func(r resource) bool { return r.Change == old })[0]
+	to := all.resources(func(r resource) bool { return r.Change == new })[0]
+	return slices.ContainsFunc(all, func(s *Stack) bool { return all.hasMovingReader(s, from, to) })
+}
+
+// hasMovingReader also counts a stack's outputs as a reader. Unless the stores are alike, the reference
+// must keep its place: a function may well drop a table and gain an unrelated bucket.
 func (all Stacks) hasMovingReader(s *Stack, old, new resource) bool {
+	alike := service(old.Type) == service(new.Type)
+	if old.Type == new.Type {
+		alike = value.Equal(old.in.Before.Properties(old.Change), new.in.After.Properties(new.Change))
+	}
 	moves := func(was, is any) bool {
 		return all.refersTo(expression{was, s}, old, before) && all.refersTo(expression{is, s}, new, after) && !all.refersTo(expression{is, s}, old, before)
 	}
 	reads := func(was, is any) bool {
-		return service(old.Type) == service(new.Type) && moves(was, is) || inSamePlace(was, is, moves)
+		return alike && moves(was, is) || inSamePlace(was, is, moves)
 	}
 	return reads(s.Before.Outputs, s.After.Outputs) || slices.ContainsFunc(s.Changes, func(c *plan.Change) bool {
 		return len(c.Properties) > 0 && reads(s.Before.Properties(c), s.After.Properties(c))

@@ -173,10 +173,10 @@ func pendingChanges(p, merged *plan.Plan) map[*plan.Change]bool {
 	return pending
 }
 
-// isPartOf reports whether a merged change does all that c does, in exactly the same form.
+// isPartOf reports whether a merged change does all that c does, in exactly the same form. An update is
+// no part of a replacement, because it applies its settings to the existing resource and its data.
 func isPartOf(c, merged *plan.Change) bool {
-	severity := []plan.Action{plan.Update, plan.MayReplace, plan.Replace}
-	milder := slices.Contains(severity, c.Action) && slices.Index(severity, c.Action) < slices.Index(severity, merged.Action)
+	milder := c.Action == plan.MayReplace && merged.Action == plan.Replace
 	sameAction := c.Action == merged.Action && c.Exchange == merged.Exchange
 	facts, mergedFacts := planfact.Of(c), planfact.Of(merged)
 	// A policy decides what becomes of the data, so taking back a pending one changes the other pending work.

@@ -21,7 +21,7 @@ func separatePending(ctx context.Context, res *result.Run, deployed *deployedSta
 		return err
 	}
 	between := map[*stack]*stack{}
-	undeployed := func(s *stack) bool { return s.isNew() && merged[deployed.locate(s.Target)] != nil }
+	undeployed := func(s *stack) bool { return s.awaitsFirstDeploy() && merged[deployed.locate(s.Target)] != nil }
 	if slices.ContainsFunc(compared(head.stacks), undeployed) {
 		c, err := compareAssemblies(ctx, head)
 		if err != nil {
@@ -86,7 +86,7 @@ func separateStack(s, merged, between *stack) (own, pending *result.Stack) {
 	own.Plan, pending.Plan = separatePlan(whole.Plan, merged.result.Plan)
 	own.Risks, pending.Risks = divide(whole.Risks, func(r result.Risk) bool { return s.inherits(r, merged) })
 	own.Warnings, pending.Warnings = divide(whole.Warnings, func(w string) bool { return slices.Contains(merged.result.Warnings, w) })
-	if s.isNew() {
+	if s.awaitsFirstDeploy() {
 		judgeUndeployed(own, pending, merged, between)
 	} else {
 		noteUndone(own, s, merged)

@@ -18,6 +18,13 @@ import (
 // This file finds what a pull request does to work that is merged but not deployed. The plan against
 // CloudFormation does not show that.
 
+// awaitsFirstDeploy reports whether the base branch may yet create the stack. After a failed create, the
+// stack can only be deleted, and a change to it is how the failure is repaired.
+func (s *stack) awaitsFirstDeploy() bool {
+	createFailed := s.base.deployed != nil && strings.HasPrefix(s.base.deployed.Status, "ROLLBACK_")
+	return s.isNew() && !createFailed
+}
+
 // compareAssemblies plans head's stacks against the base assembly. The stacks are in the same order.
 func compareAssemblies(ctx context.Context, head *comparison) (*comparison, error) {
 	copies := func(stacks []*stack) []*stack {

@@ -1,11 +1,13 @@
 package dataedit
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -69,13 +71,12 @@ func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 		pruned := oldPruning == nil || isText(oldPruning, "true") || pruning.same(oldPruning, pruning.new)
 		pruned = pruned && !namesItsFiles(properties)
 		samePrefix := !prefix.shifting && !prefix.follows && value.Equal(oldPrefix, prefix.new)
-		if pruned && (samePrefix || includes(oldPrefix, prefix.new)) {
+		if pruned && (samePrefix || prefix.includes(oldPrefix, prefix.new)) {
 			return false
 		}
-		mayInclude := includes(prefix.new, oldPrefix) || unknown(prefix.new) || unknown(oldPrefix)
 		turnsOn := old == r && !pruned
 		isPredecessor := old == r || old.Gone()
-		grows = grows || turnsOn || isPredecessor && mayInclude
+		grows = grows || turnsOn || isPredecessor && prefix.mayInclude(prefix.new, oldPrefix)
 	}
 	return grows
 }
@@ -142,7 +143,69 @@ func mayBeWholeBucket(prefix any) bool {
 func isWholeBucket(prefix any) bool { return prefix == nil || prefix == "" || prefix == "/" }
 
 // includes reports whether one prefix certainly has all objects of another. A prefix names a directory.
-func includes(outer, inner any) bool {
-	directory := func(prefix any) string { return strings.TrimSuffix(plan.Readable(prefix), "/") + "/" }
-	return isWholeBucket(outer) || !unknown(outer) && strings.HasPrefix(directory(inner), directory(outer))
+func (e edit) includes(outer, inner any) bool {
+	rest, _ := e.trimCommon(directory(outer), directory(inner))
+	return isWholeBucket(outer) || len(rest) == 0
+}
+
+// mayInclude reports whether one prefix may have all objects of another.
+func (e edit) mayInclude(outer, inner any) bool {
+	start := directory(outer)
+	if last := len(start) - 1; last > 0 && unknown(start[last-1]) {
+		start = start[:last] // the unknown part may end with a slash
+	}
+	a, b := e.trimCommon(start, directory(inner))
+	if isWholeBucket(outer) || len(a) == 0 {
+		return true
+	}
+	if len(b) == 0 {
+		return unknown(a[0])
+	}
+	return unknown(a[0]) || unknown(b[0])
+}
+
+// trimCommon returns what is left of two directories after the parts that are certainly equal.
+func (e edit) trimCommon(a, b []any) (restOfA, restOfB []any) {
+	for len(a) > 0 && len(b) > 0 && e.same(a[0], b[0]) {
+		a, b = a[1:], b[1:]
+	}
+	return a, b
+}
+
+var referenceOrCharacter = regexp.MustCompile(`\{\{resolve:.*?(\}\}|$)|.`)
+
+// directory splits a prefix into its characters and unknown parts. The last one is a slash.
+func directory(prefix any) (parts []any) {
+	for _, part := range joinedParts(prefix) {
+		if plan.Intrinsic(part) || part == secret.Masked {
+			parts = append(parts, part)
+			continue
+		}
+		for _, text := range referenceOrCharacter.FindAllString(plan.Readable(part), -1) {
+			if unknown(text) && !strings.HasSuffix(text, "}}") { // the dynamic reference spans several parts
+				return []any{prefix, "/"}
+			}
+			parts = append(parts, text)
+		}
+	}
+	if len(parts) == 0 || parts[len(parts)-1] != "/" {
+		parts = append(parts, "/")
+	}
+	return parts
+}
+
+// joinedParts returns the values and separators of an Fn::Join. Any other value is one part.
+func joinedParts(v any) (parts []any) {
+	call, _ := v.(*value.Object)
+	join := call.List("Fn::Join")
+	if len(join) != 2 {
+		return elements(v)
+	}
+	for i, part := range elements(join[1]) {
+		if i > 0 {
+			parts = append(parts, join[0])
+		}
+		parts = append(parts, part)
+	}
+	return parts
 }

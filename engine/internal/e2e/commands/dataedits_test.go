@@ -225,3 +225,45 @@ func TestUnchangedExpressionCountsOnlyIfItsValueMayChange(t *testing.T) {
 		}
 	}
 }
+
+func TestPrefixIsComparedByItsKnownParts(t *testing.T) {
+	t.Parallel()
+	// $S is a parameter from Parameter Store, $T another one, and $M one that gets another name.
+	expand := strings.NewReplacer("$S", refTo("S"), "$T", refTo("T"), "$M", refTo("M")).Replace
+	app := func(parts, moving string) string {
+		stored := func(id, name string) string {
+			return `"` + id + `": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "` + name + `"}, `
+		}
+		files := deploymentTo("Files", refTo("Site"), `, "DestinationBucketKeyPrefix": {"Fn::Join": `+expand(parts)+`}`)
+		return writeModesApp(t, append(inData(siteBucket, files), `"Version": {`, stored("S", "/s")+stored("T", "/t")+stored("M", moving)+`"Version": {`)...)
+	}
+	for _, c := range []struct {
+		old, new string
+		prunes   bool
+	}{
+		{`["", [$S, "/v1"]]`, `["", [$S, "/v2"]]`, false},
+		{`["", [$S, "/v10"]]`, `["", [$S, "/v1"]]`, false},
+		{`["/", [$S, "v1"]]`, `["/", [$S, "v2"]]`, false},
+		{`["", [$S]]`, `["", [$S, "/v1"]]`, false},
+		{`["", ["v1/", $S]]`, `["", ["v2/", $T]]`, false},
+		{`["", ["web"]]`, `["", ["web/", $S]]`, false},
+		{`["", ["{{resolve:ssm:/s}}/v1"]]`, `["", ["{{resolve:ssm:/s}}/v2"]]`, false},
+
+		{`["", [$S, "/v1/a"]]`, `["", [$S, "/v1"]]`, true},
+		{`["", [$S, "/v1"]]`, `["", [$S]]`, true},
+		{`["", [$S, "v1"]]`, `["", [$S]]`, true},
+		{`["", [$S, "/v1"]]`, `["", [$T, "/v2"]]`, true},
+		{`["", [$M, "/v1"]]`, `["", [$M, "/v2"]]`, true},
+		{`["", ["web/", $S]]`, `["", ["web"]]`, true},
+		{`["", ["web", $S]]`, `["", ["web"]]`, true},
+		{`["", ["web/a"]]`, `["", ["web/", $S]]`, true},
+		{`["", ["{{resolve:ssm:/s}}/v1"]]`, `["", ["{{resolve:ssm:/t}}/v2"]]`, true},
+		{`["", ["{{resolve:ssm:", $S, "/a}}"]]`, `["", ["{{resolve:ssm:", $S, "/b}}"]]`, true},
+	} {
+		a := newModesAccount(t)
+		a.base = app(c.old, "/old")
+		if run, _ := a.plan(t, againstBase, app(c.new, "/new")); (report.DataLosses(run) != nil) != c.prunes {
+			t.Errorf("%s to %s: want data loss %t:\n%s", c.old, c.new, c.prunes, report.Text(run))
+		}
+	}
+}

@@ -20,9 +20,13 @@ func markDataEffects(stacks []*stack) {
 
 func dataStacks(stacks []*stack) (all dataedit.Stacks) {
 	for _, s := range stacks {
+		mayBeAbsent := map[*plan.Change]bool{}
+		for _, r := range s.diff.Resources() {
+			mayBeAbsent[r.Change] = r.New == nil
+		}
 		for _, nested := range s.diff.Tree() {
 			before, after := nested.DataSides()
-			all = append(all, &dataedit.Stack{Plan: nested.Plan, Before: before, After: after, StartsEmpty: startsEmpty})
+			all = append(all, &dataedit.Stack{Plan: nested.Plan, Before: before, After: after, StartsEmpty: startsEmpty, MayBeAbsent: mayBeAbsent})
 		}
 	}
 	return all

@@ -11,10 +11,10 @@ import (
 
 // MayAffectOthers reports whether [Stacks.Mark] can find anything in a plan.
 func MayAffectOthers(p *plan.Plan) bool {
-	return slices.ContainsFunc(p.Changes, func(c *plan.Change) bool { return removesStore(c) || writesDeployment(c) })
+	return slices.ContainsFunc(p.Changes, func(c *plan.Change) bool { return removesStore(c) || writesDeployment(c) || deletesSelection(c) })
 }
 
-// Mark records the [planfact.Effects] of one stack's changes. It only reads the other stacks.
+// Mark records what one stack's changes do to other resources. It only reads the other stacks.
 func (all Stacks) Mark(s *Stack) {
 	for _, c := range s.Changes {
 		switch r := (resource{c, s}); {
@@ -22,6 +22,8 @@ func (all Stacks) Mark(s *Stack) {
 			planfact.Edit(c, func(f *planfact.Facts) { f.Successor = all.successor(r) })
 		case writesDeployment(c):
 			planfact.Edit(c, func(f *planfact.Facts) { f.Prunes = all.prunesMore(r) })
+		case deletesSelection(c):
+			planfact.Edit(c, func(f *planfact.Facts) { f.Reassigned = all.reassigns(r) })
 		}
 	}
 }

@@ -20,6 +20,8 @@ type Stack struct {
 	Before, After Side
 	// StartsEmpty reports whether a create yields a data store without data.
 	StartsEmpty func(*plan.Change) bool
+	// MayBeAbsent marks the resources that may not exist after the deploy, because a condition is unknown.
+	MayBeAbsent map[*plan.Change]bool
 }
 
 // A Side describes a stack at one time. Its values are evaluated as far as possible.

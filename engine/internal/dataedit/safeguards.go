@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -81,16 +83,53 @@ func level(v any, standard float64) float64 {
 // BackupsEnd describes a change for which [EndsBackups] is true.
 const BackupsEnd = "the resources that it selects are no longer backed up"
 
-// EndsBackups reports whether c deletes the assignment of resources to a backup plan, and p adds no other.
+// EndsBackups reports whether c deletes the assignment of resources to a backup plan, and neither p
+// nor [Stacks.Mark] has found a successor.
 func EndsBackups(p *plan.Plan, c *plan.Change) bool {
 	succeeds := func(other *plan.Change) bool {
 		return other.Type == c.Type && !other.Gone() && other.Action != plan.NoChange
 	}
 	hasSuccessor := func(in *plan.Plan) bool { return slices.ContainsFunc(in.Changes, succeeds) }
-	if c.Action != plan.Delete || !catalog.Of(c.Type).AssignsBackups {
+	if !deletesSelection(c) || planfact.Of(c).Reassigned {
 		return false
 	}
 	return !hasSuccessor(p) && !slices.ContainsFunc(p.Children, hasSuccessor)
+}
+
+func deletesSelection(c *plan.Change) bool {
+	return c.Action == plan.Delete && catalog.Of(c.Type).AssignsBackups
+}
+
+// reassigns reports whether a stack creates a selection with the backup plan and the resources of old.
+func (all Stacks) reassigns(old resource) bool {
+	was := old.in.Before.Properties(old.Change)
+	return all.resources(func(new resource) bool {
+		if new.Type != old.Type || new.Action != plan.Create || new.in.MayBeAbsent[new.Change] {
+			return false
+		}
+		is := new.in.After.Properties(new.Change)
+		same := func(a, b any) bool { return all.meanTheSame(expression{a, old.in}, expression{b, new.in}) }
+		sameMembers := func(name string) bool {
+			a, b := elements(at(was, "BackupSelection", name)), elements(at(is, "BackupSelection", name))
+			return len(a) == len(b) && pairsOff(a, b, same)
+		}
+		return same(was.Value("BackupPlanId"), is.Value("BackupPlanId")) && every([]string{"Resources", "NotResources", "ListOfTags", "Conditions"}, sameMembers)
+	}) != nil
+}
+
+// meanTheSame reports whether a value before the deploy and one after it, in any stacks, are equal or
+// name the same resource.
+func (all Stacks) meanTheSame(old, new expression) bool {
+	ofEnvironment := func(name string) bool {
+		return strings.HasPrefix(name, "AWS::") && !strings.HasPrefix(name, "AWS::Stack")
+	}
+	if value.Equal(old.value, new.value) && every(graph.Mentioned(new.value), ofEnvironment) {
+		return true
+	}
+	return all.resources(func(r resource) bool {
+		stays := r.Action == plan.NoChange || r.Action == plan.Update
+		return stays && all.refersTo(old, r, before) && all.refersTo(new, r, after)
+	}) != nil
 }
 
 // RemovesIndex reports whether a changed property may remove an index that queries name.

@@ -14,6 +14,8 @@ type Facts struct {
 	Evaluated *value.Object
 	// Follows is the property of a secret that differs only where it reads Parameter Store or another stack.
 	Follows string
+	// Reassigned is true of a deleted backup selection if the plan creates an equal one, in any stack.
+	Reassigned bool
 
 	Effects
 }

@@ -103,6 +103,8 @@ func backupEdits() []appEdit {
 	movedTo := func(plan, table string) map[string]string {
 		return withStack(selecting(), "Storefront", selection("Moved", plan, table))
 	}
+	moved := movedTo(importJSON("plan"), importJSON("table"))
+	movedIf := withSections(selecting(), "Storefront", storedCondition, conditional(selection("Moved", importJSON("plan"), importJSON("table"))))
 	return slices.Concat(
 		andBack("shorter-backups", losesData, rules(backupRule(atFive, 365)), rules(daily)),
 		andBack("limit-backups", losesData, rules(backupRule(atFive, -1)), rules(daily)),
@@ -113,8 +115,11 @@ func backupEdits() []appEdit {
 		[]appEdit{
 			{name: "reschedule-backups", harm: harmless, before: rules(daily, yearly), after: rules(backupRule(atNoon, 35), yearly)},
 			{name: "shift-backups", harm: harmless, before: rules(daily, backupRule(atNoon, 35)), after: rules(backupRule(atNoon, 35), backupRule(atEleven, 35))},
+			{name: "reorder-rescheduled-backups", harm: harmless, before: rules(daily, yearly), after: rules(yearly, backupRule(atNoon, 35))},
 			{name: "rename-selection", harm: harmless, before: selected, after: selecting(selection("Renamed", planID, tableARN))},
-			{name: "move-selection", harm: harmless, before: selected, after: movedTo(importJSON("plan"), importJSON("table"))},
+			{name: "move-selection", harm: harmless, before: selected, after: moved},
+			{name: "drop-moving-selection", harm: losesData, deployed: selected, before: moved, after: withStack(selecting(), "Storefront", noticesTopic("a")), modes: []verdictMode{onlyNewChanges}},
+			{name: "select-if-unknown", harm: losesData, before: selected, after: movedIf, modes: templateModes},
 			{name: "select-another-table", harm: losesData, before: selected, after: movedTo(importJSON("plan"), `"arn:aws:dynamodb:us-east-1:123456789012:table/sales"`)},
 			{name: "select-for-another-plan", harm: losesData, before: selected, after: movedTo(`"another-plan"`, importJSON("table"))},
 		},

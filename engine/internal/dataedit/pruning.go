@@ -24,6 +24,16 @@ func writesDeployment(c *plan.Change) bool {
 	return c.Type == deployment && !c.Gone() && c.Action != plan.NoChange
 }
 
+// pruningAdvice says how a deployment keeps other objects. If RetainOnDelete is false after an update that
+// changes the destination, the handler empties the old one, whatever Prune is.
+func pruningAdvice(c *plan.Change) string {
+	const advice = "set prune to false or use a destinationKeyPrefix that has no other objects"
+	if retains := c.Desired.Value("RetainOnDelete"); retains == nil || isText(retains, "true") {
+		return advice
+	}
+	return advice + ", and also set retainOnDelete to true, or else changing the destination deletes all objects at the old one"
+}
+
 // prunesMore reports whether a deployment newly prunes objects of an existing bucket: it is new and has
 // no prefix, it widens its prefix, or it turns pruning on.
 func (all Stacks) prunesMore(r resource) bool {

@@ -34,7 +34,7 @@ func Effect(c *plan.Change) string {
 	case facts.Successor != "":
 		return "its readers switch to " + facts.Successor + ", which starts empty"
 	case facts.Prunes:
-		return "prunes an existing bucket, which deletes the objects that its sources lack; to keep them, set prune to false or use a destinationKeyPrefix that has no other objects"
+		return "prunes an existing bucket, which deletes the objects that its sources lack; to keep them, " + pruningAdvice(c)
 	}
 	return ""
 }

@@ -153,6 +153,7 @@ func TestEditThatReachesAnotherResourcesDataCountsAndWarnsADeploy(t *testing.T) 
 		"in a nested stack":             {inData(siteBucket), nested, prunes, prunes},
 		"to a bucket outside the app":   {nil, inData(deploymentTo("Files", `"uploads"`, "")), prunes, ""},
 		"a prefix is removed":           {files("Files", prefix("web")), files("Files", ""), "set prune to false", ""},
+		"the old prefix is emptied":     {files("Files", prefix("web")), files("Files", `, "RetainOnDelete": false`), "set retainOnDelete to true", "set retainOnDelete to true"},
 		"a new ID and a wider prefix":   {files("Files", prefix("web/a")), files("Assets", prefix("web/")), prunes, ""},
 		"its bucket is looked up again": {base: lookedUp("1"), head: lookedUp("2")},
 		"a new ID":                      {base: files("Files", ""), head: files("Assets", "")},

@@ -53,16 +53,20 @@ func (v *Inventory) Unshared(logicalID string, row *state.Resource, leaving map[
 }
 
 // Serves reports whether a resource with the given properties needs the resource logicalID. It
-// needs every resource that the properties mention, their transitive dependencies, and anything
-// attached to those. For example, a custom resource needs its handler, the handler's role and the
-// role's policy.
-func (v *Inventory) Serves(router *provider.Router, logicalID string, properties *value.Object) bool {
+// needs its recorded dependencies, every resource that the properties may use, the transitive
+// dependencies of the latter, and anything attached to those. For example, a custom resource needs its
+// handler, the handler's role and the role's policy.
+func (v *Inventory) Serves(router *provider.Router, logicalID string, properties *value.Object, dependencies ...string) bool {
+	if refmatch.NewUser(properties, dependencies...).MayUse(logicalID, v.Row(logicalID)) {
+		return true
+	}
 	if properties == nil || v.Row(logicalID) == nil {
 		return false
 	}
 	var named []string
+	user := refmatch.NewUser(properties)
 	for id, row := range v.All() {
-		if refmatch.Mentions(properties, row) || refmatch.MentionsOutput(properties, row) {
+		if user.MayUse(id, row) {
 			named = append(named, id)
 		}
 	}

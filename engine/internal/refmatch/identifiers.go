@@ -1,4 +1,3 @@
-// Package refmatch decides whether a value refers to a resource. It performs no I/O.
 package refmatch
 
 import (
@@ -6,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/attribute"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -17,11 +17,21 @@ var (
 	plainWord = regexp.MustCompile(`^[A-Za-z]*$`)
 	// generic matches values that many resources share: numbers, versions, statuses, regions and zones.
 	generic = regexp.MustCompile(`^(\d{0,12}|\d+\.\d+(\.\d+)?|\$?[A-Z_]+|true|false|\*+|[a-z]{2}(-[a-z]+)+-\d[a-z]?)$`)
+	// describesOther matches the attributes that name another resource, or a setting that many have.
+	describesOther = regexp.MustCompile(`(.HostedZone\w*|VpcId|SubnetIds?|AvailabilityZone\w*|(Kms|Encryption)\w*Key\w*|RoleArn|LoadBalancerArns|SnsTopicArn|CAIdentifier|Version|Status|State|Type)$`)
 )
 
 // Identifiers returns the values by which other resources may refer to a resource: its ID and name,
 // and the attributes that AWS assigned, such as an ARN or an endpoint.
-func Identifiers(row *state.Resource) (all []string) {
+func Identifiers(row *state.Resource) []string { return identifiers(row, Strings(row.Attributes)) }
+
+// OwnIdentifiers is Identifiers with the value of Ref, and without the attributes that describe something
+// else, such as an instance's VPC or a load balancer's hosted zone.
+func OwnIdentifiers(row *state.Resource) []string {
+	return identifiers(row, append(ownValues("", row.Attributes), ref(row)))
+}
+
+func identifiers(row *state.Resource, attributes []string) (all []string) {
 	if catalog.Of(row.ResourceType).Slot.Defined() { // a resource such as a bucket policy has its bucket's ID, and none of its own
 		return nil
 	}
@@ -30,7 +40,7 @@ func Identifiers(row *state.Resource) (all []string) {
 		all = append(all, name)
 	}
 	inputs := Strings(row.Properties)
-	for _, text := range Strings(row.Attributes) {
+	for _, text := range attributes {
 		if !generic.MatchString(text) && !slices.Contains(inputs, text) && (!plainWord.MatchString(text) || row.ResourceType == nestedStack) {
 			all = append(all, text)
 		}
@@ -38,19 +48,22 @@ func Identifiers(row *state.Resource) (all []string) {
 	return all
 }
 
-// RefersTo reports whether one of the texts contains an identifier, other than as part of a
-// longer name. An identifier that is a plain word must be the whole text.
-func RefersTo(texts []string, identifier string) bool {
-	var pattern *regexp.Regexp
-	return identifier != "" && slices.ContainsFunc(texts, func(text string) bool {
-		if !strings.Contains(text, identifier) || plainWord.MatchString(identifier) {
-			return text == identifier
-		}
-		if pattern == nil {
-			pattern = regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(strings.Trim(identifier, "/")) + `($|[^\w-])`)
-		}
-		return pattern.MatchString(text)
-	})
+func ownValues(path string, v any) (all []string) {
+	if describesOther.MatchString(strings.TrimPrefix(path, ".")) {
+		return nil
+	}
+	members, isObject := v.(*value.Object)
+	if !isObject {
+		return Strings(v)
+	}
+	for name, member := range members.All() {
+		all = append(all, ownValues(path+"."+name, member)...)
+	}
+	return all
+}
+
+func ref(row *state.Resource) string {
+	return attribute.Row{Type: row.ResourceType, PhysicalID: row.PhysicalID, Properties: row.Properties, Attributes: row.Attributes}.Ref()
 }
 
 // Strings returns the string values in v at any depth.

@@ -23,24 +23,8 @@ func Mentions(values *value.Object, used *state.Resource) bool {
 
 // JSONMentions is Mentions for values that are already encoded.
 func JSONMentions(text string, used *state.Resource) bool {
-	name := strings.TrimPrefix(cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID), "/")
-	if !strings.Contains(text, name) {
-		return false
-	}
-	found, _ := regexp.MatchString(`[^\w-]`+regexp.QuoteMeta(name)+`[^\w-]`, text)
-	return found
-}
-
-// shortestOutput is the length below which a nested stack's output is too likely
-// to match by chance to be treated as an identifier.
-const shortestOutput = 6
-
-// MentionsOutput reports whether properties contain an output of a nested stack.
-func MentionsOutput(properties *value.Object, row *state.Resource) bool {
-	return row.ResourceType == nestedStack && slices.ContainsFunc(row.Attributes.Keys(), func(output string) bool {
-		text := row.Attributes.String(output)
-		return len(text) >= shortestOutput && Mentions(properties, &state.Resource{PhysicalID: text})
-	})
+	name := cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID)
+	return hasWord(text, strings.TrimPrefix(name, "/"), nameCharacters)
 }
 
 // NamesParent reports whether a top-level property is a physical ID, or an ARN that ends with it.
@@ -88,5 +72,16 @@ func HasDomain(row *state.Resource, domain string) bool {
 	return strings.HasPrefix(domain+".", row.PhysicalID+".") || slices.ContainsFunc(row.Attributes.Keys(), func(name string) bool {
 		host, _, _ := strings.Cut(strings.TrimPrefix(row.Attributes.String(name), "https://"), "/")
 		return strings.EqualFold(host, domain)
+	})
+}
+
+// RefersTo reports whether one of the texts contains an identifier, other than as part of a
+// longer name. An identifier that is a plain word must be the whole text.
+func RefersTo(texts []string, identifier string) bool {
+	return identifier != "" && slices.ContainsFunc(texts, func(text string) bool {
+		if !strings.Contains(text, identifier) || plainWord.MatchString(identifier) {
+			return text == identifier
+		}
+		return hasWord(text, strings.Trim(identifier, "/"), nameCharacters)
 	})
 }

@@ -20,8 +20,8 @@ var matchers = []struct {
 	name    string
 	matches func(text string, used *state.Resource) bool
 }{
+	{"may", func(text string, used *state.Resource) bool { return NewUser(holding(text)).MayUse("Used", used) }},
 	{"mentions", func(text string, used *state.Resource) bool { return Mentions(holding(text), used) }},
-	{"output", func(text string, used *state.Resource) bool { return MentionsOutput(holding(text), used) }},
 	{"hasName", func(text string, used *state.Resource) bool { return HasName(text, used.PhysicalID) }},
 	{"refers", func(text string, used *state.Resource) bool {
 		return slices.ContainsFunc(Identifiers(used), func(id string) bool { return RefersTo([]string{text}, id) })
@@ -57,33 +57,33 @@ func TestWhereTheMatchersDiffer(t *testing.T) {
 		used       *state.Resource
 		text, want string
 	}{
-		{short, "data", "mentions hasName refers gains index name parent domain"},
-		{short, "s3://data/in", "mentions index"},
-		{short, "arn:aws:s3:::data", "mentions refers gains index name domain"},
-		{short, "arn:aws:s3:::data/*", "mentions refers gains index"},
-		{short, "data.example.com", "mentions index domain"},
+		{short, "data", "may mentions hasName refers gains index name parent domain"},
+		{short, "s3://data/in", "may mentions index"},
+		{short, "arn:aws:s3:::data", "may mentions refers gains index name domain"},
+		{short, "arn:aws:s3:::data/*", "may mentions refers gains index"},
+		{short, "data.example.com", "may mentions index domain"},
 		{short, "metadata", ""},
-		{long, "s3://shop-uploads-1234/in", "mentions hasName refers gains index"},
-		{long, "shop-uploads-1234.s3.amazonaws.com", "mentions refers gains index domain"},
+		{long, "s3://shop-uploads-1234/in", "may mentions hasName refers gains index"},
+		{long, "shop-uploads-1234.s3.amazonaws.com", "may mentions refers gains index domain"},
 		{long, "shop-uploads-1234-logs", ""},
-		{policy, "shop-uploads-1234", "mentions hasName name parent domain"},
-		{queue, "jobs", "mentions refers index name"},
-		{queue, "arn:aws:sqs:us-east-1:123456789012:jobs", "mentions index"},
-		{balancer, balancerARN, "mentions hasName refers gains index name parent domain"},
-		{balancer, "https://Web-123.elb.amazonaws.com/health", "refers gains index"},
+		{policy, "shop-uploads-1234", "may mentions hasName name parent domain"},
+		{queue, "jobs", "may mentions refers index name"},
+		{queue, "arn:aws:sqs:us-east-1:123456789012:jobs", "may mentions index"},
+		{balancer, balancerARN, "may mentions hasName refers gains index name parent domain"},
+		{balancer, "https://Web-123.elb.amazonaws.com/health", "may refers gains index"},
 		{balancer, "web-123.elb.amazonaws.com", "domain"},
 		{balancer, "Z35SXDOTRQ7X7K", "refers index domain"},
-		{address, "203.0.113.7", ""},
-		{address, "eipalloc-1a", "refers gains index domain"},
-		{database, "db1.c1.example.com:5432", "refers gains index"},
+		{address, "203.0.113.7", "may"},
+		{address, "eipalloc-1a", "may refers gains index domain"},
+		{database, "db1.c1.example.com:5432", "may refers gains index"},
 		{database, "5432", ""},
 		{database, "Z2R2ITUGPM61AM", "refers index"},
-		{instance, "arn:aws:ec2:us-east-1:123456789012:instance/i-0abc", "mentions refers gains index parent"},
+		{instance, "arn:aws:ec2:us-east-1:123456789012:instance/i-0abc", "may mentions refers gains index parent"},
 		{instance, "vpc-0abc", "refers gains index domain"},
-		{stage, "prod", "mentions hasName refers gains name parent domain"},
-		{nested, "table/orders", "output index"},
+		{stage, "prod", "may mentions hasName refers gains name parent domain"},
+		{nested, "table/orders", "may index"},
 		{nested, "id", "refers index domain"},
-		{nested, "us-east-1", "output domain"},
+		{nested, "us-east-1", "may domain"},
 	} {
 		var matching []string
 		for _, m := range matchers {

@@ -98,7 +98,7 @@ func (g *goal) users() (users []user) {
 // The error is a run.SkipError if no later rollback could restore any of the resources that use it.
 func (g *goal) stillNeeded(logicalID string) (why error) {
 	for _, u := range g.users() {
-		if !slices.Contains(u.dependencies, logicalID) && !g.inv.Serves(g.router, logicalID, u.properties) &&
+		if !g.inv.Serves(g.router, logicalID, u.properties, u.dependencies...) &&
 			!slices.ContainsFunc(g.inv.PlacesOf(g.router, logicalID, u.dependencies), g.wasCreated) {
 			continue
 		}
@@ -146,7 +146,7 @@ func (g *goal) warnOfMismatches() {
 			if !staterow.AlreadyUndone(op, g.inv.Row(id)) || staterow.Replaced(op) {
 				continue
 			}
-			if slices.Contains(u.dependencies, id) || g.inv.Serves(g.router, id, u.properties) || len(g.inv.PlacesOf(g.router, id, u.dependencies)) > 0 {
+			if g.inv.Serves(g.router, id, u.properties, u.dependencies...) || len(g.inv.PlacesOf(g.router, id, u.dependencies)) > 0 {
 				reliesOn[u.logicalID] = run.AppendUnique(reliesOn[u.logicalID], id)
 			}
 		}

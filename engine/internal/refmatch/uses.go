@@ -1,0 +1,67 @@
+// Package refmatch decides whether a value refers to a resource. It performs no I/O.
+//
+// New code asks one of two questions. [User.MayUse] decides what to keep, wait for or order, where a
+// chance match is cheap. [CertainlyUses] decides what to refuse or report. Each function in
+// matchers.go says why its callers can ask neither.
+package refmatch
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+const (
+	// shortestAttribute is the length below which an attribute is too likely to match by chance.
+	shortestAttribute = 6
+
+	nameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
+)
+
+// A User is a resource that may refer to others.
+type User struct {
+	properties   string // as JSON
+	dependencies []string
+}
+
+// NewUser returns a User with the given properties, which may be nil, and recorded dependencies.
+func NewUser(properties *value.Object, dependencies ...string) User {
+	return User{value.JSON(properties), dependencies}
+}
+
+// MayUse reports whether u depends on a resource, or holds its name, one of its [OwnIdentifiers] or, for a
+// nested stack, an output. used is nil if state lacks the resource.
+func (u User) MayUse(logicalID string, used *state.Resource) bool {
+	if slices.Contains(u.dependencies, logicalID) {
+		return true
+	}
+	return used != nil && (JSONMentions(u.properties, used) || u.holdsAttribute(used))
+}
+
+func (u User) holdsAttribute(used *state.Resource) bool {
+	held := func(text string) bool {
+		return len(text) >= shortestAttribute && hasWord(u.properties, text, nameCharacters)
+	}
+	if !held(ref(used)) && !slices.ContainsFunc(Strings(used.Attributes), held) {
+		return false // the usual case, without the cost of classifying each attribute
+	}
+	return used.ResourceType == nestedStack || slices.ContainsFunc(OwnIdentifiers(used), held)
+}
+
+// hasWord reports whether text contains word with none of the given characters beside it.
+func hasWord(text, word, characters string) bool {
+	continues := func(i int) bool { return i >= 0 && i < len(text) && strings.IndexByte(characters, text[i]) >= 0 }
+	for at := 0; at <= len(text); at++ {
+		skipped := strings.Index(text[at:], word)
+		if skipped < 0 {
+			break
+		}
+		at += skipped
+		if !continues(at-1) && !continues(at+len(word)) {
+			return true
+		}
+	}
+	return false
+}

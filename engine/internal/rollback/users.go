@@ -127,7 +127,8 @@ func (g *goal) laterUser(logicalID string, replacement *state.Resource) string {
 			continue
 		}
 		concerns := func(op *state.Operation) bool { return op.LogicalID == id }
-		uses := row.ResourceType == restype.NestedStack && row.Properties.Len() == 0 || refmatch.Mentions(row.Properties, replacement)
+		unsaved := row.ResourceType == restype.NestedStack && row.Properties.Len() == 0
+		uses := unsaved || refmatch.NewUser(row.Properties).MayUse(logicalID, replacement)
 		if uses && !slices.ContainsFunc(g.operations, concerns) && !slices.ContainsFunc(g.older, concerns) {
 			return id
 		}

@@ -185,9 +185,7 @@ func (g *goal) findInUse(ctx context.Context) {
 		if !g.sameRun() || pending.ChangeType != state.OpUpdate || willRevert {
 			continue
 		}
-		used := slices.DeleteFunc(slices.Clone(pending.Dependencies), func(id string) bool {
-			return rows[id] == nil || !refmatch.Mentions(pending.Properties, rows[id])
-		})
+		used := heldIn(pending.Properties, pending.Dependencies, rows)
 		keep(used, &run.SkipError{Reason: "kept because " + id + " may refer to it after an earlier run"})
 	}
 	// Earlier runs created these resources and this run only found them, so the rollback keeps
@@ -232,9 +230,13 @@ func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*stat
 	}) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(row.Dependencies), func(id string) bool {
-		return created[id] == nil || !refmatch.Mentions(row.Properties, created[id])
-	})
+	return heldIn(row.Properties, row.Dependencies, created)
+}
+
+// heldIn returns the logical IDs among ids whose rows the properties may use.
+func heldIn(properties *value.Object, ids []string, rows map[string]*state.Resource) []string {
+	holder := refmatch.NewUser(properties)
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !holder.MayUse(id, rows[id]) })
 }
 
 // usedByKeptStore returns the new resources, such as a KMS key or subnet group, that are used by a

@@ -29,7 +29,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 			}
 			if excluded {
 				c.Action = plan.Retain
-				s.addOrphan(op.LogicalID, row)
+				s.addOrphan(op.LogicalID, row, record)
 			} else if c.Gone() && s.holdsLiveData(op.LogicalID, row) {
 				c.Action = plan.NoChange
 			}

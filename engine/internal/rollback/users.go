@@ -36,20 +36,25 @@ type user struct {
 	// dependencies already lists all of them.
 	properties   *value.Object
 	dependencies []string // logical IDs in the stack being rolled back
+	stack        string   // for an orphan, the stack in which its dependencies are
 }
 
 func (u user) needsRevertFailed() bool { return u.failedUpdate && !u.permanent }
 
 // addOrphan records a created resource that the orphan option keeps, so that the resources it uses
 // are kept too, in the top-level stack and all nested stacks. Custom resources are ignored, because
-// their handlers will not be invoked again.
-func (s *Stack) addOrphan(logicalID string, row *state.Resource) {
+// their handlers will not be invoked again. So is a resource that the orphan is only named after, as a
+// log group is after its function.
+func (s *Stack) addOrphan(logicalID string, row *state.Resource, record *state.Record) {
 	if restype.IsCustom(row.ResourceType) {
 		return
 	}
-	properties := row.Properties.Clone()
-	properties.Delete(plan.PhysicalName(s.stack.Target.Name, logicalID, row.ResourceType, row.Properties).Property)
-	s.family.orphans = append(s.family.orphans, user{logicalID: logicalID, permanent: true, properties: properties})
+	orphan := user{logicalID: logicalID, permanent: true, stack: s.stack.Target.Name, properties: row.Properties.Clone()}
+	name := plan.PhysicalName(orphan.stack, logicalID, row.ResourceType, row.Properties).Property
+	orphan.properties.Delete(name)
+	namesakes := heldIn(value.NewObject(name, row.Properties.Value(name)), row.Dependencies, record.Resources)
+	orphan.dependencies = slices.DeleteFunc(slices.Clone(row.Dependencies), func(id string) bool { return slices.Contains(namesakes, id) })
+	s.family.orphans = append(s.family.orphans, orphan)
 }
 
 // keepDependencies keeps the rollback from deleting the dependencies of a replacement resource that
@@ -91,7 +96,13 @@ func (g *goal) users() (users []user) {
 			users = append(users, u)
 		}
 	}
-	return append(users, g.owner.family.orphans...)
+	for _, orphan := range g.owner.family.orphans {
+		if orphan.stack != g.stack.Target.Name {
+			orphan.dependencies = nil
+		}
+		users = append(users, orphan)
+	}
+	return users
 }
 
 // stillNeeded returns why the rollback must not delete a resource that the deploy created, or nil.

@@ -87,6 +87,70 @@ func TestRollbackKeepsDependenciesOfResourceThatItOrphans(t *testing.T) {
 	}
 }
 
+// Spare has the same type as It, and so the same hosted zone, region or status.
+func TestRollbackKeepsResourceWhoseAttributeAnOrphanHolds(t *testing.T) {
+	t.Parallel()
+	const (
+		balancer     = `{"Type": "AWS::ElasticLoadBalancingV2::LoadBalancer", "Properties": {"Subnets": [{"Ref": "Subnet"}]}}`
+		address      = `{"Type": "AWS::EC2::EIP", "Properties": {"Domain": "vpc"}}`
+		distribution = `{"Type": "AWS::CloudFront::Distribution", "Properties": {"DistributionConfig": {"Enabled": false,
+			"Origins": [{"Id": "o", "DomainName": "example.com", "CustomOriginConfig": {"OriginProtocolPolicy": "https-only"}}],
+			"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all", "ForwardedValues": {"QueryString": false}}}}}`
+	)
+	for held, resource := range map[string]string{
+		"${It.DNSName} ${It.CanonicalHostedZoneID}": balancer,
+		"${It}":                     address,
+		"${It.AllocationId}":        address,
+		"https://${It.DomainName}/": distribution,
+	} {
+		v := `{"Fn::Sub": "` + held + `"}`
+		nested := strings.NewReplacer(`"Child"`, `"User"`, `{"Ref": "It"}`, v).Replace(enginetest.ChildStack)
+		for orphan, user := range map[string]string{"User": enginetest.UserOf(v), "User/User": nested} {
+			t.Run(held+" in "+orphan, func(t *testing.T) {
+				t.Parallel()
+				s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+				s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "It"}`)+`}}`)
+				resources := []string{`"It": ` + resource, `"Spare": ` + resource, user, strings.Replace(queueAfter, `"It"`, `"Spare"`, 1)}
+				if resource == balancer {
+					resources = append(resources, enginetest.VPC, enginetest.Subnet)
+				}
+				s.Declare(resources...)
+				s.FailDeploy()
+				s.Want(s.RollbackOrphaning(orphan), result.Partial)
+				if saved := s.SavedState(); saved.Row("It") == nil || saved.Row("Spare") != nil {
+					t.Errorf("state has %q; want It kept and Spare deleted\n%s", saved.LogicalIDs(), &s.Output)
+				}
+			})
+		}
+	}
+}
+
+func TestOrphanKeepsItsRecordedDependenciesButNotItsNamesake(t *testing.T) {
+	t.Parallel()
+	const source = `"It": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "source", "Type": "String", "Value": "1"}}`
+	for name, tt := range map[string]struct {
+		user string
+		want result.Outcome
+	}{
+		"a value too short to search for": {enginetest.UserOf(`{"Fn::GetAtt": ["It", "Value"]}`), result.Partial},
+		"an encoded value":                {enginetest.UserOf(`{"Fn::Base64": {"Ref": "It"}}`), result.Partial},
+		"DependsOn":                       {`"User": {"Type": "AWS::Logs::LogGroup", "DependsOn": "It"}`, result.Partial},
+		"only its name":                   {`"User": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Fn::Sub": "/logs/${It}"}}}`, result.Success},
+		"the same value":                  {enginetest.UserOf(`"1"`), result.Success},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStack(t, "{}")
+			s.Declare(source, tt.user, queueAfter)
+			s.FailDeploy()
+			s.Want(s.RollbackOrphaning("User"), tt.want)
+			if deleted := s.CountRequests("DeleteParameter") > 0; deleted != (tt.want == result.Success) {
+				t.Errorf("deleted It: %t\n%s", deleted, &s.Output)
+			}
+		})
+	}
+}
+
 // One failed deploy creates the topic, and a second makes an SSM parameter refer to it. The
 // rollback is told to orphan the parameter, which leaves it unchanged in AWS.
 func TestRollbackKeepsTopicThatASkippedResourceUses(t *testing.T) {

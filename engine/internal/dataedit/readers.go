@@ -78,14 +78,15 @@ func (all Stacks) hasMovingReader(s *Stack, old, new resource) bool {
 	if old.Type == new.Type {
 		alike = value.Equal(old.in.Before.Properties(old.Change), new.in.After.Properties(new.Change))
 	}
-	moves := func(was, is any) bool {
-		return all.refersTo(expression{was, s}, old, before) && all.refersTo(expression{is, s}, new, after) && !all.refersTo(expression{is, s}, old, before)
-	}
-	reads := func(was, is any) bool {
+	reads := func(was, is any, depends bool) bool {
+		moves := func(was, is any) bool {
+			usedOld := all.refersTo(expression{was, s}, old, before) || depends && old.dropsName(was, is)
+			return usedOld && all.refersTo(expression{is, s}, new, after) && !all.refersTo(expression{is, s}, old, before)
+		}
 		return alike && moves(was, is) || inSamePlace(was, is, moves)
 	}
-	return reads(s.Before.Outputs, s.After.Outputs) || slices.ContainsFunc(s.Changes, func(c *plan.Change) bool {
-		return len(c.Properties) > 0 && reads(s.Before.Properties(c), s.After.Properties(c))
+	return reads(s.Before.Outputs, s.After.Outputs, false) || slices.ContainsFunc(s.Changes, func(c *plan.Change) bool {
+		return len(c.Properties) > 0 && reads(s.Before.Properties(c), s.After.Properties(c), resource{c, s}.dependsOn(old))
 	})
 }
 

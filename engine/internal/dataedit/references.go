@@ -29,7 +29,9 @@ type Side struct {
 	// Properties returns nil if the resource does not exist.
 	Properties func(*plan.Change) *value.Object
 	// Names returns the values that identify a resource without a reference, such as its name.
-	Names            func(*plan.Change) []any
+	Names func(*plan.Change) []any
+	// Dependencies has those that state records, by logical ID. A template shows them as references.
+	Dependencies     map[string][]string
 	Outputs, Exports *value.Object
 }
 
@@ -68,7 +70,7 @@ func (all Stacks) refersTo(x expression, r resource, when moment) bool {
 	visited := map[*value.Object]bool{}
 	var search func(x expression) bool
 	search = func(x expression) bool {
-		if slices.ContainsFunc(names, func(name any) bool { return refmatch.HasName(x.value, name) }) {
+		if refmatch.CertainlyUses(x.value, names, false) {
 			return true
 		}
 		members, _ := x.value.([]any)
@@ -88,6 +90,18 @@ func (all Stacks) refersTo(x expression, r resource, when moment) bool {
 		return slices.ContainsFunc(members, func(member any) bool { return search(expression{member, x.in}) })
 	}
 	return search(x)
+}
+
+// dependsOn reports whether state records that a resource depends on another.
+func (r resource) dependsOn(used resource) bool {
+	return r.in == used.in && slices.Contains(r.in.Before.Dependencies[r.LogicalID], used.LogicalID)
+}
+
+// dropsName reports whether a value of one of r's dependents stops containing r's name, however short.
+func (r resource) dropsName(was, is any) bool {
+	names := r.in.Before.Names(r.Change)
+	uses := func(text string) bool { return refmatch.CertainlyUses(text, names, true) }
+	return slices.ContainsFunc(refmatch.Strings(was), uses) && !slices.ContainsFunc(refmatch.Strings(is), uses)
 }
 
 // origins returns the expressions in other stacks from which a function call takes its value.

@@ -64,6 +64,10 @@ func (p *Plan) dataStack() *dataedit.Stack {
 	}
 	if p.compared != nil {
 		s.Before.Outputs = p.compared.Outputs
+		s.Before.Dependencies = map[string][]string{}
+		for id, row := range p.compared.Resources {
+			s.Before.Dependencies[id] = row.Dependencies
+		}
 	}
 	for _, o := range p.input.Outputs {
 		var reads []any

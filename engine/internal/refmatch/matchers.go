@@ -2,11 +2,9 @@ package refmatch
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -33,21 +31,6 @@ func NamesParent(properties *value.Object, physicalID string) bool {
 		text := properties.String(property)
 		return text != "" && (text == physicalID || strings.HasSuffix(text, "/"+physicalID))
 	})
-}
-
-// distinctiveLength is the length from which a name within a longer text is no coincidence.
-const distinctiveLength = 12
-
-var nameContinues = regexp.MustCompile(`^[\w.-]`)
-
-// HasName reports whether v is a name, or a text that contains a distinctive one.
-func HasName(v, name any) bool {
-	text, _ := v.(string)
-	if part, _ := name.(string); len(part) >= distinctiveLength {
-		head, tail, found := strings.Cut(text, part)
-		return found && !nameContinues.MatchString(tail) && !nameContinues.MatchString(head[max(0, len(head)-1):])
-	}
-	return !plan.Unset(name) && value.Equal(v, name)
 }
 
 // GainsReference reports whether a change of properties adds a reference to a deleted resource. alive

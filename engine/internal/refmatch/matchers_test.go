@@ -22,7 +22,9 @@ var matchers = []struct {
 }{
 	{"may", func(text string, used *state.Resource) bool { return NewUser(holding(text)).MayUse("Used", used) }},
 	{"mentions", func(text string, used *state.Resource) bool { return Mentions(holding(text), used) }},
-	{"hasName", func(text string, used *state.Resource) bool { return HasName(text, used.PhysicalID) }},
+	{"certainly", func(text string, used *state.Resource) bool {
+		return CertainlyUses(text, []any{used.PhysicalID}, false)
+	}},
 	{"refers", func(text string, used *state.Resource) bool {
 		return slices.ContainsFunc(Identifiers(used), func(id string) bool { return RefersTo([]string{text}, id) })
 	}},
@@ -57,19 +59,19 @@ func TestWhereTheMatchersDiffer(t *testing.T) {
 		used       *state.Resource
 		text, want string
 	}{
-		{short, "data", "may mentions hasName refers gains index name parent domain"},
+		{short, "data", "may mentions certainly refers gains index name parent domain"},
 		{short, "s3://data/in", "may mentions index"},
 		{short, "arn:aws:s3:::data", "may mentions refers gains index name domain"},
 		{short, "arn:aws:s3:::data/*", "may mentions refers gains index"},
 		{short, "data.example.com", "may mentions index domain"},
 		{short, "metadata", ""},
-		{long, "s3://shop-uploads-1234/in", "may mentions hasName refers gains index"},
+		{long, "s3://shop-uploads-1234/in", "may mentions certainly refers gains index"},
 		{long, "shop-uploads-1234.s3.amazonaws.com", "may mentions refers gains index domain"},
 		{long, "shop-uploads-1234-logs", ""},
-		{policy, "shop-uploads-1234", "may mentions hasName name parent domain"},
+		{policy, "shop-uploads-1234", "may mentions certainly name parent domain"},
 		{queue, "jobs", "may mentions refers index name"},
 		{queue, "arn:aws:sqs:us-east-1:123456789012:jobs", "may mentions index"},
-		{balancer, balancerARN, "may mentions hasName refers gains index name parent domain"},
+		{balancer, balancerARN, "may mentions certainly refers gains index name parent domain"},
 		{balancer, "https://Web-123.elb.amazonaws.com/health", "may refers gains index"},
 		{balancer, "web-123.elb.amazonaws.com", "domain"},
 		{balancer, "Z35SXDOTRQ7X7K", "refers index domain"},
@@ -80,7 +82,7 @@ func TestWhereTheMatchersDiffer(t *testing.T) {
 		{database, "Z2R2ITUGPM61AM", "refers index"},
 		{instance, "arn:aws:ec2:us-east-1:123456789012:instance/i-0abc", "may mentions refers gains index parent"},
 		{instance, "vpc-0abc", "refers gains index domain"},
-		{stage, "prod", "may mentions hasName refers gains name parent domain"},
+		{stage, "prod", "may mentions certainly refers gains name parent domain"},
 		{nested, "table/orders", "may index"},
 		{nested, "id", "refers index domain"},
 		{nested, "us-east-1", "may domain"},

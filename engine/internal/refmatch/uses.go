@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -16,6 +17,8 @@ import (
 const (
 	// shortestAttribute is the length below which an attribute is too likely to match by chance.
 	shortestAttribute = 6
+	// distinctiveLength is the length from which a name within a longer text is no coincidence.
+	distinctiveLength = 12
 
 	nameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
 )
@@ -48,6 +51,20 @@ func (u User) holdsAttribute(used *state.Resource) bool {
 		return false // the usual case, without the cost of classifying each attribute
 	}
 	return used.ResourceType == nestedStack || slices.ContainsFunc(OwnIdentifiers(used), held)
+}
+
+// CertainlyUses reports whether v is one of a resource's identifiers, or a text that contains one. In a
+// template, an identifier may be an expression. A short one counts within a text only if the holder of v
+// depends on the resource.
+func CertainlyUses(v any, identifiers []any, depends bool) bool {
+	text, _ := v.(string)
+	return slices.ContainsFunc(identifiers, func(identifier any) bool {
+		name, _ := identifier.(string)
+		if len(name) >= distinctiveLength || depends && name != "" {
+			return hasWord(text, name, nameCharacters+".")
+		}
+		return !plan.Unset(identifier) && value.Equal(v, identifier)
+	})
 }
 
 // hasWord reports whether text contains word with none of the given characters beside it.

@@ -73,3 +73,11 @@ func TestValueThatManyResourcesShareNeedsADependency(t *testing.T) {
 		}
 	}
 }
+
+func TestDependencyOnlyPermitsAShortNameToMatch(t *testing.T) {
+	for text, want := range map[string]bool{"s3://data/in": true, "metadata in s3://data": true, "s3://data-2/in": false, "data.json": false, "none": false} {
+		if CertainlyUses(text, []any{"data"}, false) || CertainlyUses(text, []any{"", "data"}, true) != want {
+			t.Errorf("%q: want no match without a dependency, and %t with one", text, want)
+		}
+	}
+}

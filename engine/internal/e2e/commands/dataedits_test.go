@@ -138,6 +138,11 @@ func TestEditThatReachesAnotherResourcesDataCountsAndWarnsADeploy(t *testing.T) 
 	}
 	tableV2 := declaration("SalesV2", "AWS::DynamoDB::GlobalTable", `"Replicas": [{"Region": "us-east-1"}], `+tableKey)
 	dropSales, readsSales := []string{salesTable, ""}, inData(readerOf(refTo("Sales")))
+	inBucket := func(name, v string) []string {
+		return inData(retaining(declaration("Site", "AWS::S3::Bucket", `"BucketName": "`+name+`"`)), readerOf(v))
+	}
+	const siteURL = `{"Fn::Sub": "s3://${Site}/in"}`
+	readsV2 := inData(tableV2, readerOf(refTo("SalesV2")))
 	logs := func(name string) string {
 		return declaration("Logs", "AWS::Logs::LogGroup", `"LogGroupName": "`+name+`"`)
 	}
@@ -177,6 +182,11 @@ func TestEditThatReachesAnotherResourcesDataCountsAndWarnsADeploy(t *testing.T) 
 		"an unrelated TableV2": {base: readsSales, head: append(inData(tableV2, readerOf(`"none"`)), dropSales...)},
 		"an unrelated bucket":  {base: readsSales, head: append(inData(siteBucket, readerOf(`"none", "Description": `+refTo("Site"))), dropSales...)},
 		"the old table stays":  {base: readsSales, head: inData(tableV2, readerOf(refTo("SalesV2")))},
+
+		"a long name in a text":   {inBucket("shop-data-archive", siteURL), readsV2, switches, ""},
+		"a short name in a text":  {inBucket("data", siteURL), readsV2, switches, ""},
+		"a short name by chance":  {base: inBucket("data", `"/mnt/data/in"`), head: readsV2},
+		"that name in a new text": {inBucket("data", refTo("Site")), inData(tableV2, readerOf(`{"Fn::Sub": "${SalesV2}/data"}`)), switches, ""},
 
 		"a retained log group is replaced": {base: inData(retaining(logs("a"))), head: inData(retaining(logs("b")))},
 		"a log group is replaced":          {inData(logs("a")), inData(logs("b")), "Logs", ""},

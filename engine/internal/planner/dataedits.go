@@ -3,9 +3,9 @@ package planner
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/dataedit"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -81,16 +81,11 @@ func (p *Plan) dataStack() *dataedit.Stack {
 	return s
 }
 
-// recordedNames returns the ID of an existing resource, and its ARNs and host names.
-func (p *Plan) recordedNames(c *plan.Change) []any {
-	row := p.compared.Row(c.LogicalID)
-	if row == nil {
-		return nil
-	}
-	names := []any{row.PhysicalID}
-	for _, v := range row.Attributes.All() {
-		if text, _ := v.(string); strings.HasPrefix(text, "arn:") || strings.Contains(text, ".amazonaws.") {
-			names = append(names, text)
+// recordedNames returns the identifiers of an existing resource.
+func (p *Plan) recordedNames(c *plan.Change) (names []any) {
+	if row := p.compared.Row(c.LogicalID); row != nil {
+		for _, identifier := range refmatch.OwnIdentifiers(row) {
+			names = append(names, identifier)
 		}
 	}
 	return names

@@ -11,6 +11,9 @@ import (
 
 // An Index finds resources by the IDs, names and endpoints in a text. A key is the words of a name,
 // each followed by a space. Every prefix of a key is in the map too, so that a search can stop early.
+//
+// It orders a rollback, which needs all pairs of resources at once. With [User.MayUse], that would take
+// quadratic time, and a stage named "prod" would delay every resource that has the word.
 type Index[R comparable] map[string][]R
 
 func words(text string) []string {

@@ -9,12 +9,15 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// IsNameOf reports whether name is the resource's physical ID, name or ARN.
+// IsNameOf reports whether name is the resource's physical ID, name or ARN. Its callers take a
+// match as proof of identity, so no part of a text counts.
 func IsNameOf(name string, row *state.Resource) bool {
 	return name == row.PhysicalID || name == state.NameIn(row.ResourceType, row.PhysicalID) || name == row.Attributes.Value("Arn")
 }
 
-// Mentions reports whether values contain the resource's name as a whole word.
+// Mentions reports whether values contain the resource's name as a whole word. It ignores attributes,
+// which a replacement may share with its original: its callers tell such instances apart, order deletes
+// or refuse a run, and a wider match would change their results.
 func Mentions(values *value.Object, used *state.Resource) bool {
 	return JSONMentions(value.JSON(values), used)
 }
@@ -25,7 +28,8 @@ func JSONMentions(text string, used *state.Resource) bool {
 	return hasWord(text, strings.TrimPrefix(name, "/"), nameCharacters)
 }
 
-// NamesParent reports whether a top-level property is a physical ID, or an ARN that ends with it.
+// NamesParent reports whether a top-level property is a physical ID, or an ARN that ends with it. A match
+// permits a delete, so a mention elsewhere is not enough.
 func NamesParent(properties *value.Object, physicalID string) bool {
 	return slices.ContainsFunc(properties.Keys(), func(property string) bool {
 		text := properties.String(property)
@@ -34,7 +38,8 @@ func NamesParent(properties *value.Object, physicalID string) bool {
 }
 
 // GainsReference reports whether a change of properties adds a reference to a deleted resource. alive
-// holds the identifiers that other resources still have.
+// holds the identifiers that other resources still have. It decides whether a rollback is refused, and
+// accepts shorter names than [CertainlyUses].
 func GainsReference(from, to *value.Object, gone *state.Resource, depends bool, alive map[string]bool) bool {
 	restored, current := Strings(to), Strings(from)
 	if slices.ContainsFunc(Identifiers(gone), func(name string) bool {
@@ -50,7 +55,8 @@ func GainsReference(from, to *value.Object, gone *state.Resource, depends bool, 
 }
 
 // HasDomain reports whether a domain starts with a resource's ID, as for a bucket or an API, or is the
-// host of one of its attributes.
+// host of one of its attributes. A match waits minutes for a distribution, so a name elsewhere in the
+// domain does not count, as it would for [User.MayUse].
 func HasDomain(row *state.Resource, domain string) bool {
 	return strings.HasPrefix(domain+".", row.PhysicalID+".") || slices.ContainsFunc(row.Attributes.Keys(), func(name string) bool {
 		host, _, _ := strings.Cut(strings.TrimPrefix(row.Attributes.String(name), "https://"), "/")
@@ -59,7 +65,8 @@ func HasDomain(row *state.Resource, domain string) bool {
 }
 
 // RefersTo reports whether one of the texts contains an identifier, other than as part of a
-// longer name. An identifier that is a plain word must be the whole text.
+// longer name. An identifier that is a plain word must be the whole text. It holds back deletes for other
+// stacks, which record no dependencies: [User.MayUse] would hold more, and [CertainlyUses] fewer.
 func RefersTo(texts []string, identifier string) bool {
 	return identifier != "" && slices.ContainsFunc(texts, func(text string) bool {
 		if !strings.Contains(text, identifier) || plainWord.MatchString(identifier) {

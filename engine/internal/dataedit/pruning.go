@@ -28,10 +28,15 @@ func writesDeployment(c *plan.Change) bool {
 // changes the destination, the handler empties the old one, whatever Prune is.
 func pruningAdvice(c *plan.Change) string {
 	const advice = "set prune to false or use a destinationKeyPrefix that has no other objects"
-	if retains := c.Desired.Value("RetainOnDelete"); retains == nil || isText(retains, "true") {
+	if retainsOldDestination(c.Desired) {
 		return advice
 	}
 	return advice + ", and also set retainOnDelete to true, or else changing the destination deletes all objects at the old one"
+}
+
+func retainsOldDestination(deployment *value.Object) bool {
+	retains := deployment.Value("RetainOnDelete")
+	return retains == nil || isText(retains, "true")
 }
 
 // prunesMore reports whether a deployment newly prunes objects of an existing bucket: it is new and has
@@ -72,6 +77,8 @@ func (all Stacks) prunesMore(r resource) bool {
 // removed may be the same deployment under another construct ID.
 func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 	grows := mayBeWholeBucket(prefix.new)
+	// If a change empties the old prefix, its known parts do not prove that nothing is lost.
+	canCompare := func(p any) bool { return !unknown(p) || retainsOldDestination(r.in.After.Properties(r.Change)) }
 	for _, old := range earlier {
 		properties := old.in.Before.Properties(old.Change)
 		oldPrefix, oldPruning := properties.Value(keyPrefix), properties.Value(prune)
@@ -81,12 +88,13 @@ func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 		pruned := oldPruning == nil || isText(oldPruning, "true") || pruning.same(oldPruning, pruning.new)
 		pruned = pruned && !namesItsFiles(properties)
 		samePrefix := !prefix.shifting && !prefix.follows && value.Equal(oldPrefix, prefix.new)
-		if pruned && (samePrefix || prefix.includes(oldPrefix, prefix.new)) {
+		if pruned && (samePrefix || canCompare(oldPrefix) && prefix.includes(oldPrefix, prefix.new)) {
 			return false
 		}
 		turnsOn := old == r && !pruned
 		isPredecessor := old == r || old.Gone()
-		grows = grows || turnsOn || isPredecessor && prefix.mayInclude(prefix.new, oldPrefix)
+		mayInclude := !canCompare(prefix.new) || !canCompare(oldPrefix) || prefix.mayInclude(prefix.new, oldPrefix)
+		grows = grows || turnsOn || isPredecessor && mayInclude
 	}
 	return grows
 }

@@ -239,13 +239,15 @@ func TestUnchangedExpressionCountsOnlyIfItsValueMayChange(t *testing.T) {
 
 func TestPrefixIsComparedByItsKnownParts(t *testing.T) {
 	t.Parallel()
-	// $S is a parameter from Parameter Store, $T another one, and $M one that gets another name.
+	// $S is a parameter from Parameter Store, $T another one, and $M one that gets another name. Further
+	// properties follow a semicolon.
 	expand := strings.NewReplacer("$S", refTo("S"), "$T", refTo("T"), "$M", refTo("M")).Replace
 	app := func(parts, moving string) string {
+		parts, more, _ := strings.Cut(parts, ";")
 		stored := func(id, name string) string {
 			return `"` + id + `": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "` + name + `"}, `
 		}
-		files := deploymentTo("Files", refTo("Site"), `, "DestinationBucketKeyPrefix": {"Fn::Join": `+expand(parts)+`}`)
+		files := deploymentTo("Files", refTo("Site"), `, "DestinationBucketKeyPrefix": {"Fn::Join": `+expand(parts)+`}`+more)
 		return writeModesApp(t, append(inData(siteBucket, files), `"Version": {`, stored("S", "/s")+stored("T", "/t")+stored("M", moving)+`"Version": {`)...)
 	}
 	for _, c := range []struct {
@@ -260,6 +262,7 @@ func TestPrefixIsComparedByItsKnownParts(t *testing.T) {
 		{`["", ["web"]]`, `["", ["web/", $S]]`, false},
 		{`["", ["{{resolve:ssm:/s}}/v1"]]`, `["", ["{{resolve:ssm:/s}}/v2"]]`, false},
 
+		{`["", [$S, "/v1"]];, "RetainOnDelete": false`, `["", [$S, "/v2"]];, "RetainOnDelete": false`, true},
 		{`["", [$S, "/v1/a"]]`, `["", [$S, "/v1"]]`, true},
 		{`["", [$S, "/v1"]]`, `["", [$S]]`, true},
 		{`["", [$S, "v1"]]`, `["", [$S]]`, true},

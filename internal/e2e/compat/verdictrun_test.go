@@ -203,7 +203,7 @@ var (
 	workflowAnnotation = regexp.MustCompile(`(?m)^::(error|warning)\b(.*)$`)
 	routingAnnotation  = regexp.MustCompile(`\[(?:via |returning to |recreate via )[^]]*]`)
 	digestOutput       = regexp.MustCompile(`(?m)^plan-digest<<.*\n(.*)`)
-	randomID           = regexp.MustCompile(`::(Secret|SecurityGroup|BackupPlan)"`) // the digest covers physical IDs
+	randomID           = regexp.MustCompile(`::(Secret|SecurityGroup|BackupPlan|Collection|DSQL::Cluster)"`) // the digest covers physical IDs
 	declaredID         = regexp.MustCompile(`"(\w+)": {"Type": "\w+::[\w:]+", "Properties"`)
 )
 

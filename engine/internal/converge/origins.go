@@ -74,7 +74,7 @@ func permitsFunctionOf(row *state.Resource, parts []*state.Resource) bool {
 	}
 	name, _, _ = strings.Cut(name, ":")
 	function := staterow.New(restype.LambdaFunction, name, nil)
-	return slices.ContainsFunc(parts, func(part *state.Resource) bool { return refmatch.Mentions(part.Properties, function) })
+	return slices.ContainsFunc(parts, func(part *state.Resource) bool { return refmatch.NewUser(part.Properties).MayUse(name, function) })
 }
 
 // awaitDistribution returns an error that wraps [step.ErrLingering] if the former origins must stay.

@@ -31,7 +31,7 @@ func pruningAdvice(c *plan.Change) string {
 	if retainsOldDestination(c.Desired) {
 		return advice
 	}
-	return advice + ", and also set retainOnDelete to true, or else changing the destination deletes all objects at the old one"
+	return advice + "; with a new prefix, also set retainOnDelete to true, or else changing the destination deletes all objects at the old one"
 }
 
 func retainsOldDestination(deployment *value.Object) bool {

@@ -80,6 +80,8 @@ type goal struct {
 	progress *progress
 	restored *restored
 	reverted []*state.Operation // the updates and replacements that were undone
+	// revertedFailures lists the failed updates that were undone.
+	revertedFailures []*state.Operation
 	// unwanted holds the new resources to remove once the updates are undone. It is nil until
 	// Apply.
 	unwanted map[string]*unwanted

@@ -243,16 +243,20 @@ func (g *goal) warnOfDeposedOriginals() {
 		if plan.HoldsData(original.Row.ResourceType) {
 			loss = "it and its data without asking again"
 		}
-		g.report.Warn("the rollback returned %s to the original %s (%s), which still awaits deletion: the next deploy of the failed release deletes %s",
+		g.report.Warn("the rollback returned %s to the original %s (%s), which still awaits deletion. The next deploy of this release, even with a fix, deletes %s. "+
+			"To keep it, complete the rollback or deploy the previous version",
 			strings.Join(users, ", "), id, original.Row.PhysicalID, loss)
 	}
 }
 
 // returnedTo returns the sorted logical IDs of the reverted resources that refer to the original of logicalID.
 func (g *goal) returnedTo(logicalID string, original *state.Resource) (users []string) {
-	for _, op := range g.reverted {
+	for _, op := range slices.Concat(g.reverted, g.revertedFailures) {
 		row := g.inv.Row(op.LogicalID)
-		if row != nil && !g.scope.excludes(op.LogicalID) && slices.Contains(row.Dependencies, logicalID) && refmatch.Mentions(row.Properties, original) {
+		if row == nil || g.scope.excludes(op.LogicalID) {
+			continue
+		}
+		if slices.Contains(row.Dependencies, logicalID) && refmatch.Mentions(row.Properties, original) {
 			users = run.AppendUnique(users, op.LogicalID)
 		}
 	}

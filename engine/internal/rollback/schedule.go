@@ -72,7 +72,9 @@ func (g *goal) undoChanges(ctx context.Context) {
 		}
 	}
 	for _, step := range s.undone {
-		if !step.Failed {
+		if step.Failed {
+			g.revertedFailures = append(g.revertedFailures, step.Op)
+		} else {
 			g.reverted = append(g.reverted, step.Op)
 		}
 	}

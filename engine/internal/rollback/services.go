@@ -3,7 +3,9 @@ package rollback
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -103,24 +105,28 @@ func (g *goal) revertOf(a *attempt) step.Revert {
 		return step.Revert{}
 	}
 	if a.tries == 0 {
-		return step.Revert{Provisional: true, Mode: revertmode.Mode{EndEarly: true, TaskFailed: g.explainWait(a.Op)}}
+		return step.Revert{Provisional: true, Mode: revertmode.Mode{EndEarly: true, TaskFailed: g.explainWait(a.Op, true)}}
 	}
 	// The reverts of a parent stack have yet to follow, so a nested stack must not wait for a timeout.
-	return step.Revert{Mode: revertmode.Mode{Restart: waitFailed(a.err), EndEarly: g.owner.parent != nil}}
+	endEarly := g.owner.parent != nil
+	return step.Revert{Mode: revertmode.Mode{Restart: waitFailed(a.err), EndEarly: endEarly, TaskFailed: g.explainWait(a.Op, endEarly)}}
 }
 
 // explainWait returns a function that says once how to skip the wait, which can be long if each task
 // takes minutes to fail.
-func (g *goal) explainWait(op *state.Operation) func(limit int) {
+func (g *goal) explainWait(op *state.Operation, endsEarly bool) func(limit int) {
 	var once sync.Once
 	return func(limit int) {
 		once.Do(func() {
-			command := g.report.RollbackCommand()
+			end, command := "the rollback waits until the old tasks run, or until its timeout", g.report.RollbackCommand()
+			if endsEarly {
+				end = fmt.Sprintf("the rollback stops waiting after %d failures", limit)
+			}
 			if g.revertsFailedUpdates() {
 				command += " --revert-failed"
 			}
-			g.notice(op, "a task has failed, and the rollback continues once %d have. To skip the wait, and delete the new resources even if tasks still use them, "+
-				"cancel this run and run `%s --wait default`", limit, command)
+			g.notice(op, "an old task has failed; %s. To skip the wait, and delete the new resources even if tasks still use them, "+
+				"cancel this run and run `%s --wait default`", end, command)
 		})
 	}
 }
@@ -142,8 +148,8 @@ func (g *goal) awaitsRestart(a *attempt) bool {
 // noteFailedRollout keeps all replacements until the end, because the failed release's tasks still serve.
 func (g *goal) noteFailedRollout(a *attempt) {
 	g.rolloutFailed.Store(true)
-	if step.TasksFailed(a.err) {
-		g.notice(a.Op, "the old tasks have not started, so the rollback reverts the other resources and then restarts the service: %v", a.err)
+	if failure, ok := errors.AsType[*provider.SettleError](a.err); ok && step.TasksFailed(failure) {
+		g.notice(a.Op, "%s", strings.TrimSpace("the old tasks have failed, so the rollback sends any remaining reverts and then restarts the service. "+failure.Detail))
 	}
 }
 

@@ -41,6 +41,8 @@ type user struct {
 
 func (u user) needsRevertFailed() bool { return u.failedUpdate && !u.permanent }
 
+func (u user) isOrphan() bool { return u.stack != "" }
+
 // addOrphan records a created resource that the orphan option keeps, so that the resources it uses
 // are kept too, in the top-level stack and all nested stacks. Custom resources are ignored, because
 // their handlers will not be invoked again. So is a resource that the orphan is only named after, as a
@@ -115,6 +117,11 @@ func (g *goal) stillNeeded(logicalID string) (why error) {
 		}
 		err := fmt.Errorf("%w until %s, which depends on it, is rolled back", errNeeded, u.logicalID)
 		switch {
+		case u.isOrphan() && g.wasCreated(logicalID):
+			why = cmp.Or(why, error(&run.SkipError{
+				Reason: fmt.Sprintf("%v, because the orphan %s uses it", errNeeded, u.logicalID),
+				Next:   "keep it in the app for as long as you need the orphan, because a deploy that does not declare it removes it",
+			}))
 		case u.permanent:
 			why = cmp.Or(why, skip("%v", err))
 		case u.untried:

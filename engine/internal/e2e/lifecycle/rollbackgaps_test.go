@@ -89,7 +89,7 @@ func TestRollbackWarnsOfAnOriginalThatStillAwaitsDeletion(t *testing.T) {
 			"AttributeDefinitions": [{"AttributeName": "<id|key>", "AttributeType": "S"}]`),
 		resource("User", "AWS::SSM::Parameter", `"Type": "String", "Value": `+table), changedFunction(variable(table), "User"),
 	}, nil)
-	const warning = "which still awaits deletion: the next deploy of the failed release deletes it and its data"
+	const warning = "which still awaits deletion. The next deploy of this release, even with a fix, deletes it and its data"
 	fault := r.AddFault(sandbox.Fault{Action: "UpdateFunctionCode", Code: "CodeStorageExceededException"})
 	r.fail(1, engine.DeployOptions{NoRollback: true})
 	r.RemoveFault(fault)

@@ -114,7 +114,7 @@ func TestServiceIsRestartedAfterTheRevertThatItsOldTasksNeed(t *testing.T) {
 				r.wantOrder("Web TaskFailed", "Jobs SetQueueAttributes", "Web Forced")
 				r.wantOrder("Web RolledOut", "Rule DeleteTopic")
 			})
-			if !strings.Contains(notices.String(), "and then restarts the service") {
+			if !strings.Contains(notices.String(), "and then restarts the service") || !f.breaker && !strings.Contains(notices.String(), "--wait default") {
 				t.Errorf("notices: %s", notices)
 			}
 		})

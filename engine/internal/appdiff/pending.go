@@ -184,6 +184,8 @@ func isPartOf(c, merged *plan.Change) bool {
 	switch {
 	case c.Type != merged.Type, !sameAction && !milder, facts.Effects != mergedFacts.Effects, c.Action != plan.Update && !samePolicies:
 		return false
+	case mergedFacts.Reassigned && !facts.Reassigned: // the selection has lost its successor
+		return false
 	case c.Action == plan.Create:
 		return value.Equal(c.Desired, merged.Desired) && value.Equal(facts.Evaluated, mergedFacts.Evaluated)
 	}

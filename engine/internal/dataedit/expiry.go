@@ -170,8 +170,8 @@ func (e edit) keepsBackups() bool {
 	}
 	return every(old, hasSuccessor) && pairsOff(old, new, func(was, is any) bool {
 		// A rule with a new schedule may also have a new number, and leave either to another rule.
-		rescheduled := agree(was, is, "Lifecycle") && e.keepsRule(was, is)
-		return rescheduled || succeeds(was, is)
+		recognized := agree(was, is, "Lifecycle") || agree(was, is, "RuleName")
+		return recognized && e.keepsRule(was, is) || succeeds(was, is)
 	})
 }
 

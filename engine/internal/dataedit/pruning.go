@@ -77,8 +77,6 @@ func (all Stacks) prunesMore(r resource) bool {
 // removed may be the same deployment under another construct ID.
 func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 	grows := mayBeWholeBucket(prefix.new)
-	// If a change empties the old prefix, its known parts do not prove that nothing is lost.
-	canCompare := func(p any) bool { return !unknown(p) || retainsOldDestination(r.in.After.Properties(r.Change)) }
 	for _, old := range earlier {
 		properties := old.in.Before.Properties(old.Change)
 		oldPrefix, oldPruning := properties.Value(keyPrefix), properties.Value(prune)
@@ -88,13 +86,19 @@ func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 		pruned := oldPruning == nil || isText(oldPruning, "true") || pruning.same(oldPruning, pruning.new)
 		pruned = pruned && !namesItsFiles(properties)
 		samePrefix := !prefix.shifting && !prefix.follows && value.Equal(oldPrefix, prefix.new)
-		if pruned && (samePrefix || canCompare(oldPrefix) && prefix.includes(oldPrefix, prefix.new)) {
+		// If the change empties the old prefix, known parts do not prove that nothing is lost.
+		emptied := old == r && !retainsOldDestination(r.Desired) || old.Gone() && !retainsOldDestination(properties)
+		partlyKnown := unknown(oldPrefix) || unknown(prefix.new)
+		if emptied && partlyKnown && !samePrefix {
+			grows = true
+			continue
+		}
+		if pruned && (samePrefix || prefix.includes(oldPrefix, prefix.new)) {
 			return false
 		}
 		turnsOn := old == r && !pruned
 		isPredecessor := old == r || old.Gone()
-		mayInclude := !canCompare(prefix.new) || !canCompare(oldPrefix) || prefix.mayInclude(prefix.new, oldPrefix)
-		grows = grows || turnsOn || isPredecessor && mayInclude
+		grows = grows || turnsOn || isPredecessor && prefix.mayInclude(prefix.new, oldPrefix)
 	}
 	return grows
 }
@@ -201,7 +205,7 @@ func directory(prefix any) (parts []any) {
 		}
 		for _, text := range referenceOrCharacter.FindAllString(plan.Readable(part), -1) {
 			if unknown(text) && !strings.HasSuffix(text, "}}") { // the dynamic reference spans several parts
-				return []any{prefix, "/"}
+				return append(parts, prefix, "/")
 			}
 			parts = append(parts, text)
 		}

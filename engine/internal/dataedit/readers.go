@@ -71,13 +71,10 @@ func (all Stacks) MovesReader(old, new *plan.Change) bool {
 	return slices.ContainsFunc(all, func(s *Stack) bool { return all.hasMovingReader(s, from, to) })
 }
 
-// hasMovingReader also counts a stack's outputs as a reader. Unless the stores are alike, the reference
-// must keep its place: a function may well drop a table and gain an unrelated bucket.
+// hasMovingReader also counts a stack's outputs as a reader. Unless the stores are two types of one
+// service, the reference must keep its place: a function may well drop a store and gain an unrelated one.
 func (all Stacks) hasMovingReader(s *Stack, old, new resource) bool {
-	alike := service(old.Type) == service(new.Type)
-	if old.Type == new.Type {
-		alike = value.Equal(old.in.Before.Properties(old.Change), new.in.After.Properties(new.Change))
-	}
+	alike := old.Type != new.Type && service(old.Type) == service(new.Type)
 	reads := func(was, is any, depends bool) bool {
 		moves := func(was, is any) bool {
 			usedOld := all.refersTo(expression{was, s}, old, before) || depends && old.dropsName(was, is)

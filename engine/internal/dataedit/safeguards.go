@@ -126,9 +126,13 @@ func (all Stacks) meanTheSame(old, new expression) bool {
 	if value.Equal(old.value, new.value) && every(graph.Mentioned(new.value), ofEnvironment) {
 		return true
 	}
+	if o, ok := new.value.(*value.Object); ok && !plan.Intrinsic(o) { // a condition on tags names no resource
+		return false
+	}
 	return all.resources(func(r resource) bool {
 		stays := r.Action == plan.NoChange || r.Action == plan.Update
-		return stays && all.refersTo(old, r, before) && all.refersTo(new, r, after)
+		single := r.Type != "AWS::CloudFormation::Stack" // its outputs name different resources
+		return stays && single && all.refersTo(old, r, before) && all.refersTo(new, r, after)
 	}) != nil
 }
 

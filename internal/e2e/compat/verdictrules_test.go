@@ -2,6 +2,7 @@ package compat
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,6 +96,10 @@ func backupEdits() []appEdit {
 		return resourceJSON(id, "Backup::BackupSelection", `"BackupPlanId": `+plan+`,
 			"BackupSelection": {"SelectionName": "`+id+`", "IamRoleArn": "arn:aws:iam::123456789012:role/backup", "Resources": [`+table+`]}`)
 	}
+	byTag := func(id, plan, key string) string { // the tag's value is the table's name
+		tags := `"ListOfTags": [{"ConditionType": "STRINGEQUALS", "ConditionKey": "` + key + `", "ConditionValue": "orders"}]`
+		return strings.Replace(selection(id, plan, ""), `"Resources": []`, tags, 1)
+	}
 	const planID, tableARN = `{"Fn::GetAtt": ["Nightly", "BackupPlanId"]}`, `{"Fn::GetAtt": ["Orders", "Arn"]}`
 	selecting := func(selections ...string) map[string]string {
 		return shopWith(exportsJSON("plan", planID, "table", tableARN), append(selections, backupPlan(daily), orders)...)
@@ -116,9 +121,16 @@ func backupEdits() []appEdit {
 			{name: "reschedule-backups", harm: harmless, before: rules(daily, yearly), after: rules(backupRule(atNoon, 35), yearly)},
 			{name: "shift-backups", harm: harmless, before: rules(daily, backupRule(atNoon, 35)), after: rules(backupRule(atNoon, 35), backupRule(atEleven, 35))},
 			{name: "reorder-rescheduled-backups", harm: harmless, before: rules(daily, yearly), after: rules(yearly, backupRule(atNoon, 35))},
+			{name: "extend-rescheduled-backups", harm: harmless, before: rules(backupRule(atFive, 7), daily), after: rules(backupRule(atNoon, 14), daily)},
 			{name: "rename-selection", harm: harmless, before: selected, after: selecting(selection("Renamed", planID, tableARN))},
 			{name: "move-selection", harm: harmless, before: selected, after: moved},
 			{name: "drop-moving-selection", harm: losesData, deployed: selected, before: moved, after: withStack(selecting(), "Storefront", noticesTopic("a")), modes: []verdictMode{onlyNewChanges}},
+			{
+				name: "drop-pending-selection", harm: losesData, modes: []verdictMode{onlyNewChanges}, deployed: withStack(maps.Clone(selected), "Storefront", noticesTopic("a")),
+				before: withStack(selecting(), "Storefront", noticesTopic("a"), selection("Moved", importJSON("plan"), importJSON("table"))),
+				after:  withStack(selecting(), "Storefront", noticesTopic("a")),
+			},
+			{name: "select-another-tag", harm: losesData, before: selecting(byTag("Tables", planID, "Service")), after: withStack(selecting(), "Storefront", byTag("Moved", importJSON("plan"), "Team"))},
 			{name: "select-if-unknown", harm: losesData, before: selected, after: movedIf, modes: templateModes},
 			{name: "select-another-table", harm: losesData, before: selected, after: movedTo(importJSON("plan"), `"arn:aws:dynamodb:us-east-1:123456789012:table/sales"`)},
 			{name: "select-for-another-plan", harm: losesData, before: selected, after: movedTo(`"another-plan"`, importJSON("table"))},
@@ -220,6 +232,7 @@ func readerEdits() []appEdit {
 
 		{name: "stack-to-construct", harm: losesData, before: twoStacks, after: shop(unnamed("Sales", `"id"`), consumer(salesRef, none)), modes: lookups},
 		{name: "stack-removed-table-unread", harm: harmless, before: twoStacks, after: shop(unnamed("Sales", `"id"`), consumer(none, none)), modes: lookups},
+		{name: "stack-removed-table-lookalike", harm: harmless, before: twoStacks, after: shop(unnamed("Sales", `"id"`), consumer(none, salesRef)), modes: lookups},
 		{name: "stack-removed-table-unrelated", harm: harmless, before: twoStacks, after: shop(unnamed("Sales", `"sku"`), consumer(none, salesRef)), modes: lookups},
 	}
 }

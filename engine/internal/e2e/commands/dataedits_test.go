@@ -260,9 +260,11 @@ func TestPrefixIsComparedByItsKnownParts(t *testing.T) {
 		{`["", [$S]]`, `["", [$S, "/v1"]]`, false},
 		{`["", ["v1/", $S]]`, `["", ["v2/", $T]]`, false},
 		{`["", ["web"]]`, `["", ["web/", $S]]`, false},
+		{`["", ["web"]]`, `["", ["web/{{resolve:ssm:/", $S, "/dir}}"]]`, false},
 		{`["", ["{{resolve:ssm:/s}}/v1"]]`, `["", ["{{resolve:ssm:/s}}/v2"]]`, false},
 
 		{`["", [$S, "/v1"]];, "RetainOnDelete": false`, `["", [$S, "/v2"]];, "RetainOnDelete": false`, true},
+		{`["", [$S]];, "RetainOnDelete": false`, `["", [$S, "/v2"]];, "RetainOnDelete": false`, true},
 		{`["", [$S, "/v1/a"]]`, `["", [$S, "/v1"]]`, true},
 		{`["", [$S, "/v1"]]`, `["", [$S]]`, true},
 		{`["", [$S, "v1"]]`, `["", [$S]]`, true},

@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/dataedit"
 	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -85,7 +86,10 @@ func (p *Plan) dataStack() *dataedit.Stack {
 func (p *Plan) recordedNames(c *plan.Change) (names []any) {
 	if row := p.compared.Row(c.LogicalID); row != nil {
 		for _, identifier := range refmatch.OwnIdentifiers(row) {
-			names = append(names, identifier)
+			// The name within an ID, such as a queue's within its URL, may pass to the store's successor.
+			if identifier == row.PhysicalID || identifier != state.NameIn(row.ResourceType, row.PhysicalID) {
+				names = append(names, identifier)
+			}
 		}
 	}
 	return names

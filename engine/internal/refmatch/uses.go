@@ -44,13 +44,18 @@ func (u User) MayUse(logicalID string, used *state.Resource) bool {
 }
 
 func (u User) holdsAttribute(used *state.Resource) bool {
-	held := func(text string) bool {
-		return len(text) >= shortestAttribute && hasWord(u.properties, text, nameCharacters)
+	held := func(text string) bool { // a parameter's ARN has its name without the leading slash
+		return len(text) >= shortestAttribute && hasWord(u.properties, strings.TrimPrefix(text, "/"), nameCharacters)
 	}
-	if !held(ref(used)) && !slices.ContainsFunc(Strings(used.Attributes), held) {
-		return false // the usual case, without the cost of classifying each attribute
+	if used.ResourceType == nestedStack {
+		return held(ref(used)) || slices.ContainsFunc(Strings(used.Attributes), held)
 	}
-	return used.ResourceType == nestedStack || slices.ContainsFunc(OwnIdentifiers(used), held)
+	// Classifying attributes is slow, so first look for any that is more than a word such as "String".
+	candidate := func(text string) bool { return held(text) && !plainWord.MatchString(text) }
+	if !held(ref(used)) && !slices.ContainsFunc(Strings(used.Attributes), candidate) {
+		return false
+	}
+	return slices.ContainsFunc(OwnIdentifiers(used), held)
 }
 
 // CertainlyUses reports whether v is one of a resource's identifiers, or a text that contains one. In a

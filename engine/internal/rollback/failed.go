@@ -103,9 +103,8 @@ func (g *goal) attemptedDependencies(logicalID string) []string {
 func (g *goal) failedUser(op *state.Operation, completed []*state.Operation, permanent bool) user {
 	u := user{logicalID: op.LogicalID, permanent: permanent, failedUpdate: true, properties: op.Properties}
 	u.dependencies = slices.Clone(g.attemptedDependencies(op.LogicalID))
-	sent := refmatch.NewUser(op.Properties)
 	for _, other := range completed {
-		if staterow.Replaced(other) && other.LogicalID != op.LogicalID && sent.MayUse(other.LogicalID, rowAfter(other)) {
+		if staterow.Replaced(other) && other.LogicalID != op.LogicalID && refmatch.Mentions(op.Properties, rowAfter(other)) {
 			u.dependencies = append(u.dependencies, other.LogicalID)
 		}
 	}

@@ -54,8 +54,12 @@ func (s *Stack) addOrphan(logicalID string, row *state.Resource, record *state.R
 	orphan := user{logicalID: logicalID, permanent: true, stack: s.stack.Target.Name, properties: row.Properties.Clone()}
 	name := plan.PhysicalName(orphan.stack, logicalID, row.ResourceType, row.Properties).Property
 	orphan.properties.Delete(name)
-	namesakes := heldIn(value.NewObject(name, row.Properties.Value(name)), row.Dependencies, record.Resources)
-	orphan.dependencies = slices.DeleteFunc(slices.Clone(row.Dependencies), func(id string) bool { return slices.Contains(namesakes, id) })
+	inName := func(identifier string) bool {
+		return identifier != "" && strings.Contains(row.Properties.String(name), identifier)
+	}
+	orphan.dependencies = slices.DeleteFunc(slices.Clone(row.Dependencies), func(id string) bool {
+		return record.Row(id) != nil && slices.ContainsFunc(refmatch.OwnIdentifiers(record.Row(id)), inName)
+	})
 	s.family.orphans = append(s.family.orphans, orphan)
 }
 
@@ -146,7 +150,7 @@ func (g *goal) laterUser(logicalID string, replacement *state.Resource) string {
 		}
 		concerns := func(op *state.Operation) bool { return op.LogicalID == id }
 		unsaved := row.ResourceType == restype.NestedStack && row.Properties.Len() == 0
-		uses := unsaved || refmatch.NewUser(row.Properties).MayUse(logicalID, replacement)
+		uses := unsaved || refmatch.Mentions(row.Properties, replacement)
 		if uses && !slices.ContainsFunc(g.operations, concerns) && !slices.ContainsFunc(g.older, concerns) {
 			return id
 		}

@@ -15,7 +15,7 @@ type Mode struct {
 	Restart bool
 	// EndEarly ends the wait in the state [Failing] once the deployment's tasks keep failing.
 	EndEarly bool
-	// TaskFailed, if set, is called at each poll that finds a failed task and does not end the wait. limit
+	// TaskFailed, if set, is called at each poll that finds the tasks failing and does not end the wait. limit
 	// is the number of failures at which EndEarly ends it.
 	TaskFailed func(limit int)
 	// Abandoned is the task definition of the release that is being rolled back. The wait fails if the

@@ -76,6 +76,8 @@ type goal struct {
 	mu         sync.Mutex
 	// rolloutFailed is set once the first wait for an ECS service has failed.
 	rolloutFailed atomic.Bool
+	// restartsDue counts the services whose old tasks have failed, until their second try has ended.
+	restartsDue atomic.Int32
 
 	progress *progress
 	restored *restored

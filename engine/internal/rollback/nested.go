@@ -21,6 +21,9 @@ import (
 // revertNested undoes the run's operations in a nested stack and restores its entry in the parent's
 // state.
 func (g *goal) revertNested(ctx context.Context, op *state.Operation) error {
+	if err := g.checkNestedMayStart(op); err != nil {
+		return err
+	}
 	id := op.LogicalID
 	// The rollback is about to make the nested stack use its previous dependencies in the parent
 	// again. No pending operation of the parent records that, so first save both the current and

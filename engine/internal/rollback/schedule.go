@@ -153,6 +153,9 @@ func (s *schedule) try(ctx context.Context, a *attempt) error {
 	}
 	record.undone = undone
 	g.noteTry(a.Step, record)
+	if g.awaitsRestart(a) && step.TasksFailed(a.err) {
+		g.restartsDue.Add(-1)
+	}
 	a.tries, a.err, a.seen = a.tries+1, err, seen
 	if g.awaitsRestart(a) {
 		g.noteFailedRollout(a)
@@ -174,6 +177,8 @@ func (s *schedule) due(a *attempt) bool {
 		return false
 	case a.EarlyFor != nil && a.tries == 1, g.rivalOf(a) != "":
 		return true
+	case errors.Is(a.err, errAfterRestart):
+		return g.restartsDue.Load() == 0
 	case g.awaitsRestart(a): // after a timeout, only another revert can have changed the outcome
 		return step.TasksFailed(a.err) || len(s.undoneSince(a.seen)) > 0
 	}

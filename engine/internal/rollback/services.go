@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -109,7 +110,7 @@ func (g *goal) revertOf(a *attempt) step.Revert {
 	}
 	// The reverts of a parent stack have yet to follow, so a nested stack must not wait for a timeout.
 	endEarly := g.owner.parent != nil
-	return step.Revert{Mode: revertmode.Mode{Restart: waitFailed(a.err), EndEarly: endEarly, TaskFailed: g.explainWait(a.Op, endEarly)}}
+	return step.Revert{Mode: revertmode.Mode{Restart: step.TasksFailed(a.err), EndEarly: endEarly, TaskFailed: g.explainWait(a.Op, endEarly)}}
 }
 
 // explainWait returns a function that says once how to skip the wait, which can be long if each task
@@ -120,12 +121,12 @@ func (g *goal) explainWait(op *state.Operation, endsEarly bool) func(limit int) 
 		once.Do(func() {
 			end, command := "the rollback waits until the old tasks run, or until its timeout", g.report.RollbackCommand()
 			if endsEarly {
-				end = fmt.Sprintf("the rollback stops waiting after %d failures", limit)
+				end = fmt.Sprintf("the rollback stops waiting once %d tasks have failed", limit)
 			}
 			if g.revertsFailedUpdates() {
 				command += " --revert-failed"
 			}
-			g.notice(op, "an old task has failed; %s. To skip the wait, and delete the new resources even if tasks still use them, "+
+			g.notice(op, "ECS reports a problem with the old tasks; %s. To skip the wait, and delete the new resources even if tasks still use them, "+
 				"cancel this run and run `%s --wait default`", end, command)
 		})
 	}
@@ -149,8 +150,21 @@ func (g *goal) awaitsRestart(a *attempt) bool {
 func (g *goal) noteFailedRollout(a *attempt) {
 	g.rolloutFailed.Store(true)
 	if failure, ok := errors.AsType[*provider.SettleError](a.err); ok && step.TasksFailed(failure) {
+		g.restartsDue.Add(1)
 		g.notice(a.Op, "%s", strings.TrimSpace("the old tasks have failed, so the rollback sends any remaining reverts and then restarts the service. "+failure.Detail))
 	}
+}
+
+var errAfterRestart = fmt.Errorf("%w until a service has restarted", errNeeded)
+
+// checkNestedMayStart returns errAfterRestart if a service that awaits its restart still uses a nested
+// stack's new outputs. The nested stack could not delete what they name, and is rolled back only once.
+func (g *goal) checkNestedMayStart(op *state.Operation) error {
+	newOutputs := !value.Equal(g.inv.Row(op.LogicalID).Attributes, op.Previous.Attributes)
+	if g.restartsDue.Load() > 0 && newOutputs && g.stillNeeded(op.LogicalID) != nil {
+		return errAfterRestart
+	}
+	return nil
 }
 
 // awaitEarlierRevert waits for the rollout of an ECS service that an earlier rollback reverted. State

@@ -158,6 +158,7 @@ func TestOrder(t *testing.T) {
 			[]entry{parameter, function("Handler", "/config/mode"), migration, function("Fn", "/config/mode").using("Migration")}},
 
 		{"older steps wait for a service", "Web>B Web>Task Web>A", []entry{topic("A"), task, topic("B"), service.awaiting(), topic("C")}},
+		{"a value that the service does not name", "Jobs>A", []entry{parameter, topic("A"), worker.awaiting()}},
 		{"a service that is not waited for", "Web>Task", []entry{topic("A"), task, service}},
 		{"services and their prerequisites do not wait", "Mode>Web Jobs>Task Web>Task", []entry{parameter, task, service.awaiting(), worker.awaiting()}},
 		{"a prerequisite waits with its user", "Jobs>P P>Fn", []entry{grantsTo("app", "P", loses), function("Fn", ""), worker.awaiting()}},

@@ -51,7 +51,8 @@ func (s *stack) relations(steps []*Step) relation {
 }
 
 // holdForServices makes every older step wait for the services, apart from other services. A step that was
-// moved forward waits for whatever its user waits for.
+// moved forward waits for whatever its user waits for. A value does not wait either: the old tasks may read
+// it without naming it, such as by its path, and would then keep the failed release's.
 func (r relation) holdForServices(steps []*Step, services []string) {
 	isService := func(s *Step) bool { return slices.Contains(services, s.Op.LogicalID) }
 	for i, service := range steps {
@@ -59,7 +60,9 @@ func (r relation) holdForServices(steps []*Step, services []string) {
 			continue
 		}
 		for j := i + 1; j < len(steps); j++ {
-			if older := steps[j]; older.EarlyFor == nil && !isService(older) {
+			older := steps[j]
+			exempt := older.EarlyFor != nil || isService(older) || older.RestoresValue()
+			if !exempt {
 				r.add(i, j)
 			}
 		}

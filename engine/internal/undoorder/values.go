@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -13,10 +14,13 @@ func (s *Step) RestoresTasks() bool {
 	return s.Op.ResourceType == restype.ECSService && mayRestoreCode(s.Op)
 }
 
-// RestoresValue reports whether the step changes a parameter or secret, which an ECS task reads only
+// RestoresValue reports whether the step changes the value of a parameter or secret, which an ECS task reads only
 // when it starts.
 func (s *Step) RestoresValue() bool {
-	return slices.Contains(valueTypes(restype.ECSService), s.Op.ResourceType) && inPlace(s.Op) && changesProperties(s.Op)
+	if !slices.Contains(valueTypes(restype.ECSService), s.Op.ResourceType) || !inPlace(s.Op) {
+		return false
+	}
+	return provider.Compare(s.Op.Previous.Properties, s.Op.Properties).Changed("Value", "SecretString", "GenerateSecretString")
 }
 
 // ReadBy returns the sorted keys of the values that a service's tasks read. rows are the state entries

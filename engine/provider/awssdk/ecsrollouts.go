@@ -20,6 +20,8 @@ const progressing = "progressing"
 // deployment that an update began. If it is nil, the waiter follows the service's primary
 // deployment.
 func serviceRollout(started *types.Deployment) *provider.Waiter {
+	// If the update began no deployment, the failures that the first read finds are older than the update.
+	continues, earlierFailures := started != nil && started.RolloutState == types.DeploymentRolloutStateCompleted, 0
 	return &provider.Waiter{
 		From: provider.WaitRollouts, What: "the service to be steady and rolled out",
 		OK: []string{"steady"}, Failed: []string{"FAILED", "INACTIVE", revertmode.Failing}, Progressing: progressing,
@@ -39,13 +41,17 @@ func serviceRollout(started *types.Deployment) *provider.Waiter {
 			}
 			d := followedDeployment(s, started)
 			found := diagnoseRollout(ctx, r, s, d)
+			if continues {
+				continues, earlierFailures = false, found.failures
+			}
+			failures := found.failures - earlierFailures
 			switch rolling := state == "IN_PROGRESS" || state == "starting tasks"; {
 			case !rolling:
-			case mode.EndEarly && lacksTasks(d) && found.failures >= failureLimit(s):
+			case mode.EndEarly && lacksTasks(d) && failures >= failureLimit(s):
 				state = revertmode.Failing
 			case !found.failing && isProgressing(s, d):
 				state = progressing
-			case mode.TaskFailed != nil && lacksTasks(d) && found.failures > 0:
+			case mode.TaskFailed != nil && lacksTasks(d) && found.failing:
 				mode.TaskFailed(failureLimit(s))
 			}
 			return state, strings.TrimSpace(detail + " " + strings.Join(found.sentences, " ")), nil

@@ -77,7 +77,7 @@ func serviceStories() []story {
 		{name: "shared-role", steps: plotFailure,
 			resources: storyService{taskRole: "Task", executionRole: "Task", dependsOn: []string{"Grants"}}.with(taskRole, storyPolicy("Grants", "Task", swapped))},
 		{name: "nested-service", steps: plotFailure, inner: storyService{}.resources(),
-			resources: []string{taskRole, gainedGrant, storyNestedStack("Task"), storyParameter("Unrelated", "unrelated", "<old|new>")}},
+			resources: []string{taskRole, gainedGrant, storyNestedStack("Task"), storyQueue("Jobs", "<30|60>"), storyParameter("Unrelated", "unrelated", "<old|new>")}},
 		{name: "two-services", steps: plotFailure, resources: storyService{}.with(storyService{id: "Worker"}.resources()...)},
 		{name: "service-destroyed", resources: bystanders, inner: addedPolicy, steps: []storyStep{deployOf(1), commandOf("destroy App --app app")}},
 	}

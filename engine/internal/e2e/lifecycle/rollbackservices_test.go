@@ -202,6 +202,14 @@ func TestNestedServiceThatNeedsItsParentsRevertTakesTwoCommands(t *testing.T) {
 	f.wantOldTasks()
 }
 
+func TestNestedStackThatTheFailedTasksUseIsRolledBackAfterTheRestart(t *testing.T) {
+	const usesChild = `, "Environment": [{"Name": "TOPIC", "Value": {"Fn::GetAtt": ["Child", "Outputs.Topic"]}}]`
+	r := startRelease(t, append(ecsService(usesChild, policyOf("Role", swapsGrant)), childStack), childTopics)
+	f := r.startFleet()
+	f.oldTasksNeed("RolePolicy PutRolePolicy")
+	r.rollBackBothWays(f, func() { r.wantOrder("RolePolicy PutRolePolicy", "Web Forced", "Web RolledOut", "New DeleteTopic") })
+}
+
 func TestModeThatDoesNotWaitSendsTheServiceOnce(t *testing.T) {
 	r := startRelease(t, ecsService("", policyOf("Role", swapsGrant)), nil)
 	f := r.startFleet()
@@ -261,8 +269,9 @@ func TestValueThatReturnsAfterItsServiceRestartedGetsAWarning(t *testing.T) {
 	}
 	t.Run("the service is in a nested stack", func(t *testing.T) {
 		other := resource("Other", "AWS::SSM::Parameter", `"Name": "/app/other", "Type": "String", "Value": "<old|new>"`)
-		r := startRelease(t, []string{childStack, modeParameter, other}, append(ecsService(readsParameter), childTopics...))
-		r.startFleet().completesAfter("Mode PutParameter", "Other PutParameter")
+		child := strings.Replace(childStack, `"Type"`, `"DependsOn": ["Mode", "Other"], "Type"`, 1)
+		r := startRelease(t, []string{child, modeParameter, other}, append(ecsService(readsParameter), childTopics...))
+		r.startFleet()
 		warnings := r.fail(1, engine.DeployOptions{}).Warnings
 		wantWarning(t, warnings, "Child/"+warning)
 		if strings.Contains(fmt.Sprint(warnings), "Other") {

@@ -81,3 +81,10 @@ func TestDependencyOnlyPermitsAShortNameToMatch(t *testing.T) {
 		}
 	}
 }
+
+func TestOutputOfANestedStackMatchesWithinAParametersARN(t *testing.T) {
+	stack := row(nestedStack, "Shop~Settings", "Outputs.Name", "/shop/config")
+	if !NewUser(holding("arn:aws:ssm:us-east-1:123456789012:parameter/shop/config")).MayUse("Settings", stack) {
+		t.Error("the ARN does not match")
+	}
+}

@@ -228,6 +228,11 @@ func readerEdits() []appEdit {
 		{name: "switch-from-long-name", harm: losesData, before: bucketNamed("shop-data-archive", uploadsURL, none), after: readsNewTable, modes: []verdictMode{againstState}},
 		{name: "switch-from-short-name", harm: losesData, before: bucketNamed("shop-data", uploadsURL, none), after: readsNewTable, modes: []verdictMode{againstState}},
 		{name: "switch-from-short-expression", harm: losesData, before: bucketNamed("shop-data", uploadsURL, none), after: readsNewTable, modes: templateModes},
+		{
+			name: "switch-to-namesake", harm: losesData, modes: []verdictMode{againstState},
+			before: shop(retained(resourceJSON("Jobs", "SQS::Queue", `"QueueName": "jobs"`)), consumer(`{"Ref": "Jobs"}`, none)),
+			after:  shop(resourceJSON("Feed", "Kinesis::Stream", `"Name": "jobs", "ShardCount": 1`), consumer(`"jobs"`, none)),
+		},
 		{name: "short-name-by-chance", harm: harmless, before: bucketNamed("shop-data", sameWord, none), after: readsNewTable, modes: []verdictMode{againstState}},
 
 		{name: "stack-to-construct", harm: losesData, before: twoStacks, after: shop(unnamed("Sales", `"id"`), consumer(salesRef, none)), modes: lookups},

@@ -29,6 +29,7 @@ type fleet struct {
 	breaker, breakerStays bool
 	// paused, if set, stops a service's deployment from advancing while it returns true.
 	paused  func(logicalID string) bool
+	onPoll  func() // optional
 	desired int
 
 	mu       sync.Mutex
@@ -160,6 +161,9 @@ func (f *fleet) answer(call string, r *http.Request) *http.Response {
 			fmt.Fprint(w, `{"services": []}`)
 			break
 		}
+		if f.onPoll != nil {
+			f.onPoll()
+		}
 		f.advance(logicalID, s)
 		fmt.Fprintf(w, `{"services": [%s]}`, f.describe(s))
 	case "ListTasks":
@@ -180,7 +184,7 @@ func (f *fleet) answer(call string, r *http.Request) *http.Response {
 func (f *fleet) describe(s *service) string {
 	running := 0
 	if s.serving != nil {
-		running = f.desired
+		running = s.serving.RunningCount
 	}
 	return fmt.Sprintf(`{"serviceArn": "arn:aws:ecs:us-east-1:123456789012:service/main/%s", "status": "ACTIVE",
 		"taskDefinition": %q, "desiredCount": %d, "runningCount": %d, "deployments": %s}`,

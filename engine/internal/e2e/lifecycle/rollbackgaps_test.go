@@ -1,6 +1,7 @@
 package lifecycle_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -102,6 +103,18 @@ func TestRollbackWarnsOfAnOriginalThatStillAwaitsDeletion(t *testing.T) {
 	if strings.Contains(fmt.Sprint(st.Warnings), warning) {
 		t.Errorf("the original is back in state: %q", st.Warnings)
 	}
+}
+
+func TestReplacementIsDeletedAlthoughItSharesAnAttributeWithItsOriginal(t *testing.T) {
+	r := startRelease(t, []string{lambdaRole, functionNamed("Fn", "handler", "1", "")}, nil)
+	r.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		id := fmt.Sprint("thing-", event["ResourceProperties"].(map[string]any)["Version"])
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": id, "Data": map[string]string{"Endpoint": "db.example.com"}}, nil
+	})
+	r.resources = append(r.resources, migration("<1|2>"), resource("Reader", "AWS::SSM::Parameter", `"Type": "String", "Value": {"Fn::GetAtt": ["Migration", "Endpoint"]}`))
+	r.Want(r.deploy(0, engine.DeployOptions{}), result.Success)
+	r.fail(1, engine.DeployOptions{NoRollback: true})
+	r.Want(r.rollback(engine.RollbackOptions{}), result.Success)
 }
 
 func refusal(status int, code, message string) *http.Response {

@@ -210,6 +210,23 @@ func TestNestedStackThatTheFailedTasksUseIsRolledBackAfterTheRestart(t *testing.
 	r.rollBackBothWays(f, func() { r.wantOrder("RolePolicy PutRolePolicy", "Web Forced", "Web RolledOut", "New DeleteTopic") })
 }
 
+func TestFailuresFromBeforeTheRevertDoNotEndItsWait(t *testing.T) {
+	r := startRelease(t, []string{resource("Web", "AWS::ECS::Service", `"Cluster": "main", "TaskDefinition": "web:1", "DesiredCount": <2|1>`)}, nil)
+	f := r.startFleet()
+	r.fail(1, engine.DeployOptions{NoRollback: true})
+	f.desired = 2
+	d, polls := f.services["Web"].serving, 0
+	d.stopped, d.DesiredCount = 2, 2
+	f.onPoll = func() {
+		polls++
+		if polls == 3 {
+			d.RunningCount = 2
+		}
+	}
+	r.Want(r.rollback(engine.RollbackOptions{}), result.Success)
+	r.wantUnsent("Web Forced")
+}
+
 func TestModeThatDoesNotWaitSendsTheServiceOnce(t *testing.T) {
 	r := startRelease(t, ecsService("", policyOf("Role", swapsGrant)), nil)
 	f := r.startFleet()

@@ -136,6 +136,7 @@ func TestOrphanKeepsItsRecordedDependenciesButNotItsNamesake(t *testing.T) {
 		"an encoded value":                {enginetest.UserOf(`{"Fn::Base64": {"Ref": "It"}}`), result.Partial},
 		"DependsOn":                       {`"User": {"Type": "AWS::Logs::LogGroup", "DependsOn": "It"}`, result.Partial},
 		"only its name":                   {`"User": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Fn::Sub": "/logs/${It}"}}}`, result.Success},
+		"its name with a suffix":          {`"User": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Fn::Sub": "${It}-logs"}}}`, result.Success},
 		"the same value":                  {enginetest.UserOf(`"1"`), result.Success},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -88,8 +88,9 @@ func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 		samePrefix := !prefix.shifting && !prefix.follows && value.Equal(oldPrefix, prefix.new)
 		// If the change empties the old prefix, known parts do not prove that nothing is lost.
 		emptied := old == r && !retainsOldDestination(r.Desired) || old.Gone() && !retainsOldDestination(properties)
+		narrowsKnown := pruned && !unknown(oldPrefix) && prefix.includes(oldPrefix, prefix.new)
 		partlyKnown := unknown(oldPrefix) || unknown(prefix.new)
-		if emptied && partlyKnown && !samePrefix {
+		if emptied && partlyKnown && !samePrefix && !narrowsKnown {
 			grows = true
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/revertmode"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -17,7 +18,6 @@ import (
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -160,9 +160,19 @@ var errAfterRestart = fmt.Errorf("%w until a service has restarted", errNeeded)
 // checkNestedMayStart returns errAfterRestart if a service that awaits its restart still uses a nested
 // stack's new outputs. The nested stack could not delete what they name, and is rolled back only once.
 func (g *goal) checkNestedMayStart(op *state.Operation) error {
-	newOutputs := !value.Equal(g.inv.Row(op.LogicalID).Attributes, op.Previous.Attributes)
-	if g.restartsDue.Load() > 0 && newOutputs && g.stillNeeded(op.LogicalID) != nil {
-		return errAfterRestart
+	if g.restartsDue.Load() == 0 {
+		return nil
+	}
+	previous := refmatch.Strings(op.Previous.Attributes)
+	gained := slices.DeleteFunc(refmatch.Strings(g.inv.Row(op.LogicalID).Attributes), func(output string) bool { return slices.Contains(previous, output) })
+	for _, u := range g.users() {
+		held := refmatch.Strings(u.properties)
+		if row := g.inv.Row(u.logicalID); row != nil {
+			held = append(held, refmatch.Strings(row.Properties)...)
+		}
+		if slices.ContainsFunc(gained, func(output string) bool { return refmatch.RefersTo(held, output) }) {
+			return errAfterRestart
+		}
 	}
 	return nil
 }

@@ -3,7 +3,9 @@ package undoorder
 import (
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -32,9 +34,11 @@ func ReadBy(service string, rows, values map[string]*state.Resource) (keys []str
 		rows[foreign+key] = row
 	}
 	s := newStack(Segment{}, nil, rows)
-	read := s.valuesReadBy(s.resources[service])
+	r := s.resources[service]
+	named, readers := s.valuesReadBy(r), s.readersOf(r)
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if slices.Contains(read, s.resources[foreign+key]) {
+		byPath := func(reader *resource) bool { return grantsPathOf(reader, values[key]) }
+		if slices.Contains(named, s.resources[foreign+key]) || slices.ContainsFunc(readers, byPath) {
 			keys = append(keys, key)
 		}
 	}
@@ -52,14 +56,28 @@ func valueTypes(typ string) []string {
 
 // valuesReadBy returns the parameters and secrets that r's restored code or its roles' policies name.
 func (s *stack) valuesReadBy(r *resource) (values []*resource) {
-	types := valueTypes(r.typ)
-	for _, part := range s.withParts(r) {
-		for _, role := range rolesIn(part.restored) {
-			values = append(values, s.namedBy(part, types...)...)
-			for _, policy := range s.policies[role] {
-				values = append(values, s.namedBy(policy, types...)...)
-			}
-		}
+	for _, reader := range s.readersOf(r) {
+		values = append(values, s.namedBy(reader, valueTypes(r.typ)...)...)
 	}
 	return values
+}
+
+// readersOf returns the parts of r that run with a role, and the policies of those roles.
+func (s *stack) readersOf(r *resource) (readers []*resource) {
+	for _, part := range s.withParts(r) {
+		for _, role := range rolesIn(part.restored) {
+			readers = append(append(readers, part), s.policies[role]...)
+		}
+	}
+	return readers
+}
+
+// grantsPathOf reports whether a policy has an ARN with a wildcard that covers a parameter.
+func grantsPathOf(policy *resource, parameter *state.Resource) bool {
+	name := strings.TrimPrefix(parameter.PhysicalID, "/")
+	return parameter.ResourceType == restype.SSMParameter && slices.ContainsFunc(refmatch.Strings(policy.restored), func(text string) bool {
+		_, pattern, _ := strings.Cut(text, ":parameter/")
+		path, wildcard := strings.CutSuffix(pattern, "*")
+		return wildcard && strings.HasPrefix(name, path)
+	})
 }

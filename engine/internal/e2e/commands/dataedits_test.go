@@ -260,6 +260,7 @@ func TestPrefixIsComparedByItsKnownParts(t *testing.T) {
 		{`["", [$S]]`, `["", [$S, "/v1"]]`, false},
 		{`["", ["v1/", $S]]`, `["", ["v2/", $T]]`, false},
 		{`["", ["web"]]`, `["", ["web/", $S]]`, false},
+		{`["", ["web"]];, "RetainOnDelete": false`, `["", ["web/", $S]];, "RetainOnDelete": false`, false},
 		{`["", ["web"]]`, `["", ["web/{{resolve:ssm:/", $S, "/dir}}"]]`, false},
 		{`["", ["{{resolve:ssm:/s}}/v1"]]`, `["", ["{{resolve:ssm:/s}}/v2"]]`, false},
 

@@ -210,6 +210,13 @@ func TestNestedStackThatTheFailedTasksUseIsRolledBackAfterTheRestart(t *testing.
 	r.rollBackBothWays(f, func() { r.wantOrder("RolePolicy PutRolePolicy", "Web Forced", "Web RolledOut", "New DeleteTopic") })
 }
 
+func TestNestedStackThatTheOldTasksNeedIsRolledBackBeforeTheRestart(t *testing.T) {
+	r := startRelease(t, ecsService("", childStack), append([]string{bystanders[0]}, childTopics...))
+	f := r.startFleet()
+	f.oldTasksNeed("Jobs SetQueueAttributes")
+	r.rollBackBothWays(f, func() { r.wantOrder("Jobs SetQueueAttributes", "Web Forced", "Web RolledOut") })
+}
+
 func TestFailuresFromBeforeTheRevertDoNotEndItsWait(t *testing.T) {
 	r := startRelease(t, []string{resource("Web", "AWS::ECS::Service", `"Cluster": "main", "TaskDefinition": "web:1", "DesiredCount": <2|1>`)}, nil)
 	f := r.startFleet()
@@ -284,6 +291,17 @@ func TestValueThatReturnsAfterItsServiceRestartedGetsAWarning(t *testing.T) {
 			}
 		})
 	}
+	t.Run("the tasks read a nested stack's parameter by its path", func(t *testing.T) {
+		policy := strings.Replace(policyOf("Role", `"ssm:GetParametersByPath"`), `"*"`, `"arn:aws:ssm:us-east-1:123456789012:parameter/app/*"`, 1)
+		other := resource("Other", "AWS::SSM::Parameter", `"Name": "/other/mode", "Type": "String", "Value": "<old|new>"`)
+		r := startRelease(t, ecsService("", policy, childStack), append([]string{modeParameter, other}, childTopics...))
+		r.startFleet()
+		warnings := r.fail(1, engine.DeployOptions{}).Warnings
+		wantWarning(t, warnings, "Web (AWS::ECS::Service) was reverted before parameter Child/Mode")
+		if strings.Contains(fmt.Sprint(warnings), "Other") {
+			t.Errorf("the tasks may not read Other: %q", warnings)
+		}
+	})
 	t.Run("the service is in a nested stack", func(t *testing.T) {
 		other := resource("Other", "AWS::SSM::Parameter", `"Name": "/app/other", "Type": "String", "Value": "<old|new>"`)
 		child := strings.Replace(childStack, `"Type"`, `"DependsOn": ["Mode", "Other"], "Type"`, 1)

@@ -6,6 +6,8 @@
 // Rules:
 //   - Updates and replacements are undone first, in the order of package undoorder. Created
 //     resources are removed afterwards, each after its dependents.
+//   - Older undos wait for the rollout of an ECS service. If its old tasks fail, those undos run
+//     first, and the service is restarted.
 //   - If an undo fails, it is reported and the others continue. The segment then stays in the
 //     journal, and so do all older segments.
 //   - A [run.SkipError] marks an operation that no later rollback could undo either. It is

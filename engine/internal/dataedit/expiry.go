@@ -170,7 +170,10 @@ func (e edit) keepsBackups() bool {
 	}
 	return every(old, hasSuccessor) && pairsOff(old, new, func(was, is any) bool {
 		// A rule with a new schedule may also have a new number, and leave either to another rule.
-		recognized := agree(was, is, "Lifecycle") || agree(was, is, "RuleName")
+		unchanged := slices.ContainsFunc(new, func(rule any) bool {
+			return agree(was, rule, "ScheduleExpression") && agree(was, rule, "Lifecycle")
+		})
+		recognized := agree(was, is, "Lifecycle") || agree(was, is, "RuleName") && !unchanged
 		return recognized && e.keepsRule(was, is) || succeeds(was, is)
 	})
 }

@@ -94,6 +94,14 @@ func TestJSONOfUnfinishedRunsStaysCompatible(t *testing.T) {
 	s.wantSuperset(t, tenthRelease, "json-unfinished.txt")
 }
 
+func TestJSONOfOmissionsStaysCompatible(t *testing.T) {
+	t.Parallel()
+	s := &session{newAccount(t, "4"), surface{}}
+	s.env = append(s.env, "CDKD_ROLE_ARN=arn:aws:iam::123456789012:role/unused")
+	s.run("diff --app v1", "deploy --app v1", "drift --all")
+	s.wantSuperset(t, eleventhRelease, "json-omissions.txt")
+}
+
 func TestOutputTellsARejectedPlanFromAFailedOne(t *testing.T) {
 	t.Parallel()
 	s := surface{}

@@ -16,7 +16,7 @@ var (
 
 // ruleEdits gives each rule of the package dataedit a harmful edit, and the nearest harmless one.
 func ruleEdits() []appEdit {
-	return slices.Concat(expiryEdits(), backupEdits(), safeguardEdits(), pruningEdits(), readerEdits())
+	return slices.Concat(expiryEdits(), versioningEdits(), backupEdits(), safeguardEdits(), pruningEdits(), readerEdits())
 }
 
 // andBack returns a harmful edit, and the harmless one that undoes it.
@@ -74,6 +74,27 @@ func expiryEdits() []appEdit {
 	)
 }
 
+// versioningEdits add an expiry to a bucket together with versioning, which the bucket may have had before.
+func versioningEdits() []appEdit {
+	const (
+		enabled     = `"VersioningConfiguration": {"Status": "Enabled"}`
+		suspended   = `"VersioningConfiguration": {"Status": "Suspended"}`
+		locked      = `"ObjectLockEnabled": true`
+		oldVersions = `"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "NoncurrentVersionExpiration": {"NoncurrentDays": 90}}]}`
+		allVersions = `"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "NoncurrentVersionExpiration": {"NoncurrentDays": 90}, "ExpirationInDays": 365}]}`
+	)
+	uploads := func(properties ...string) map[string]string {
+		return shop(resourceJSON("Uploads", "S3::Bucket", joinMembers(append(properties, `"BucketName": "uploads"`)...)))
+	}
+	return []appEdit{
+		{name: "start-versioning", harm: harmless, before: uploads(), after: uploads(enabled, oldVersions)},
+		{name: "start-versioning-and-expiry", harm: losesData, before: uploads(), after: uploads(enabled, allVersions)},
+		{name: "expire-existing-versions", harm: losesData, before: uploads(enabled), after: uploads(enabled, oldVersions)},
+		{name: "resume-versioning", harm: losesData, before: uploads(suspended), after: uploads(enabled, oldVersions)},
+		{name: "declare-versioning-of-locked", harm: losesData, before: uploads(locked), after: uploads(locked, enabled, oldVersions), modes: templateModes},
+	}
+}
+
 func backupRule(schedule string, days int) string {
 	return fmt.Sprintf(`"TargetBackupVault": "vault", "ScheduleExpression": "cron(%s)", "Lifecycle": {"DeleteAfterDays": %d}`, schedule, days)
 }
@@ -91,6 +112,10 @@ func backupEdits() []appEdit {
 	const atFive, atNoon, atEleven = "0 5 * * ? *", "0 12 * * ? *", "0 23 * * ? *"
 	daily, yearly := backupRule(atFive, 35), backupRule("0 5 1 1 ? *", 730)
 	rules := func(all ...string) map[string]string { return shop(backupPlan(all...)) }
+
+	named := func(all ...string) map[string]string {
+		return shop(strings.NewReplacer("PlanRule0", "Tables", "PlanRule1", "Volumes").Replace(backupPlan(all...)))
+	}
 
 	selection := func(id, plan, table string) string {
 		return resourceJSON(id, "Backup::BackupSelection", `"BackupPlanId": `+plan+`,
@@ -122,6 +147,7 @@ func backupEdits() []appEdit {
 			{name: "shift-backups", harm: harmless, before: rules(daily, backupRule(atNoon, 35)), after: rules(backupRule(atNoon, 35), backupRule(atEleven, 35))},
 			{name: "reorder-rescheduled-backups", harm: harmless, before: rules(daily, yearly), after: rules(yearly, backupRule(atNoon, 35))},
 			{name: "extend-rescheduled-backups", harm: harmless, before: rules(backupRule(atFive, 7), daily), after: rules(backupRule(atNoon, 14), daily)},
+			{name: "extend-one-of-equal-rules", harm: harmless, before: named(daily, daily), after: named(backupRule(atNoon, 70), daily)},
 			{name: "rename-selection", harm: harmless, before: selected, after: selecting(selection("Renamed", planID, tableARN))},
 			{name: "move-selection", harm: harmless, before: selected, after: moved},
 			{name: "drop-moving-selection", harm: losesData, deployed: selected, before: moved, after: withStack(selecting(), "Storefront", noticesTopic("a")), modes: []verdictMode{onlyNewChanges}},

@@ -38,7 +38,8 @@ func (s *Surface) ask(ctx context.Context, question, choice, defaultAnswer strin
 	in := bufio.NewReader(s.in)
 	for {
 		line, err := s.readLine(ctx, in, question+" "+choice)
-		if answered = ctx.Err() == nil; err != nil {
+		answered = ctx.Err() == nil
+		if err != nil {
 			return false
 		}
 		switch cmp.Or(strings.ToLower(line), defaultAnswer) {

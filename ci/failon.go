@@ -79,7 +79,8 @@ func (c *FailCondition) parse(i Input, entries []string) *Fault {
 			}
 		}
 	}
-	if *c = FailCondition(strings.Join(all, ",")); all == nil {
+	*c = FailCondition(strings.Join(all, ","))
+	if all == nil {
 		*c = FailNever
 	}
 	return nil

@@ -137,7 +137,8 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 		switch {
 		case needsNewComment:
 			if created, err = c.create(ctx, pr, text); err != nil {
-				if created, failure = nil, err; isServerError(err) {
+				created, failure = nil, err
+				if isServerError(err) {
 					continue
 				}
 				return last, err
@@ -153,7 +154,8 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 				created, last = nil, nil
 				continue
 			}
-			if failure = err; isServerError(err) {
+			failure = err
+			if isServerError(err) {
 				continue
 			}
 			if err != nil {

@@ -178,7 +178,8 @@ func outputRow(in *scope, output, source plan.OutputChange) *row {
 	d := in.named(outputDetail(output))
 	m := member{Change: &plan.Change{LogicalID: output.Name, Action: output.Action}, in: in, name: in.prefix + "/" + output.Name}
 	r := &row{action: changesOutput, members: []member{m}, details: []detail{d}, diff: diffText(d), source: m.Change}
-	if r.unseen = value.JSON([]any{source.Old, source.New}); source.Secret {
+	r.unseen = value.JSON([]any{source.Old, source.New})
+	if source.Secret {
 		r.unseen = unknowable
 	}
 	return r

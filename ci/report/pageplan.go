@@ -208,7 +208,8 @@ func (s *sheet) changeCell(r *row) (cell string, long []detail) {
 	lines := make([]string, 0, maxCellEdits)
 	for _, d := range r.details {
 		own, rest := s.detailLines(r, d)
-		if lines = append(lines, own...); rest != nil {
+		lines = append(lines, own...)
+		if rest != nil {
 			long = append(long, detail{edits: rest})
 		}
 	}

@@ -120,7 +120,8 @@ func cutPlaceholder(text string) (before, placeholder, after string) {
 		case '{':
 			depth++
 		case '}':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return text[:start], text[start : i+1], text[i+1:]
 			}
 		}

@@ -45,12 +45,14 @@ func (o *outline) concerns() string {
 	routes := 0
 	for _, g := range o.access.groups {
 		for _, line := range g.lines {
-			if routes += line.routes; line.route == "" {
+			routes += line.routes
+			if line.route == "" {
 				all = append(all, concernOf[line.weight])
 			}
 		}
 	}
-	if all = distinct(all); routes > 0 {
+	all = distinct(all)
+	if routes > 0 {
 		all = append(all, amount.Form(routes, "a new public route", fmt.Sprint(routes, " new public routes")))
 	}
 	if all == nil {

@@ -119,7 +119,8 @@ func Difference(reviewed, now []Plan) []string {
 			if r.Stack != n.Stack || r.Region != n.Region || r.Account != n.Account {
 				continue
 			}
-			if before = i; r.Digest == n.Digest {
+			before = i
+			if r.Digest == n.Digest {
 				break
 			}
 		}

@@ -138,7 +138,8 @@ func (r *reader) assembly(dir string, parent *folder) *folder {
 			}
 			e.nested = r.assembly(path, f)
 		case treeArtifact:
-			if trees++; trees == 2 {
+			trees++
+			if trees == 2 {
 				r.fault(file, errors.New("there is more than one construct tree"))
 			}
 		}

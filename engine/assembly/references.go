@@ -52,7 +52,8 @@ func (a *Assembly) References() (all []Reference) {
 	seen := map[Reference]bool{}
 	for _, s := range a.Stacks {
 		add := func(r Reference) {
-			if r.Consumer = s; r.Producer != nil && r.Producer != s && !seen[r] {
+			r.Consumer = s
+			if r.Producer != nil && r.Producer != s && !seen[r] {
 				all, seen[r] = append(all, r), true
 			}
 		}

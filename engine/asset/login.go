@@ -140,7 +140,8 @@ func (p *Publisher) configure(dir, registry string) error {
 	// entries.
 	auths.Set(registry, &value.Object{})
 	config.Set("auths", auths)
-	if helpers.Delete(registry); config.String("credsStore") != "" {
+	helpers.Delete(registry)
+	if config.String("credsStore") != "" {
 		helpers.Set(registry, "") // bypass the credential store for this registry
 	}
 	config.Set("credHelpers", helpers)

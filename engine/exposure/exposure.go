@@ -156,7 +156,8 @@ func removedRules(p *plan.Plan, c *plan.Change, properties *value.Object) (out [
 	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attachedIdentities(c, properties)+", "+policyTargets(properties), ", "), stays) ||
 		stays(cmp.Or(properties.String("SubnetId"), properties.String("NetworkAclId")))
 	for _, r := range rules(c, properties) {
-		if r.Change = c; !r.Deny || guards {
+		r.Change = c
+		if !r.Deny || guards {
 			out = append(out, r)
 		}
 	}
@@ -308,7 +309,8 @@ func difference(c *plan.Change) []Rule {
 			if added && r.allowedBy(others) {
 				r.alreadyAllowed = true
 			}
-			if r.hiddenDetails = ""; added && alike[r.key()] && r.Conditions != "" {
+			r.hiddenDetails = ""
+			if added && alike[r.key()] && r.Conditions != "" {
 				r.Conditions += " (values changed)"
 			}
 			r.Change, r.Added = c, added

@@ -218,7 +218,8 @@ func (s *schedule) end(e ended) {
 	}
 	s.outcomes[e.id] = Outcome{Status: Succeeded}
 	for _, d := range s.dependents[e.id] {
-		if s.missing[d]--; s.missing[d] == 0 && s.outcomes[d].Status == NotStarted {
+		s.missing[d]--
+		if s.missing[d] == 0 && s.outcomes[d].Status == NotStarted {
 			s.enqueue(d)
 		}
 	}

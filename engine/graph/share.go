@@ -74,7 +74,8 @@ func (s *Share) queue(run *schedule, ids []string) {
 	if maps.Equal(s.queued[run], longest) {
 		return
 	}
-	if s.queued[run] = longest; len(ids) == 0 {
+	s.queued[run] = longest
+	if len(ids) == 0 {
 		delete(s.queued, run)
 	}
 	s.wake()

@@ -138,7 +138,8 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 		if w.Progressing == "" || state != w.Progressing {
 			left -= time.Since(counted)
 		}
-		if counted = time.Now(); left <= 0 {
+		counted = time.Now()
+		if left <= 0 {
 			err := &SettleError{What: w.What, State: state, Detail: detail, After: limit}
 			if w.TimeoutWarns {
 				r.notice(err.Error())

@@ -56,7 +56,8 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 			return err
 		}
 		class := p.classOf(err)
-		if previous = err; !p.Deleting && class != Cooldown && handlerRan(err) {
+		previous = err
+		if !p.Deleting && class != Cooldown && handlerRan(err) {
 			s.handlerTime += time.Since(start)
 		}
 		if class == Throttle && t.Throttled != nil {

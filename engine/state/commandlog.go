@@ -45,7 +45,8 @@ func (k *Stack) readCommandLog(ctx context.Context) (log commandLog, _ ETag, _ e
 	} else if err != nil {
 		return log, Absent, err
 	}
-	if err = json.Unmarshal(body, &log); log.Version > commandLogVersion {
+	err = json.Unmarshal(body, &log)
+	if log.Version > commandLogVersion {
 		err = &VersionError{Key: key, Found: fmt.Sprint(log.Version), Understood: "1", isNewer: true}
 	} else if err != nil {
 		err = &MalformedError{Key: key, Problems: []string{err.Error()}, Hint: "restore an earlier version of the object, or delete it"}

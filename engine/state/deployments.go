@@ -100,7 +100,8 @@ func (d Deployments) With(latest Deployment) Deployments {
 	seen := map[bool]int{latest.Unchanged: 1}
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if seen[e.Unchanged]++; seen[e.Unchanged] <= runsKept || e == d.LatestCommit() || e == d.LatestSuccess() {
+		seen[e.Unchanged]++
+		if seen[e.Unchanged] <= runsKept || e == d.LatestCommit() || e == d.LatestSuccess() {
 			next.Entries = append(next.Entries, *e)
 		}
 	}

@@ -136,7 +136,8 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 		// owns such a resource, because they also list resources that the stack adopted and later
 		// gave up.
 		kept, err := e.events.get(ctx, func() ([]Kept, error) { return e.stack.keptByEvents(ctx) })
-		if unread(err); slices.ContainsFunc(kept, h.Is) {
+		unread(err)
+		if slices.ContainsFunc(kept, h.Is) {
 			return Verdict{Proof: ProvedByHistory}
 		}
 		return v

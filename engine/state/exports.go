@@ -91,7 +91,8 @@ func (x *Exports) Find(ctx context.Context, importer, name string, earlier *Expo
 	needsRepair := func() bool { return found && repairIndex && !x.staleStacks[e.ProducerStack] }
 	if earlier.entries != nil && earlier.updates == x.updates {
 		// The index is repaired only from a fresh read.
-		if e, found = export(without(earlier.entries, importer), name); !needsRepair() {
+		e, found = export(without(earlier.entries, importer), name)
+		if !needsRepair() {
 			return e, found, nil
 		}
 	}
@@ -100,7 +101,8 @@ func (x *Exports) Find(ctx context.Context, importer, name string, earlier *Expo
 		return e, false, x.wrapError("look up export "+name, err)
 	}
 	*earlier = ExportScan{all, x.updates}
-	if e, found = export(without(all, importer), name); needsRepair() {
+	e, found = export(without(all, importer), name)
+	if needsRepair() {
 		x.patch(ctx, all, name, e)
 	}
 	return e, found, nil
@@ -178,7 +180,8 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 		known = &index
 	}
 	err := x.change(ctx, known, nil, want.Len() > 0, func(entries *value.Object) bool { return replace(entries, stack, x.region, want) })
-	if x.staleStacks[stack] = err != nil; err != nil {
+	x.staleStacks[stack] = err != nil
+	if err != nil {
 		return fmt.Errorf("%w; other runs may import outdated values until the stack is deployed or destroyed again", x.wrapError("update the exports of stack "+stack, err))
 	}
 	return nil

@@ -274,7 +274,8 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	err := l.stack.changeJournal(ctx, func(j *Journal) bool {
 		j.Put(g)
 		a.journal = j
-		if wg.Wait(); lost == nil && time.Since(a.lockCheckedAt) > maxLockCheckAge {
+		wg.Wait()
+		if lost == nil && time.Since(a.lockCheckedAt) > maxLockCheckAge {
 			lost = l.Verify(ctx)
 		}
 		return lost == nil

@@ -45,7 +45,8 @@ func (k *Stack) OpenLedger(ctx context.Context, exists bool, r *Record) *Ledger 
 		case err != nil:
 			l.unusable = err
 		case found != nil:
-			if etag, doc.exists = e, true; r != nil || !found.recorded {
+			etag, doc.exists = e, true
+			if r != nil || !found.recorded {
 				doc = found
 			}
 		}

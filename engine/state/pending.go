@@ -131,7 +131,8 @@ func (p *Pending) By() string {
 	slices.Sort(runs)
 	runs = slices.Compact(runs)
 	for i, run := range runs {
-		if runs[i] = "run " + run; run == "" {
+		runs[i] = "run " + run
+		if run == "" {
 			runs[i] = "a run of " + orUnnamed(p.Owner)
 		}
 	}

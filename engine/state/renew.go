@@ -101,7 +101,8 @@ func (l *Lock) renew(ctx context.Context) {
 			case a := <-l.announcements:
 				operation, answer = a.operation, a.answer
 			case <-l.renewNow:
-				if onDemand = true; !l.Record().Expired(time.Now()) {
+				onDemand = true
+				if !l.Record().Expired(time.Now()) {
 					// The lock is no longer expired, because it was just renewed for another call
 					// to Assure.
 					continue

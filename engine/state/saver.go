@@ -108,7 +108,8 @@ func (s *Saver) Expect() (done func()) {
 	return sync.OnceFunc(func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.expectedSaves--; s.expectedSaves == 0 && s.expecting {
+		s.expectedSaves--
+		if s.expectedSaves == 0 && s.expecting {
 			s.endDelay()
 		}
 	})

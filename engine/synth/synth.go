@@ -156,7 +156,8 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 		if found.Len()+fromWrongAccount.Len() == 0 { // every lookup failed
 			return s.finishWithFailures(ctx, last)
 		}
-		if s.found = merge(s.found, fromWrongAccount); found.Len() > 0 {
+		s.found = merge(s.found, fromWrongAccount)
+		if found.Len() > 0 {
 			s.keep(found)
 		}
 	}
@@ -256,7 +257,8 @@ func kinds(missing []assembly.Missing) string {
 		if seen[m.Provider] {
 			continue
 		}
-		if seen[m.Provider] = true; text != "" {
+		seen[m.Provider] = true
+		if text != "" {
 			text += ", "
 		}
 		text += m.Provider

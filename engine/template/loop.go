@@ -25,7 +25,8 @@ func (t *Template) Expand(ctx context.Context, env Environment, known map[string
 		}
 	}
 	s, faults := &Scope{t: t, env: env, world: unknownWorld{}, secrets: b.secrets, offline: true}, &Faults{Template: t.Name}
-	if s.bind(ctx, known, b, faults); len(faults.List) > 0 {
+	s.bind(ctx, known, b, faults)
+	if len(faults.List) > 0 {
 		return nil, faults
 	}
 	body, err := s.unroll(ctx)
@@ -146,7 +147,8 @@ func (u *unrolling) loop(out *value.Object, written any, at *place, depth int) e
 		return err
 	}
 	for i, item := range items {
-		if u.rounds++; u.rounds > maxIterations {
+		u.rounds++
+		if u.rounds > maxIterations {
 			return at.errorf("the template's loops exceed %d iterations", maxIterations)
 		}
 		text, mark, err := plain(item)

@@ -54,7 +54,8 @@ func (s *Scope) Check(ctx context.Context, options ...Option) error {
 	}
 	faults := &Faults{Template: s.t.Name}
 	e := &evaluation{context: ctx, s: strict, early: true}
-	if strict.decide(e, faults); len(faults.List) > 0 {
+	strict.decide(e, faults)
+	if len(faults.List) > 0 {
 		return faults
 	}
 	strict.filterByCondition(e, faults)

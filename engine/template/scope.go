@@ -108,7 +108,8 @@ func (t *Template) Bind(ctx context.Context, env Environment, params map[string]
 	}
 	s := &Scope{t: t, env: env, world: w, secrets: b.secrets, warn: b.warn, offline: b.offline, deployed: b.deployed, amend: b.amend}
 	faults := &Faults{Template: t.Name}
-	if s.bind(ctx, params, b, faults); len(faults.List) > 0 {
+	s.bind(ctx, params, b, faults)
+	if len(faults.List) > 0 {
 		return nil, faults
 	}
 	if t.needsExpansion {
@@ -117,13 +118,15 @@ func (t *Template) Bind(ctx context.Context, env Environment, params map[string]
 			faults.addError("", err)
 			return nil, faults
 		}
-		if s.t = build(t.Name, body, faults); len(faults.List) > 0 {
+		s.t = build(t.Name, body, faults)
+		if len(faults.List) > 0 {
 			return nil, faults
 		}
 	}
 	s.conditions = map[string]decision{}
 	e := &evaluation{context: ctx, s: s, early: true}
-	if s.decide(e, faults); len(faults.List) > 0 {
+	s.decide(e, faults)
+	if len(faults.List) > 0 {
 		return nil, faults
 	}
 	s.filterByCondition(e, faults)

@@ -176,7 +176,8 @@ func (e *evaluation) concat(parts []any) (any, error) {
 	}
 	for _, part := range parts {
 		if s, ok := part.(string); ok {
-			if run.WriteString(s); run.Len() > maxTextBytes {
+			run.WriteString(s)
+			if run.Len() > maxTextBytes {
 				return nil, errTooLong
 			}
 			continue

@@ -57,7 +57,8 @@ func (o *Object) position(name string) int {
 }
 
 func (o *Object) reindex() {
-	if o.index = nil; len(o.members) > maxUnindexed {
+	o.index = nil
+	if len(o.members) > maxUnindexed {
 		o.index = make(map[string]int, len(o.members))
 		for i, m := range o.members {
 			o.index[m.name] = i

@@ -31,7 +31,8 @@ func (s *step) resolveVersion() error {
 			Next: fmt.Sprintf("use a number from 1 to %d, or update this program", engine.LatestBehaviorVersion),
 		}
 	}
-	if s.in.BehaviorVersion = version; !s.explicit("cdk-compat") {
+	s.in.BehaviorVersion = version
+	if !s.explicit("cdk-compat") {
 		s.in.CDKCompat = version >= 2
 	}
 	return nil

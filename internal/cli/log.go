@@ -104,7 +104,8 @@ func (s *step) observe(ev engine.Event) {
 			s.log.Debug().Msg(s.logLine(ev, ev.Text))
 			break
 		}
-		if log = s.log.Error(); s.repeatsNestedFailure(ev) {
+		log = s.log.Error()
+		if s.repeatsNestedFailure(ev) {
 			log = s.log.Debug()
 		}
 		line = fmt.Sprintf("%s failed after %s: %s", verb(ev), format.Round(ev.Elapsed), ev.Text)

@@ -33,7 +33,8 @@ func (c moveChooser) choose(ctx context.Context, run *result.Run) (entries []map
 		if m.Ambiguous() || c.considered[m.From[0].String()] {
 			continue
 		}
-		if c.considered[m.From[0].String()] = true; m.Guess {
+		c.considered[m.From[0].String()] = true
+		if m.Guess {
 			guesses = append(guesses, m)
 		} else {
 			certain = append(certain, m)

@@ -31,7 +31,8 @@ func (s *step) refactor(ctx context.Context) error {
 	run, err := s.engine.Refactor(ctx, opt)
 	if err == nil && (opt.DryRun || !run.Changed()) {
 		diff := s.detectMoves(ctx, sel, mapping)
-		if run.PossibleMoves = diff.PossibleMoves; diff.Outcome.ExitCode() != 0 {
+		run.PossibleMoves = diff.PossibleMoves
+		if diff.Outcome.ExitCode() != 0 {
 			s.log.Warn().Msg("could not look for unmapped moves in all stacks; run diff to see why")
 		}
 	}

@@ -39,7 +39,8 @@ func (s *step) byPullRequest(run *result.Run) map[int]*result.Run {
 		number := pullNumberOf(s.in.Stacks, st.Name)
 		if runs[number] == nil {
 			part := *run
-			if part.Stacks = nil; run.Message == "" {
+			part.Stacks = nil
+			if run.Message == "" {
 				part.Outcome, part.Reason = "", ""
 			}
 			runs[number] = &part

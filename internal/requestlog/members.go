@@ -39,7 +39,8 @@ func addMembers(paths map[string]bool, prefix string, v reflect.Value) (found bo
 		}
 		for i := range v.NumField() {
 			if field := v.Type().Field(i); field.IsExported() && !v.Field(i).IsZero() {
-				if found = true; !addMembers(paths, prefix+field.Name+".", v.Field(i)) {
+				found = true
+				if !addMembers(paths, prefix+field.Name+".", v.Field(i)) {
 					paths[prefix+field.Name] = true
 				}
 			}

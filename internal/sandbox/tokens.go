@@ -24,7 +24,8 @@ func (s *Sandbox) forwardIdempotent(w http.ResponseWriter, c *call) {
 	switch {
 	case !known:
 		first = tokenUse{c.body, newAnswer()}
-		if s.forward(first.out, c); token != "" && first.out.status == http.StatusOK {
+		s.forward(first.out, c)
+		if token != "" && first.out.status == http.StatusOK {
 			s.edit(func() { s.tokens[token] = first })
 		}
 	case !bytes.Equal(first.input, c.body):

@@ -100,7 +100,8 @@ func (b *policyBuilder) addWithheld() {
 		var omitted []string
 		for _, action := range b.withheld[typ] {
 			scope := b.scopes[grant{typ, action}]
-			if b.policy.Allow("OwnResources", []string{action}, scope...); scope == nil {
+			b.policy.Allow("OwnResources", []string{action}, scope...)
+			if scope == nil {
 				omitted = append(omitted, action)
 			}
 		}

@@ -80,7 +80,8 @@ func (p *Permissions) simulate(ctx context.Context, env *run.Env, region string,
 		}
 	}
 	slices.Sort(p.Missing)
-	if slices.Sort(undecided); undecided != nil {
+	slices.Sort(undecided)
+	if undecided != nil {
 		p.Notes = append(p.Notes, "not checked, because IAM's simulator reports a denial by an organization policy, "+
 			"whose conditions a real request may satisfy: "+strings.Join(undecided, ", "))
 	}

@@ -171,7 +171,8 @@ func displacesItself(c *plan.Change) bool {
 	}
 	old := c.Desired.Clone()
 	for _, p := range c.Properties {
-		if old.Set(p.Path, p.Old); p.Propagated { // the new value will differ
+		old.Set(p.Path, p.Old)
+		if p.Propagated { // the new value will differ
 			old.Delete(p.Path)
 		}
 	}

@@ -73,7 +73,8 @@ func (s *Stacks) Run(schedule Schedule, limit int, res *result.Run, work Work) {
 	var outcomes map[string]graph.Outcome
 	var after graph.Edges
 	for again := true; again; {
-		if after = s.prerequisites; schedule == DestroyOrder {
+		after = s.prerequisites
+		if schedule == DestroyOrder {
 			after = after.Reverse()
 		}
 		outcomes = graph.Run(context.Background(), tasks, after, graph.Options{Limit: limit, KeepGoing: true, Stop: s.env.Config.Window.Draining()})

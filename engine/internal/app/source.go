@@ -19,7 +19,8 @@ func (t *Target) Locate(s *result.Stack) {
 				continue
 			}
 			at := t.source(c.Path)
-			if removed[p.Stack+"."+c.LogicalID] = c.Gone(); c.Gone() || at.File == "" {
+			removed[p.Stack+"."+c.LogicalID] = c.Gone()
+			if c.Gone() || at.File == "" {
 				continue
 			}
 			if s.Sources == nil {

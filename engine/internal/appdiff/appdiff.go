@@ -183,7 +183,8 @@ func (c *comparison) noteUnread(ctx context.Context, in, unread *stack, subject 
 	if c.standIn != nil && c.standIn.find(unread.Target) != nil {
 		base, _ := c.standIn.read(ctx, unread.Target) // an assembly is already in memory
 		unread.base = baseline{account: unread.base.account, templates: base.templates}
-		if unread.update = c.updateOf(unread); c.compare(unread) == nil {
+		unread.update = c.updateOf(unread)
+		if c.compare(unread) == nil {
 			instead = ", so the plan uses the base assembly's template"
 		}
 	}

@@ -32,7 +32,8 @@ func (c *comparison) followRenamedExports() {
 				}
 			}
 		}
-		if s.update.RenamedExports = renamed; len(renamed) > 0 {
+		s.update.RenamedExports = renamed
+		if len(renamed) > 0 {
 			if err := c.compare(s); err != nil {
 				c.fail(s, err)
 			}

@@ -260,7 +260,8 @@ func (c *comparison) moveRemedy(k, other *claim) string {
 		keep += fmt.Sprintf(", or add %q: %q to the mapping file if cdkd-action deploys the app", other.Location(), k.Location())
 	} else if other.HoldsData() {
 		pin := c.pinAdvice(other.owner, other.In.Plan, other.Change, k.Change)
-		if keep += pin; pin == "" {
+		keep += pin
+		if pin == "" {
 			otherwise += otherChoices
 		}
 	}

@@ -50,7 +50,8 @@ func judgeUndeployed(own, pending *result.Stack, merged, between *stack) {
 	for _, nested := range between.diff.Tree() {
 		nested.Plan.AgainstCloudFormation = true // as are the report's other plans
 	}
-	if own.Plan = between.result.Plan; !pending.Plan.Changed() {
+	own.Plan = between.result.Plan
+	if !pending.Plan.Changed() {
 		pending.Plan = merged.result.Plan
 	}
 	own.Warnings = run.AppendUnique(own.Warnings, "CloudFormation does not have the stack "+own.Name+" yet, so its new changes are compared with the base branch")

@@ -46,7 +46,8 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 			return err
 		}
 	}
-	if reading.Wait(); readErr != nil {
+	reading.Wait()
+	if readErr != nil {
 		return readErr
 	}
 	if err := s.Objects.Own(r.Record); err != nil {

@@ -52,7 +52,8 @@ func (s *Stack) FindRemains(ctx context.Context) func() *state.Remains {
 	var err error
 	listing.Go(func() { found, err = s.Objects.Remains(ctx) })
 	return func() *state.Remains {
-		if listing.Wait(); err != nil {
+		listing.Wait()
+		if err != nil {
 			return nil
 		}
 		found.Pending = found.Pending || s.Pending.Loaded()

@@ -122,7 +122,8 @@ func (t *Tally[R]) Add(r R, ref any, changed bool, u Usage) {
 		q = &quota[R]{quotaKey: key, parts: map[string]int64{}}
 		t.quotas, t.index[key] = append(t.quotas, q), q
 	}
-	if q.parts[u.Part] = u.Size; changed {
+	q.parts[u.Part] = u.Size
+	if changed {
 		q.lastChanged = &r
 	}
 }

@@ -132,7 +132,8 @@ func (g monitoredGoal) applyWatched(ctx context.Context, watch *alarm.Watch) err
 	})
 	err := g.Goal.Apply(ctx)
 	stop()
-	if wg.Wait(); fired == nil {
+	wg.Wait()
+	if fired == nil {
 		return err
 	}
 	return errors.Join(fired, s.checkpoint.StopCause(), g.deployer.recordLive())

@@ -35,7 +35,8 @@ func (c planChecks) run(ctx context.Context, s *stack, p *planner.Plan) error {
 	if s.target.Parent != nil {
 		p.TakeBack(ctx, func(*plan.Change) bool { return true })
 	}
-	if s.warnOfReaders(ctx, p); c.skipResources {
+	s.warnOfReaders(ctx, p)
+	if c.skipResources {
 		return err
 	}
 	c.Stacks = s.session.selected

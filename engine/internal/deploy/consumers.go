@@ -135,7 +135,8 @@ func (c *consumer) read(ctx context.Context, env *run.Env, direct []refgraph.Sta
 			err = cmp.Or(err, c.addUnfinished(ctx, objects))
 		}
 	}
-	if c.unreadable = err != nil; run.Is[*state.RequestError](err) && !run.Is[*state.AccessError](err) || run.Cancelled(err) {
+	c.unreadable = err != nil
+	if run.Is[*state.RequestError](err) && !run.Is[*state.AccessError](err) || run.Cancelled(err) {
 		return err
 	}
 	return nil

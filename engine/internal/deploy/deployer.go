@@ -132,7 +132,8 @@ func (d *deployer) prepare(ctx context.Context) (_ *stagedParameters, err error)
 	if d.job.cleanupOnly() {
 		return nil, d.prepareCleanup(ctx)
 	}
-	if err = d.checkPlan(ctx); d.parent == nil {
+	err = d.checkPlan(ctx)
+	if d.parent == nil {
 		err = d.job.gate.admit(ctx, d, err)
 	}
 	if !errors.Is(err, run.ErrDeferred) {

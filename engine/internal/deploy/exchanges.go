@@ -148,7 +148,8 @@ func (g *gate) checkData(ctx context.Context, p *proposal) error {
 	g.mu.Lock()
 	proposals := maps.Clone(g.proposals)
 	g.mu.Unlock()
-	if checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p }); p.refused() {
+	checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p })
+	if p.refused() {
 		return nil
 	}
 	g.warnOfOutsideStores(ctx, p)

@@ -256,7 +256,8 @@ func (g exportGuard) findImporters(ctx context.Context, gone, changed []string, 
 		})
 	}
 	e := &ExportInUseError{Stack: cp.Target.Name, Region: cp.Target.Region, Gone: gone, Changed: changed}
-	if e.narrow(all); len(e.Consumers) == 0 {
+	e.narrow(all)
+	if len(e.Consumers) == 0 {
 		return nil, nil
 	}
 	for _, r := range references.Where(g.fromRenamedStack) {

@@ -122,7 +122,8 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 	for _, in := range kept {
 		in.Postpone()
 	}
-	if d.hold = h; h.awaited != nil {
+	d.hold = h
+	if h.awaited != nil {
 		s.report.Notice("replaced and removed resources are kept until %s is deployed", describeStacks(h.consumers, self))
 	} else {
 		s.report.Warn("%s: not deleted yet, because %s may still use the old values; %s",

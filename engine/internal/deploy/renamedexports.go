@@ -76,11 +76,13 @@ func (g exportGuard) withCurrentNames(references refgraph.Graph) (imports refgra
 	record := g.plan.Compared()
 	exports := record.Exports()
 	for _, r := range references.OfKind(assembly.Import) {
-		if imports = append(imports, r); slices.Contains(exports, r.Name) || !g.hasMoves() {
+		imports = append(imports, r)
+		if slices.Contains(exports, r.Name) || !g.hasMoves() {
 			continue
 		}
 		for _, name := range exports {
-			if r.Name = name; mayHaveRead(r.State, record.Outputs.Value(name)) {
+			r.Name = name
+			if mayHaveRead(r.State, record.Outputs.Value(name)) {
 				imports = append(imports, r)
 			}
 		}

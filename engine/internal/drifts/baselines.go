@@ -130,7 +130,8 @@ func (b *Baselines) unblock(ctx context.Context, ids []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, id := range ids {
-		if b.blockers[id]--; b.blockers[id] == 0 {
+		b.blockers[id]--
+		if b.blockers[id] == 0 {
 			ended := make(chan struct{})
 			b.started = append(b.started, ended)
 			b.reading.Go(func() {

@@ -31,7 +31,8 @@ func compareAll(ctx, reads context.Context, env *run.Env, opt DriftOptions, all 
 			c := open()
 			c.paced = pace.Limit > 1
 			err := c.run(ctx, reads)
-			if results[i] = c.finish(err); interrupted(env, err) {
+			results[i] = c.finish(err)
+			if interrupted(env, err) {
 				return err
 			}
 			return nil

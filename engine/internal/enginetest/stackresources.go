@@ -77,7 +77,8 @@ func (s *Stack) WantSubnets(want ...string) {
 			got = append(got, *n.CidrBlock)
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		s.T.Errorf("subnets %q, want %q\n%s", got, want, &s.Output)
 	}
 }

@@ -165,7 +165,8 @@ func (in Instance) decideSwitchToEmptyStore(cause Cause, needs plan.Consent, con
 	v := Disposition(in, cause, consent)
 	v.Exchange = (v.action == Retain || v.action == Snapshot) && in.holdsData() && plan.RemovalNeedsConsent(in.Row.ResourceType)
 	if given := consent.LoseData || needs == plan.ConsentToDelete && consent.Delete; v.Exchange && !given {
-		if v.Lacks = needs; consent.ForExchange {
+		v.Lacks = needs
+		if consent.ForExchange {
 			v.action = Refuse
 		}
 	}

@@ -143,7 +143,8 @@ func (e *Edit) addToDestination(m plan.Move, row *state.Resource) {
 // with returns a copy of o with one member set or, if v is nil, removed. An empty result is nil.
 func with(o *value.Object, key string, v any) *value.Object {
 	o = cmp.Or(o, &value.Object{}).Clone()
-	if o.Set(key, v); v == nil {
+	o.Set(key, v)
+	if v == nil {
 		o.Delete(key)
 	}
 	if o.Len() == 0 {

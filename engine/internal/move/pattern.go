@@ -16,7 +16,8 @@ type choice struct {
 func oneOf(texts ...string) *choice {
 	c := &choice{texts: make(map[string]bool, len(texts))}
 	for _, text := range texts {
-		if c.texts[text] = true; !slices.Contains(c.lengths, len(text)) {
+		c.texts[text] = true
+		if !slices.Contains(c.lengths, len(text)) {
 			c.lengths = append(c.lengths, len(text))
 		}
 	}

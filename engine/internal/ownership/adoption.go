@@ -32,7 +32,8 @@ func (p *Prover) declaredName(c *plan.Change, properties *value.Object) *provide
 	}
 	req := p.Cloud.Request(c.LogicalID, c.Type)
 	req.Properties = properties
-	if p.Names.Set(req); !req.Declared || req.Name == "" || p.peers.freeNames.Has(nameKey(req)) {
+	p.Names.Set(req)
+	if !req.Declared || req.Name == "" || p.peers.freeNames.Has(nameKey(req)) {
 		return nil
 	}
 	return req

@@ -142,7 +142,8 @@ func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, res
 			return e
 		}
 	}
-	if e.own = own; own != "" {
+	e.own = own
+	if own != "" {
 		return e
 	}
 	e.Owner, e.NotAsked = p.cloudFormationOwner(ctx, logicalID, typ, e.PhysicalID)

@@ -58,7 +58,8 @@ func (p slotCheck) checkDuplicate(ctx context.Context, c *plan.Change, s slot, p
 	}
 	row := staterow.New(c.Type, p.Stack.Run.Env.Mask(s.occupant), nil)
 	row.ProvisionedBy = state.BySDK
-	if o.add(row); !p.checksAdoption() || p.Stack.Inventory.HasEarlierCreate(c.LogicalID) || snapshot && !rejects {
+	o.add(row)
+	if !p.checksAdoption() || p.Stack.Inventory.HasEarlierCreate(c.LogicalID) || snapshot && !rejects {
 		return o, nil
 	}
 	switch err := p.checkOverwrite(ctx, c, s, false, true); {

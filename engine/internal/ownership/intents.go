@@ -119,7 +119,8 @@ func gather(ready <-chan *intentGroup, fast int) (batch []*intentGroup) {
 	for len(batch) == 0 || fast > 0 || len(ready) > 0 {
 		select {
 		case g := <-ready:
-			if batch = append(batch, g); deadline == nil {
+			batch = append(batch, g)
+			if deadline == nil {
 				deadline = time.After(gatherWindow)
 			}
 			if g.fast {

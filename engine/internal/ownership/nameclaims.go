@@ -207,7 +207,8 @@ func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live m
 	unchecked := func(ref state.Ref) bool { return live[ref].prover == nil && c.isOtherStackInScope(ref, wanted.typ) }
 	handsOver := map[state.Ref]bool{}
 	for _, s := range stacks {
-		if handsOver[s.ref] = c.mayHandOver(s.ref); !unchecked(s.ref) {
+		handsOver[s.ref] = c.mayHandOver(s.ref)
+		if !unchecked(s.ref) {
 			continue
 		}
 		for _, id := range s.record.LogicalIDs() {

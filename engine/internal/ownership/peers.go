@@ -141,7 +141,8 @@ func (p *Peers) tryLease(key resourceKey, stack state.Ref) (*lease, bool) {
 func (p *Peers) release(key resourceKey, l *lease) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l.operations--; l.operations == 0 {
+	l.operations--
+	if l.operations == 0 {
 		delete(p.leases, key)
 		close(l.released)
 	}

@@ -36,7 +36,8 @@ func Of(c *plan.Change) Facts {
 // Edit changes the facts about c, but not those about its copies.
 func Edit(c *plan.Change, edit func(*Facts)) {
 	facts := Of(c)
-	if edit(&facts); facts != Of(c) {
+	edit(&facts)
+	if facts != Of(c) {
 		c.Internal = facts
 	}
 }

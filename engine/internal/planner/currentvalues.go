@@ -106,7 +106,8 @@ func (p *Plan) readCurrent(ctx context.Context, row *state.Resource, own *owners
 			old = p.withoutStandalone(logicalID, typ, name, old)
 		case fixed.Has(name) && !withheld && old != nil:
 		case fixed.Has(name) && (withheld || live.Has(name)):
-			if old = wanted; !unreadable && !hasSecret {
+			old = wanted
+			if !unreadable && !hasSecret {
 				old = r.inFormOf(name, wanted)
 			}
 		case fixed.Has(name):

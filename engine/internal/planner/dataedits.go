@@ -22,7 +22,8 @@ func (p *Plan) MarkDataEffects(neighbors []*Plan) {
 	for _, top := range neighbors {
 		for _, nested := range top.Tree() {
 			s := nested.dataStack()
-			if all = append(all, s); top == p {
+			all = append(all, s)
+			if top == p {
 				own = append(own, s)
 			}
 		}
@@ -75,7 +76,8 @@ func (p *Plan) dataStack() *dataedit.Stack {
 		for _, ref := range o.References {
 			reads = append(reads, value.NewObject("Fn::GetAtt", []any{ref.LogicalID, ref.Attribute}))
 		}
-		if s.After.Outputs.Set(o.Name, reads); o.Exported {
+		s.After.Outputs.Set(o.Name, reads)
+		if o.Exported {
 			s.After.Exports.Set(o.ExportName, reads)
 		}
 	}

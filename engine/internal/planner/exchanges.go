@@ -217,7 +217,8 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 						err.movable = append(err.movable, l)
 					}
 				}
-				if c.Exchange = plan.Exchanged; m.Guess && !m.Ambiguous() && !p.target.Replacements.RefuseExchanges {
+				c.Exchange = plan.Exchanged
+				if m.Guess && !m.Ambiguous() && !p.target.Replacements.RefuseExchanges {
 					c.Exchange = plan.MayBeExchanged
 				}
 				if v.Action() != inventory.Refuse {
@@ -225,7 +226,8 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 					continue
 				}
 				owner.refuse(c, err)
-				if refused = true; c.Gone() {
+				refused = true
+				if c.Gone() {
 					c.Needs = v.Lacks
 				}
 				if p.stack.Run.Options.DryRun {

@@ -238,8 +238,11 @@ func (p *Plan) checkPlannedReplacement(c *plan.Change, old *state.Resource) {
 		}
 	} else if names, _ := c.Unchangeable(); names != nil && !p.target.MayLoseData(c.LogicalID) {
 		p.warnUnprotected(c, "is replaced by an empty resource, because "+strings.Join(names, ", ")+" cannot be changed this way")
-	} else if p.markReplaced(c, old); c.Exchange == "" && p.decideReplaced(c, old).Lacks != "" {
-		p.warnUnprotected(c, "is replaced, so a deploy deletes its data")
+	} else {
+		p.markReplaced(c, old)
+		if c.Exchange == "" && p.decideReplaced(c, old).Lacks != "" {
+			p.warnUnprotected(c, "is replaced, so a deploy deletes its data")
+		}
 	}
 }
 

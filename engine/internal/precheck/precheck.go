@@ -183,7 +183,8 @@ func (s *pass) likelyToFail(r *resource, message, remedy string) {
 // that could not be made.
 func (s *pass) finish(ctx context.Context) (unchecked []string) {
 	s.reads.Wait()
-	if s.takeBack(ctx); s.Await {
+	s.takeBack(ctx)
+	if s.Await {
 		s.awaitDeletions(ctx)
 	}
 	slices.SortFunc(s.findings, func(a, b finding) int { return cmp.Or(a.of.order-b.of.order, cmp.Compare(a.message, b.message)) })

@@ -53,7 +53,8 @@ func (k Key) Holder(ctx context.Context, d *provider.Driver, r provider.Request)
 	}
 	r.Name = k.Text(r.Properties)
 	h, err := k.lookUp(ctx, d, &r)
-	if r.PhysicalID = h.PhysicalID; err == nil && h.PhysicalID != "" && d != nil && k.IsName {
+	r.PhysicalID = h.PhysicalID
+	if err == nil && h.PhysicalID != "" && d != nil && k.IsName {
 		err = checkNotDeleting(ctx, d, &r)
 	}
 	if isGone(d, err) {

@@ -73,7 +73,8 @@ var searches = map[string]search{
 func KeyOf(router *provider.Router, typ, provisionedBy string, properties *value.Object) (k Key, ok bool) {
 	if driver := router.Driver(typ); driver != nil {
 		res := driver.Resource()
-		if k = sdkKey(res, properties); res.Lookup != nil {
+		k = sdkKey(res, properties)
+		if res.Lookup != nil {
 			k.IsName, k.Adopts = false, provisionedBy == state.BySDK
 		}
 	} else if key, _ := constraint.ListedKey(typ, properties); key.Yields {

@@ -172,14 +172,16 @@ func (r Reference) Missing(ctx context.Context, s *provider.Session) (problem, r
 	case secretType:
 		var out *secretsmanager.DescribeSecretOutput
 		out, err = provider.Client(s, secretsmanager.NewFromConfig).DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: &r.ID})
-		if noun, where = "secret", " in "+r.Region; err == nil && out.DeletedDate != nil {
+		noun, where = "secret", " in "+r.Region
+		if err == nil && out.DeletedDate != nil {
 			return "secret " + r.ID + " is scheduled for deletion", "restore it in Secrets Manager, or refer to another secret", nil
 		}
 	case parameterType:
 		noun, where = "SSM parameter", " in "+r.Region
 		_, err = provider.Client(s, ssm.NewFromConfig).GetParameter(ctx, &ssm.GetParameterInput{Name: &r.ID, WithDecryption: aws.Bool(false)})
 	case policyType:
-		if noun = "managed policy"; r.OfAWS() {
+		noun = "managed policy"
+		if r.OfAWS() {
 			remedy = "correct the name; it must include the policy's path, such as service-role/"
 		}
 		_, err = provider.Client(s, iam.NewFromConfig).GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &r.ID})

@@ -88,7 +88,8 @@ func cleanUp(ctx context.Context, store *state.Store, owner string, ended time.T
 	reads, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	var err error
-	if a.Unsettled, err = place.Unsettled(reads); a.Err == nil {
+	a.Unsettled, err = place.Unsettled(reads)
+	if a.Err == nil {
 		a.Err = err
 	}
 	return a

@@ -100,7 +100,8 @@ func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done f
 		for id, row := range relative.Record.Resources {
 			for _, name := range staterow.OwnerNames(r.router, row, host) {
 				mark := host.ResourceType + " " + name
-				if atRisk = append(atRisk, attachmentTarget{relative.Name, id, mark}); !slices.Contains(rows[carrier].Off, mark) {
+				atRisk = append(atRisk, attachmentTarget{relative.Name, id, mark})
+				if !slices.Contains(rows[carrier].Off, mark) {
 					added[carrier] = run.AppendUnique(added[carrier], mark)
 				}
 			}

@@ -165,7 +165,8 @@ func (s *Stack) changeUndoing(op *state.Operation, row *state.Resource) *plan.Ch
 		DeletionPolicy: plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)}
 	switch {
 	case op.ChangeType == state.OpUpdate && op.Previous != nil:
-		if c.Action = plan.Update; isReplacement(op) {
+		c.Action = plan.Update
+		if isReplacement(op) {
 			c.Action, c.UpdateReplacePolicy = plan.Replace, row.UpdateReplacePolicy
 			if s.holdsLiveData(op.LogicalID, row) {
 				c.UpdateReplacePolicy = "Retain"

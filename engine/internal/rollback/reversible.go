@@ -66,7 +66,8 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 			if reused && p.Change(op.LogicalID) != nil {
 				refuse(op, "its replacement %s is a resource that an earlier run replaced", op.PhysicalID)
 			}
-			if replacements = append(replacements, op); reused || row.Is(op.Previous) || staterow.AlreadyUndone(op, row) {
+			replacements = append(replacements, op)
+			if reused || row.Is(op.Previous) || staterow.AlreadyUndone(op, row) {
 				continue
 			}
 			toRestore = append(toRestore, op)

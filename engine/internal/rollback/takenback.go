@@ -26,7 +26,8 @@ func (g *goal) releaseTakenBack(ctx context.Context) {
 		} else if plan.Keeps(last.DeletionPolicy) {
 			// This includes a handover, because the other stack of the run may still give the resource up.
 			kept := staterow.Retained(id, last)
-			if kept.OwnerTag = row.OwnerTag; last.Properties.Len() == 0 {
+			kept.OwnerTag = row.OwnerTag
+			if last.Properties.Len() == 0 {
 				kept.Properties, kept.Exact = nil, false
 			}
 			if !g.stack.Retained.Add(ctx, kept) {

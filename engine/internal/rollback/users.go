@@ -78,7 +78,8 @@ func (g *goal) users() (users []user) {
 		// planned is empty in the rollback command, which has no template.
 		planned := at.prover.Desired().Dependencies
 		for _, u := range at.progress.copyUnrecordedUsers() {
-			if u.dependencies = slices.Concat(u.dependencies, planned[u.logicalID]); at != g {
+			u.dependencies = slices.Concat(u.dependencies, planned[u.logicalID])
+			if at != g {
 				u.dependencies = nil
 			}
 			users = append(users, u)

@@ -194,12 +194,14 @@ func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Re
 	if res.proof != ownership.ByRequest && res.proof != ownership.ByToken {
 		// A create can take several API calls, and only the first is known to have been sent.
 		// Marking the resource incomplete makes the plan apply the remaining properties.
-		if r.executor.MarkIncomplete(row); row.Unready {
+		r.executor.MarkIncomplete(row)
+		if row.Unready {
 			o.stage = state.StageSettling
 		}
 	}
 	row.NoEchoLeaves = staterow.MaskedLeaves(row.Properties, nil)
-	if staterow.MaskAttributes(row, res.created.NoEcho); row.NoEchoAttributes != nil {
+	staterow.MaskAttributes(row, res.created.NoEcho)
+	if row.NoEchoAttributes != nil {
 		o.plaintext = &res.created
 	}
 	edits := []inventory.Transition{inventory.Recorded{LogicalID: op.LogicalID, Row: row}}

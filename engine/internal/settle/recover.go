@@ -60,7 +60,8 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 	}
 	awaited := u.recoverAll(ctx, u.Keys(), policy)
 	if awaited != nil && u.stack.StopCause() == nil && u.prover.Finder.AwaitVisible(ctx, awaited...) == nil {
-		if awaited = u.recoverAll(ctx, awaited, policy); u.stack.StopCause() == nil {
+		awaited = u.recoverAll(ctx, awaited, policy)
+		if u.stack.StopCause() == nil {
 			awaited = nil
 		}
 	}

@@ -23,7 +23,8 @@ func (s *side) dataSide() dataedit.Side {
 	}
 	d.Names = func(c *plan.Change) []any { return []any{d.Properties(c).Value(catalog.Of(c.Type).Name.Property)} }
 	for _, o := range s.outputs {
-		if d.Outputs.Set(o.Name, e.fold(o.Value)); o.ExportName != nil {
+		d.Outputs.Set(o.Name, e.fold(o.Value))
+		if o.ExportName != nil {
 			d.Exports.Set(s.exportName(o.ExportName), d.Outputs.Value(o.Name))
 		}
 	}

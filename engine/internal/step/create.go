@@ -104,7 +104,8 @@ func (s Create) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		x.stack.Ledger.End(c.LogicalID, c.Type, "", err)
 		return Outcome{Err: err}
 	}
-	if created = orPartial(created, err); run.Is[*routine.PanicError](err) {
+	created = orPartial(created, err)
+	if run.Is[*routine.PanicError](err) {
 		created = early
 	}
 	if found := s.findAfterFailure(ctx, x, pending, created, err); found != nil {

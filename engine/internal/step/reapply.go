@@ -27,7 +27,8 @@ func (s Reapply) apply(ctx context.Context, x *Executor, effects SideEffects) Ou
 	ev.Rollback = x.rollingBack()
 	out.Err = x.perform(ctx, ev, x.cloud.Timeout(ev.Type), func(ctx context.Context, call permit) (string, error) {
 		updated, err := call.update(ctx, x.updater(s.Decision), s.Request)
-		if out.Attributes = updated.Attributes; err == nil {
+		out.Attributes = updated.Attributes
+		if err == nil {
 			err = effects.AfterUpdate(ctx, s.Request)
 		}
 		return "", err

@@ -51,7 +51,8 @@ func (x *Executor) rollbackRequest(ctx context.Context, op *state.Operation, row
 	// The state entry of an unfinished create has only the immutable properties, which are too few
 	// to create the resource again. Use the properties that the create requested.
 	previous := op.Previous.Clone()
-	if previous.Properties = cmp.Or(staterow.Begun(x.router, previous), previous.Properties); staterow.HasMasks(previous) {
+	previous.Properties = cmp.Or(staterow.Begun(x.router, previous), previous.Properties)
+	if staterow.HasMasks(previous) {
 		return nil, provider.Decision{}, run.ErrNoEcho
 	}
 	decision, err := x.router.Recorded(op.LogicalID, previous.ResourceType, previous.ProvisionedBy)
@@ -112,7 +113,8 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	}
 	s.Mode.UpdateFailed = s.Unsure
 	updated, err := s.send(revertmode.With(ctx, s.Mode), x, effects, decision, req)
-	if out.Err = err; err != nil {
+	out.Err = err
+	if err != nil {
 		return out
 	}
 	restored := staterow.Previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID), row.OwnerTag)

@@ -117,7 +117,8 @@ func (x *Executor) writeAheadUpdate(ctx context.Context, op *checkpoint.Operatio
 		return nil
 	}
 	op.WriteAhead(ctx, x.plannedUpdates)
-	if x.stack.State.AwaitReferences(ctx); x.env.Config.Window.Interrupted() {
+	x.stack.State.AwaitReferences(ctx)
+	if x.env.Config.Window.Interrupted() {
 		return fmt.Errorf("%w: %w", run.ErrNotStarted, provider.ErrDraining)
 	}
 	return x.stack.CheckLock(ctx)

@@ -362,7 +362,8 @@ func reconfigure(ctx context.Context, r *provider.Request, res provider.Resource
 		out, err = res.Update(ctx, &update, provider.Compare(update.Previous, update.Properties))
 	}
 	tags := provider.TagMap(r.Properties.Value("Tags"))
-	if delete(tags, provider.OwnerTagKey); err == nil && len(tags) > 0 {
+	delete(tags, provider.OwnerTagKey)
+	if err == nil && len(tags) > 0 {
 		err = res.Tags.Add(ctx, &update, tags)
 	}
 	if err != nil {

@@ -198,7 +198,8 @@ func addAttributes(ctx context.Context, r *provider.Request) error {
 	var added []any
 	for _, a := range r.Properties.List("Schema") {
 		_, ok := before[key(a)]
-		if delete(before, key(a)); !ok {
+		delete(before, key(a))
+		if !ok {
 			added = append(added, a)
 		}
 	}

@@ -162,7 +162,8 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 				{Update: &types.UpdateGlobalSecondaryIndexAction{IndexName: u.IndexName, WarmThroughput: u.WarmThroughput}},
 			}})
 		}
-		if u.WarmThroughput = nil; !rebilled && equalFields(old, next, "ProvisionedThroughput", "OnDemandThroughput") {
+		u.WarmThroughput = nil
+		if !rebilled && equalFields(old, next, "ProvisionedThroughput", "OnDemandThroughput") {
 			continue
 		}
 		if had, _ := indexCapacity(old); had.OnDemandThroughput != nil && u.ProvisionedThroughput == nil {

@@ -57,7 +57,8 @@ func diagnoseRollout(ctx context.Context, r *provider.Request, s *types.Service,
 	}
 	stopped := "Stopped tasks: " + strings.Join(reasons, "; ")
 	if stream, ok := containerLog(ctx, r, tasks[0]); ok {
-		if stopped += ". See " + stream.String(); r.ShowLog != nil {
+		stopped += ". See " + stream.String()
+		if r.ShowLog != nil {
 			r.ShowLog(ctx, stream)
 		}
 	}

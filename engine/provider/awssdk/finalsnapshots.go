@@ -90,7 +90,8 @@ func TakeSnapshot(ctx context.Context, r *provider.Request, used time.Time) (str
 			if i := slices.IndexFunc(there, func(s snapshot) bool { return s.id == id }); i >= 0 {
 				return there[i].state, "", nil
 			}
-			if missed++; missed > snapshotMisses {
+			missed++
+			if missed > snapshotMisses {
 				return "", "", provider.ErrNotFound
 			}
 			return "not listed yet", "", nil

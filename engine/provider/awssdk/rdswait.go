@@ -60,7 +60,8 @@ func awaitModified(ctx context.Context, r *provider.Request, d provider.Diff, re
 		if r.Rollback {
 			return s.status, "", nil
 		}
-		if idle++; stale != nil && idle < staleReads {
+		idle++
+		if stale != nil && idle < staleReads {
 			return "pending", strings.Join(stale, ", "), nil
 		}
 		for _, p := range stale {

@@ -84,7 +84,8 @@ func subscription() provider.Resource {
 				}
 				v := aws.String(document(r.Properties, a.property))
 				if d.Removed(a.property) {
-					if v = &a.reset; a.reset == noValue {
+					v = &a.reset
+					if a.reset == noValue {
 						v = nil
 					}
 				}

@@ -114,7 +114,8 @@ func (p *Provider) FailedSince(ctx context.Context, r *provider.Request, sent ti
 			continue
 		}
 		requestFailed := e.OperationStatus == types.OperationStatusFailed
-		if failed = failed || requestFailed; !requestFailed && e.OperationStatus != types.OperationStatusSuccess {
+		failed = failed || requestFailed
+		if !requestFailed && e.OperationStatus != types.OperationStatusSuccess {
 			return false, nil
 		}
 		made := failure(r, &e).Left()

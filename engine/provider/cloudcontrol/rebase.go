@@ -22,7 +22,8 @@ func (u *update) rebase(live *value.Object) {
 			setOrDelete(base, name, u.withWriteOnly(path, live.Value(name), previous))
 		}
 	}
-	if u.diff = compare(u.typ, base, u.want); value.Equal(u.previous, u.want) {
+	u.diff = compare(u.typ, base, u.want)
+	if value.Equal(u.previous, u.want) {
 		// Every change is already applied. Any operations left in the patch only resend unchanged
 		// write-only values.
 		u.diff.ops = nil

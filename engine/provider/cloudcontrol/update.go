@@ -85,7 +85,8 @@ func (u *update) apply(ctx context.Context) error {
 		if readErr != nil {
 			return errors.Join(err, readErr)
 		}
-		if u.rebase(live); u.diff.ops == nil && u.diff.removed == nil {
+		u.rebase(live)
+		if u.diff.ops == nil && u.diff.removed == nil {
 			// Someone else already made the change. Mark the update as done, so that the attributes
 			// are read again.
 			u.done = &types.ProgressEvent{}

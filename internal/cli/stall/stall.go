@@ -133,7 +133,8 @@ func (b requestBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.sent = min(b.sent+n, maxBuffered); !b.answered {
+	b.sent = min(b.sent+n, maxBuffered)
+	if !b.answered {
 		b.timer.Reset(b.limit + time.Duration(b.sent/slowestRate)*time.Second)
 	}
 	return n, err

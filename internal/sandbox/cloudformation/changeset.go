@@ -127,7 +127,8 @@ func (c call) executeChangeSet() (any, error) {
 	} else {
 		c.applyImport(set)
 	}
-	if set.execution = "EXECUTE_COMPLETE"; strings.Contains(k.Status, "ROLLBACK") {
+	set.execution = "EXECUTE_COMPLETE"
+	if strings.Contains(k.Status, "ROLLBACK") {
 		set.execution = "EXECUTE_FAILED"
 	}
 	return nil, err

@@ -50,7 +50,8 @@ func (c call) createStack(k *Stack, given map[string]string, seed Seed) error {
 		if !ok {
 			v, _ = value.Text(p.Value("Default"))
 		}
-		if set.parameters[name] = v; readsSSM(p) {
+		set.parameters[name] = v
+		if readsSSM(p) {
 			k.stored[name] = c.o.Parameter(c.ctx, c.region, v)
 		}
 	}

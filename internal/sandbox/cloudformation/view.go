@@ -107,7 +107,8 @@ func (c call) view(k *Stack) stackView {
 	for id, o := range section(k.template, "Outputs") {
 		v.Outputs = append(v.Outputs, outputView{id, replaceNonASCII(c.text(k, o.Value("Value"))), c.text(k, o.Object("Export").Value("Name")), o.String("Description")})
 	}
-	if v.RollbackConfiguration = k.rollback; k.operations > 0 {
+	v.RollbackConfiguration = k.rollback
+	if k.operations > 0 {
 		v.LastUpdatedTime = time.Date(2026, 1, 1, 0, 0, k.operations, 0, time.UTC).Format(time.RFC3339)
 	}
 	return v

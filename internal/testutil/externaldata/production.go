@@ -83,7 +83,8 @@ func replaceOwn(text string, patterns []*regexp.Regexp, replacement string) stri
 		own, counts := "", map[string]int{}
 		for _, m := range pattern.FindAllStringSubmatch(text, -1) {
 			found := strings.Join(m[1:], "")
-			if counts[found]++; counts[found] > counts[own] {
+			counts[found]++
+			if counts[found] > counts[own] {
 				own = found
 			}
 		}

@@ -160,7 +160,7 @@ const maxUnabridgedFlags = 16
 func (w helpWriter) flags(flags *pflag.FlagSet, all bool) (omitted int) {
 	var visible []*pflag.Flag
 	flags.VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden && (all || f.Name != "help" && f.Name != helpAll) {
+		if !f.Hidden && (all || (f.Name != "help" && f.Name != helpAll)) {
 			visible = append(visible, f)
 		}
 	})

@@ -74,7 +74,7 @@ func End(run *result.Run, in *Inputs) Ending {
 	if e.Outcome == "" {
 		e.Outcome = result.NoChange
 	}
-	changes := in.Fail && run.Outcome == result.Success || in.FailOn.includes(FailAnyChange) && counted(run).Outcome == result.Success
+	changes := (in.Fail && run.Outcome == result.Success) || (in.FailOn.includes(FailAnyChange) && counted(run).Outcome == result.Success)
 	planned := e.Outcome == result.Success || e.Outcome == result.NoChange
 	if in.Command == Diff && planned && (changes || in.FailOn.Findings(run) != nil) {
 		e.Outcome, e.Reason = result.Failed, result.ReasonInput

@@ -289,7 +289,7 @@ func (i Input) fill(in *Inputs, entries []string) *Fault {
 				text = entry
 			}
 			typ, text = strings.TrimSpace(typ), strings.TrimSpace(text)
-			if of && !strings.Contains(typ, "::") || i.set(reflect.ValueOf(&d).Elem(), text) != nil {
+			if (of && !strings.Contains(typ, "::")) || i.set(reflect.ValueOf(&d).Elem(), text) != nil {
 				return refuse(entry)
 			}
 			if of {
@@ -320,7 +320,7 @@ func (i Input) set(field reflect.Value, entry string) error {
 			}
 		}
 		d, err := time.ParseDuration(entry)
-		if err != nil || d < 0 || i.Positive && d == 0 {
+		if err != nil || d < 0 || (i.Positive && d == 0) {
 			return errType
 		}
 		field.SetInt(int64(d))
@@ -335,7 +335,7 @@ func (i Input) set(field reflect.Value, entry string) error {
 		}
 	case field.Kind() == reflect.Int:
 		n, err := strconv.Atoi(entry)
-		if err != nil || n < 0 || i.Positive && n == 0 || len(i.Allowed) > 0 && !slices.Contains(i.Allowed, entry) {
+		if err != nil || n < 0 || (i.Positive && n == 0) || (len(i.Allowed) > 0 && !slices.Contains(i.Allowed, entry)) {
 			return errType
 		}
 		field.SetInt(int64(n))

@@ -126,7 +126,7 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 		if opt.OnlyChanges && before == nil && !own.Changed && own.Outcome.ExitCode() == 0 {
 			return nil, nil
 		}
-		needsNewComment := before == nil || opt.Repost && created == nil && !slices.ContainsFunc(sections, func(s report.Section) bool { return s.Run == own.Run })
+		needsNewComment := before == nil || (opt.Repost && created == nil && !slices.ContainsFunc(sections, func(s report.Section) bool { return s.Run == own.Run }))
 		// Carry sections from earlier attempts of this workflow run over to the new comment,
 		// because their jobs may not have been rerun.
 		if needsNewComment {

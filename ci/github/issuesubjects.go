@@ -68,7 +68,7 @@ func (i Issue) uncheckedIn(body string) (all []report.DriftSubject) {
 		if s.Unchecked == "" {
 			continue
 		}
-		reported := strings.Contains(keys, subjectKey(s)) || !listed && describes(text, s)
+		reported := strings.Contains(keys, subjectKey(s)) || (!listed && describes(text, s))
 		if reported || wholeStack(s) {
 			all = append(all, s)
 		}

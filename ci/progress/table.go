@@ -106,7 +106,7 @@ func (t *Table) Stop() {
 func (t *Table) Close(stack Key) {
 	t.change(func() {
 		in := func(k Key) bool {
-			return k.stack() == stack || k.Region == stack.Region && stackname.Below(k.Stack, stack.Stack)
+			return k.stack() == stack || (k.Region == stack.Region && stackname.Below(k.Stack, stack.Stack))
 		}
 		maps.DeleteFunc(t.waiting, func(k Key, _ bool) bool { return in(k) })
 		t.rows = slices.DeleteFunc(t.rows, func(r *row) bool { return in(r.key) })

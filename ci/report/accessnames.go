@@ -57,7 +57,7 @@ func (n *accessNames) add(in *scope) {
 			n.byPath[ConstructName(c.Path)] = namedResource{in, c}
 		}
 		// A resource policy has the physical ID of the resource that it protects.
-		if c.PhysicalID == "" || strings.HasSuffix(c.Type, "Policy") && c.Type != "AWS::IAM::ManagedPolicy" {
+		if c.PhysicalID == "" || (strings.HasSuffix(c.Type, "Policy") && c.Type != "AWS::IAM::ManagedPolicy") {
 			continue
 		}
 		n.byID[c.PhysicalID] = append(n.byID[c.PhysicalID], namedResource{in, c})
@@ -134,7 +134,7 @@ func (r namedResource) hasARN(a arn.ARN, kind string) bool {
 	resourceType := strings.ToLower(r.change.Type)
 	service := cmp.Or(map[string]string{"execute-api": "apigateway", "cognito-idp": "cognito"}[a.Service], a.Service)
 	sameType := strings.HasPrefix(resourceType, "aws::"+service) && strings.HasSuffix(resourceType, kind)
-	sameAccount := a.AccountID == r.plan.Account || a.Service == "s3" && a.AccountID == ""
+	sameAccount := a.AccountID == r.plan.Account || (a.Service == "s3" && a.AccountID == "")
 	return sameType && sameAccount && (a.Region == "" || a.Region == r.plan.Region)
 }
 

@@ -23,7 +23,7 @@ func (o *outline) appendix(withProperties bool) string {
 		var named, counted strings.Builder
 		var stacks []*result.Stack
 		for _, r := range l.rows {
-			if r.action == changesOutput || r.action == plan.Create && !withProperties { // which saves room in a shared comment
+			if r.action == changesOutput || (r.action == plan.Create && !withProperties) { // which saves room in a shared comment
 				continue
 			}
 			b := &named

@@ -105,7 +105,7 @@ func (c *comparison) objects(shape *schema.Property, path string, old, new *valu
 // index, so that inserting one element does not make all later elements appear changed.
 func (c *comparison) lists(item *schema.Property, path string, old, new []any) {
 	for _, s := range alignValues(old, new) {
-		if s.matched || len(s.old) == len(s.new) && !slices.ContainsFunc(s.new, func(j int) bool { return elementName(new[j]) != "" }) {
+		if s.matched || (len(s.old) == len(s.new) && !slices.ContainsFunc(s.new, func(j int) bool { return elementName(new[j]) != "" })) {
 			for k, j := range s.new {
 				at := index(path, j)
 				if name := elementName(new[j]); name != "" {

@@ -27,7 +27,7 @@ func (c *comparison) text(path string, old, new []string) {
 	for n, s := range spans {
 		if s.matched {
 			for k, j := range s.new {
-				if n > 0 && k < contextLines || n < len(spans)-1 && k >= len(s.new)-contextLines {
+				if (n > 0 && k < contextLines) || (n < len(spans)-1 && k >= len(s.new)-contextLines) {
 					add(' ', j, shorten(printable(new[j]), longLine))
 				}
 			}

@@ -248,7 +248,7 @@ func (t *trouble) shareRemedy() {
 	}
 	for i := range t.left {
 		repeated := i+1 < len(t.left) && t.left[i+1].remedy == t.left[i].remedy
-		if shared || repeated && t.next != "" {
+		if shared || (repeated && t.next != "") {
 			t.left[i].remedy = ""
 		}
 	}

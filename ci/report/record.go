@@ -25,7 +25,7 @@ func record(resourceType string, v any) any {
 		out := value.NewObject()
 		for name, member := range v.All() {
 			bag, isBag := member.(*value.Object)
-			if !isBag || !slices.Contains(valueMembers, name) && name != "outputs" {
+			if !isBag || (!slices.Contains(valueMembers, name) && name != "outputs") {
 				out.Set(name, record(resourceType, member))
 				continue
 			}

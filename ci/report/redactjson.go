@@ -30,7 +30,7 @@ func (r *redactor) hides(resourceType string, path []string, v any) bool {
 		text, isText := v.(string)
 		// References are safe to show. So is an object under "States" in a state machine: a key
 		// such as "GetToken" names a state, not a secret.
-		if embeddedReference.MatchString(text) || !isText && len(path) > 1 && path[len(path)-2] == "States" {
+		if embeddedReference.MatchString(text) || (!isText && len(path) > 1 && path[len(path)-2] == "States") {
 			return false
 		}
 		// Hide the value if `key: "value"` would be hidden as a credential in plain text.

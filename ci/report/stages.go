@@ -90,7 +90,7 @@ func isGenerated(word string, c *plan.Change) bool {
 			return false
 		}
 	}
-	return word == c.PhysicalID || strings.ContainsFunc(word, unicode.IsDigit) && !regionName.MatchString(word)
+	return word == c.PhysicalID || (strings.ContainsFunc(word, unicode.IsDigit) && !regionName.MatchString(word))
 }
 
 var regionName = regexp.MustCompile(`^[a-z]{2}(-[a-z]+)+-\d$`)
@@ -130,7 +130,7 @@ func (all stages) neutral(in *scope, text string) string {
 func replaceName(text, name, with string) string {
 	continues := func(i int) bool {
 		inText := i >= 0 && i < len(text)
-		return inText && (text[i] == stageMark[0] || isWordByte(text[i]) && text[i] != '-' && text[i] != '_')
+		return inText && (text[i] == stageMark[0] || (isWordByte(text[i]) && text[i] != '-' && text[i] != '_'))
 	}
 	for from := 0; name != ""; {
 		i := strings.Index(text[from:], name)

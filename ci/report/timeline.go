@@ -101,7 +101,7 @@ func (o *outline) gantt(run *result.Run) string {
 		var lines []string
 		label := o.captions(s)
 		for i, span := range s.Timeline {
-			if span.Took < shortest && !critical[s][i] && !span.Failed || bars == 2*maxBars {
+			if (span.Took < shortest && !critical[s][i] && !span.Failed) || bars == 2*maxBars {
 				continue
 			}
 			bars++
@@ -156,7 +156,7 @@ func criticalPath(s *result.Stack) []bool {
 		next := latest(func(i int) bool {
 			return before(i) && slices.Contains(s.After[span.LogicalID], s.Timeline[i].LogicalID)
 		})
-		if next < 0 && (span.Rollback || len(s.After[span.LogicalID]) == 0 && !startedImmediately(s, span)) {
+		if next < 0 && (span.Rollback || (len(s.After[span.LogicalID]) == 0 && !startedImmediately(s, span))) {
 			next = latest(before)
 		}
 		at = next
@@ -188,7 +188,7 @@ func failureGraph(s *result.Stack, label func(string) string) string {
 		}
 	}
 	for _, span := range s.Timeline {
-		done[span.LogicalID] = done[span.LogicalID] || !span.Failed && !span.Rollback
+		done[span.LogicalID] = done[span.LogicalID] || (!span.Failed && !span.Rollback)
 	}
 	for grew := true; grew; {
 		grew = false

@@ -21,7 +21,7 @@ func timeSpent(run *result.Run) string {
 		operations = append(operations, withoutNestedStackSpans(s.Timeline)...)
 	}
 	aws, busy := busyTime(operations), busyTime(slices.Concat(operations, run.AssetWork))
-	if busy == 0 && run.Synthesis == 0 || run.Duration < busy {
+	if (busy == 0 && run.Synthesis == 0) || run.Duration < busy {
 		return ""
 	}
 	var parts []string

@@ -155,7 +155,7 @@ func onlyRefused(run *result.Run) bool {
 	return run.Message == "" && len(some) > 0 && !slices.ContainsFunc(some, func(s *result.Stack) bool {
 		attempted := s.Changed || s.RolledBack || slices.ContainsFunc(s.Failures, func(f result.Failure) bool { return !f.Refused })
 		refused := (len(s.Failures) > 0 || refusesExports(s)) && !attempted
-		predicted := predictsRefusal(s) || planned(run) && refusesExports(s)
+		predicted := predictsRefusal(s) || (planned(run) && refusesExports(s))
 		return !refused && !predicted
 	})
 }

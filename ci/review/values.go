@@ -123,7 +123,7 @@ func (v newValue) edits(name string, old any) (edits []fact) {
 		}
 	case []any:
 		before, ok := old.([]any)
-		if !ok && old != nil || !slices.Contains(unordered, name) {
+		if (!ok && old != nil) || !slices.Contains(unordered, name) {
 			return nil
 		}
 		for i, entry := range planned {

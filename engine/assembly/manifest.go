@@ -166,7 +166,7 @@ func describeJSONType(goType string) string {
 // resolveInside resolves path against dir. It rejects absolute paths, and paths that escape root through
 // ".." or a symlink.
 func resolveInside(root, dir, path string) (string, error) {
-	windows := len(path) > 1 && path[1] == ':' || strings.HasPrefix(path, `\`)
+	windows := (len(path) > 1 && path[1] == ':') || strings.HasPrefix(path, `\`)
 	if path == "" || filepath.IsAbs(path) || windows {
 		return "", fmt.Errorf("%q is not a relative path", path)
 	}

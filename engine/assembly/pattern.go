@@ -64,7 +64,7 @@ func (a *Assembly) match(pattern string, byPath bool) []*Stack {
 // contain glob characters.
 func matchGlob(pattern, name string) bool {
 	ok, err := doublestar.Match(pattern, name)
-	return pattern == name || ok && err == nil
+	return pattern == name || (ok && err == nil)
 }
 
 func (a *Assembly) where(keep func(*Stack) bool) []*Stack {

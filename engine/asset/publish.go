@@ -146,7 +146,7 @@ const emptyArchiveSize = 22
 // counts as missing, because an interrupted build may have produced it.
 func (f *File) inBucket(ctx context.Context, p *Publisher) (bool, error) {
 	out, err := p.Client(f.Region).HeadObject(ctx, &s3.HeadObjectInput{Bucket: &f.Bucket, Key: &f.Key, ExpectedBucketOwner: p.owner(f)})
-	if status(err) == http.StatusNotFound || err == nil && f.packaging == "zip" && out.ContentLength != nil && *out.ContentLength <= emptyArchiveSize {
+	if status(err) == http.StatusNotFound || (err == nil && f.packaging == "zip" && out.ContentLength != nil && *out.ContentLength <= emptyArchiveSize) {
 		return false, nil
 	}
 	return err == nil, explain(err, f, "look")

@@ -254,7 +254,7 @@ func find(s, name, before string) int {
 		}
 		at += from
 		left, right := before+s[:at], s[at+len(name):]
-		if (left == "" || !partOfName(left[len(left)-1]) && left[len(left)-1] != '.') && (right == "" || !partOfName(right[0])) {
+		if (left == "" || (!partOfName(left[len(left)-1]) && left[len(left)-1] != '.')) && (right == "" || !partOfName(right[0])) {
 			return at
 		}
 		from = at + 1
@@ -262,7 +262,7 @@ func find(s, name, before string) int {
 }
 
 func partOfName(c byte) bool {
-	return c == '-' || c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	return c == '-' || c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
 // A MissedError means that a resource still refers to the CDK bootstrap bucket or repository,

@@ -103,7 +103,7 @@ func (r *request) omits(c *comparer, at place, v any, replaced bool) bool {
 }
 
 // isBlank reports whether v is an empty string, or a list or object that sets nothing.
-func isBlank(v any) bool { return v == "" || !scalars([]any{v}) && meansUnset(v) }
+func isBlank(v any) bool { return v == "" || (!scalars([]any{v}) && meansUnset(v)) }
 
 // withoutOmitted removes from a live value the blank members that a request omits, so that the update
 // does not take them for removed settings.

@@ -78,7 +78,7 @@ func equalBooleans(a, b any) bool {
 	}
 	on, ok1 := a.(bool)
 	text, ok2 := b.(string)
-	return ok1 && ok2 && (on && strings.EqualFold(text, "true") || !on && strings.EqualFold(text, "false"))
+	return ok1 && ok2 && ((on && strings.EqualFold(text, "true")) || (!on && strings.EqualFold(text, "false")))
 }
 
 func equalIPv6CIDRs(s, t string) bool {
@@ -113,7 +113,7 @@ func scalars(l []any) bool {
 
 // freeForm reports whether a schema leaves a value's members unspecified.
 func freeForm(shape *schema.Property) bool {
-	return shape.Type == "" || shape.Type == "object" && len(shape.Properties) == 0 && shape.Values == nil
+	return shape.Type == "" || (shape.Type == "object" && len(shape.Properties) == 0 && shape.Values == nil)
 }
 
 // document parses a string that holds a JSON object or list. It returns other values unchanged.
@@ -168,7 +168,7 @@ func onlySystemTags(at place, v any) bool {
 func withoutSystemTags(l []any) []any {
 	return slices.DeleteFunc(slices.Clone(l), func(v any) bool {
 		o, _ := v.(*value.Object)
-		return isSystemTag(o.String("Key")) && o.Has("Value") || isSystemTag(o.String("TagKey"))
+		return (isSystemTag(o.String("Key")) && o.Has("Value")) || isSystemTag(o.String("TagKey"))
 	})
 }
 
@@ -198,7 +198,7 @@ func (c *comparer) unset(at place, v any) bool {
 	if members, ok := v.(*value.Object); ok {
 		return !slices.ContainsFunc(members.Keys(), func(name string) bool { return !c.unset(at.member(name), members.Value(name)) })
 	}
-	return v == nil || meansUnset(v) && !c.zeroIsSet(at) || c.suspended(at, v)
+	return v == nil || (meansUnset(v) && !c.zeroIsSet(at)) || c.suspended(at, v)
 }
 
 // suspended reports whether v is the status of a feature that can be suspended but never removed,
@@ -222,5 +222,5 @@ func (c *comparer) zeroIsSet(at place) bool {
 	// otherwise unknown whether AWS returns the property at all.
 	byDefault := entry.Removals[dotted].Default.Value()
 	_, isNumber := byDefault.(json.Number)
-	return c.observed && (byDefault == true || isNumber && !meansUnset(byDefault))
+	return c.observed && (byDefault == true || (isNumber && !meansUnset(byDefault)))
 }

@@ -20,8 +20,8 @@ func (c *comparer) list(shape *schema.Property, at place, want, is []any) any {
 		return c.sequence(item, at, want, is)
 	}
 	_, shared := catalog.SharedList(c.typ.Name, at.path.Dotted())
-	unordered := shared || shape != nil && shape.Unordered || scalars(want)
-	ordered := positional || !unordered && (c.observed || !reorderable(shape, at, want))
+	unordered := shared || (shape != nil && shape.Unordered) || scalars(want)
+	ordered := positional || (!unordered && (c.observed || !reorderable(shape, at, want)))
 	if ordered && len(want) == len(is) {
 		for i := range want {
 			is[i] = c.value(item, at.pair(i, is[i]), want[i], is[i])
@@ -35,7 +35,7 @@ func (c *comparer) list(shape *schema.Property, at place, want, is []any) any {
 	whole := at
 	whole.secret = containsSecret(want)
 	c.excuseElements(item, whole, m)
-	if len(m.missing) == 0 && (len(m.added) == 0 || !c.observed && shape != nil && defaultElements(at, want, pick(is, m.added))) {
+	if len(m.missing) == 0 && (len(m.added) == 0 || (!c.observed && shape != nil && defaultElements(at, want, pick(is, m.added)))) {
 		return m.result()
 	}
 	if !ordered {
@@ -157,7 +157,7 @@ func (c *comparer) compareChangedElements(item *schema.Property, at place, m *ma
 		id := slices.IndexFunc(identities, func(name string) bool { return was.String(name) != "" })
 		k := slices.IndexFunc(m.added, func(j int) bool {
 			now, _ := m.is[j].(*value.Object)
-			return sole || id >= 0 && was.String(identities[id]) == now.String(identities[id])
+			return sole || (id >= 0 && was.String(identities[id]) == now.String(identities[id]))
 		})
 		if k < 0 {
 			return false

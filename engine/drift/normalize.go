@@ -55,8 +55,8 @@ func (c *comparer) normalized(shape *schema.Property, at place, declared, actual
 		return false
 	}
 	return arnOf(want, is) || arnOf(is, want) || canonicalText(want) == canonicalText(is) ||
-		at.named(caseless...) && sameHost(want, is) ||
-		at.named("Version") && (inReleaseSeries(want, is) || inReleaseSeries(is, want))
+		(at.named(caseless...) && sameHost(want, is)) ||
+		(at.named("Version") && (inReleaseSeries(want, is) || inReleaseSeries(is, want)))
 }
 
 // sameAPIResource reports whether arn is what API Gateway expands execute-api:/path to.

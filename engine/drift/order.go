@@ -15,7 +15,7 @@ var commandLines = []string{"Command", "Commands", "EntryPoint", "Entrypoint", "
 // Resource schemas are not enough to tell: they mark a list as ordered by default, even though AWS
 // returns many such lists sorted.
 func (c *comparer) positional(shape *schema.Property, at place) bool {
-	return shape != nil && !shape.Unordered && at.named(commandLines...) || slices.Contains(catalog.Of(c.typ.Name).OrderedLists, at.schema)
+	return (shape != nil && !shape.Unordered && at.named(commandLines...)) || slices.Contains(catalog.Of(c.typ.Name).OrderedLists, at.schema)
 }
 
 // sequence compares two lists of scalars by position. If they differ, it reports both complete

@@ -225,7 +225,7 @@ func covers(allowances []*allowance, action, resource string) bool {
 func includes(patterns []string, text string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		prefix, open := strings.CutSuffix(pattern, "*")
-		return pattern == text || open && text != "" && strings.HasPrefix(text, prefix)
+		return pattern == text || (open && text != "" && strings.HasPrefix(text, prefix))
 	})
 }
 

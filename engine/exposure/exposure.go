@@ -153,7 +153,7 @@ func removedRules(p *plan.Plan, c *plan.Change, properties *value.Object) (out [
 	stays := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(p.Changes, func(o *plan.Change) bool { return o != c && o.Action == plan.Delete && o.PhysicalID == id })
 	}
-	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attachedIdentities(c, properties)+", "+policyTargets(properties), ", "), stays) ||
+	guards := (strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attachedIdentities(c, properties)+", "+policyTargets(properties), ", "), stays)) ||
 		stays(cmp.Or(properties.String("SubnetId"), properties.String("NetworkAclId")))
 	for _, r := range rules(c, properties) {
 		r.Change = c
@@ -247,7 +247,7 @@ func sides(c *plan.Change) (before, after *value.Object) {
 		return p.Path == "Type" && p.New == c.Type // a type change creates a new resource
 	})
 	for _, p := range c.Properties {
-		if p.Secret || p.NoEcho || p.Path == "Type" && p.Replaces {
+		if p.Secret || p.NoEcho || (p.Path == "Type" && p.Replaces) {
 			before.Delete(p.Path)
 			after.Delete(p.Path)
 			continue

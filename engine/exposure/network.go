@@ -159,7 +159,7 @@ func ports(r *value.Object) string {
 	switch {
 	case protocol == "-1":
 		return AllTraffic
-	case !r.Has("FromPort") || from == "0" && to == "65535":
+	case !r.Has("FromPort") || (from == "0" && to == "65535"):
 		return protocol + ", all ports"
 	case from == to || !r.Has("ToPort"):
 		return protocol + " " + from

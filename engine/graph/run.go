@@ -75,7 +75,7 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 			// recorded.
 			go func() { results <- ended{t.ID, routine.Try(func() error { return t.Run(ctx) })} }()
 		}
-		if stopped || opt.Limit > 0 && running >= opt.Limit {
+		if stopped || (opt.Limit > 0 && running >= opt.Limit) {
 			opt.Share.queue(s, nil)
 		} else {
 			opt.Share.queue(s, s.heads())

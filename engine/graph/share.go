@@ -88,7 +88,7 @@ func (s *Share) acquire(run *schedule, t Task) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.limit > 0 && s.running >= s.limit || s.perAPI > 0 && s.calling[t.API] >= s.perAPI {
+	if (s.limit > 0 && s.running >= s.limit) || (s.perAPI > 0 && s.calling[t.API] >= s.perAPI) {
 		return false
 	}
 	if n := s.throttled[t.API]; n != nil && s.calling[t.API] >= n.limit {

@@ -31,7 +31,7 @@ func hostedZone(ctx context.Context, cfg aws.Config, props *value.Object) (any, 
 	}
 	var found []types.HostedZone
 	for _, zone := range out.HostedZones {
-		if aws.ToString(zone.Name) != name || asked && isPrivate(zone) != wantPrivate {
+		if aws.ToString(zone.Name) != name || (asked && isPrivate(zone) != wantPrivate) {
 			continue
 		}
 		if vpc != "" {

@@ -111,7 +111,7 @@ func (p *Policy) Documents() []*value.Object {
 
 // parts splits a statement that is too long for one document.
 func (s Statement) parts() []Statement {
-	if size([]Statement{s}) <= maxDocument || len(s.Actions) < 2 && len(s.Resources) < 2 {
+	if size([]Statement{s}) <= maxDocument || (len(s.Actions) < 2 && len(s.Resources) < 2) {
 		return []Statement{s}
 	}
 	first, second := s, s

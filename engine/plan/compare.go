@@ -92,7 +92,7 @@ func equalLists(shape *schema.Property, a, b []any) bool {
 		return false
 	}
 	item := shape.Member("*")
-	if shape == nil || !shape.Unordered && !(isTagList(a) && isTagList(b)) { // without a schema, order may matter
+	if shape == nil || (!shape.Unordered && !(isTagList(a) && isTagList(b))) { // without a schema, order may matter
 		for i := range a {
 			if !Equal(item, a[i], b[i]) {
 				return false

@@ -271,7 +271,7 @@ func (r *row) setAction() {
 	if r.want.Restores != "" && r.Action != NoChange {
 		r.Action, r.Restores = Replace, r.want.Restores
 	}
-	if r.want.Recreate == Recreate || r.want.Recreate != "" && r.Action != NoChange {
+	if r.want.Recreate == Recreate || (r.want.Recreate != "" && r.Action != NoChange) {
 		r.Action, r.Recreate = Replace, r.want.Recreate
 	}
 }

@@ -82,7 +82,7 @@ func (d digest) change(c *Change) {
 	d.behind(c.Behind)
 	// Hash all properties of a new resource. The second condition matches a change of resource
 	// type, which also creates a resource.
-	if c.Action == Create || len(c.Properties) == 1 && c.Properties[0].New == c.Type {
+	if c.Action == Create || (len(c.Properties) == 1 && c.Properties[0].New == c.Type) {
 		d.text("create", sum(c.Desired, true))
 	}
 	for _, p := range sortedBy(c.Properties, func(p PropertyChange) string { return p.Path }) {

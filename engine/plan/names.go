@@ -122,7 +122,7 @@ func LooksGenerated(id, stack, logicalID string) bool {
 
 func alphanumeric(s string) string {
 	return strings.Map(func(c rune) rune {
-		if c >= 'a' && c <= 'z' || c >= '0' && c <= '9' {
+		if (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') {
 			return c
 		}
 		return -1

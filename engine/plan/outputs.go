@@ -54,7 +54,7 @@ func (c *computation) outputs() []OutputChange {
 		export := slices.Contains(c.in.Current.ExportNames, k)
 		// While any export name in the template is unresolved, do not report a stored export as
 		// removed, because the unresolved name may turn out to be k.
-		if declared[k] || exportUnknown && (export || c.in.Current.ExportNames == nil) {
+		if declared[k] || (exportUnknown && (export || c.in.Current.ExportNames == nil)) {
 			continue
 		}
 		list = append(list, OutputChange{

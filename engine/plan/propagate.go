@@ -155,7 +155,7 @@ func (c *Change) Moves(attribute string) bool {
 	switch {
 	case c.Action == Replace || c.Action == MayReplace:
 		return true
-	case c.Action != Update || len(c.Properties) == 0 && !c.ChildChanged:
+	case c.Action != Update || (len(c.Properties) == 0 && !c.ChildChanged):
 		return false
 	case catalog.IsCustom(c.Type):
 		return true

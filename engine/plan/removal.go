@@ -20,7 +20,7 @@ type Removal struct {
 // Removals returns what happens in AWS, where that is known, to each part of property p that the
 // update removes from the template.
 func (c *Change) Removals(p PropertyChange) (removals []Removal) {
-	if c.Action != Update && c.Action != MayReplace || c.Route.ProvisionedBy != state.BySDK || !p.HasOld || Intrinsic(p.New) {
+	if (c.Action != Update && c.Action != MayReplace) || c.Route.ProvisionedBy != state.BySDK || !p.HasOld || Intrinsic(p.New) {
 		return nil
 	}
 	entry := catalog.Of(c.Type)

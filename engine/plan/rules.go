@@ -86,7 +86,7 @@ func whenElement(key, member string, gone bool) func(old, new side) verdict {
 		for _, v := range list {
 			o, _ := v.(*value.Object)
 			n, ok := after[o.String(key)]
-			if !ok && gone || ok && member != "" && !Equal(nil, o.Value(member), n.Value(member)) {
+			if (!ok && gone) || (ok && member != "" && !Equal(nil, o.Value(member), n.Value(member))) {
 				return replaces
 			}
 		}

@@ -62,7 +62,7 @@ func FinalSnapshotName(typ, physicalID string, at time.Time) string {
 	max := cmp.Or(catalog.Of(typ).SnapshotNameMax, 255)
 	end := "-final-" + at.UTC().Format("20060102-150405")
 	name := strings.Trim(notInSnapshotNames.ReplaceAllString(physicalID, "-"), "-")
-	if name == "" || name[0] >= '0' && name[0] <= '9' {
+	if name == "" || (name[0] >= '0' && name[0] <= '9') {
 		name = "s-" + name
 	}
 	return strings.TrimRight(name[:min(len(name), max-len(end))], "-") + end

@@ -285,7 +285,7 @@ func (m *mapping) cleared(r *Request) *value.Object {
 	for _, path := range slices.Sorted(maps.Keys(m.clear)) {
 		steps := strings.Split(path, ".")
 		_, isObject := m.clear[path].(*value.Object)
-		if has(r.Previous, steps) && !has(props, steps) || isObject && emptied(r.Previous, props, steps) {
+		if (has(r.Previous, steps) && !has(props, steps)) || (isObject && emptied(r.Previous, props, steps)) {
 			props = with(props, steps, m.clear[path])
 		}
 	}

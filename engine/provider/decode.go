@@ -44,7 +44,7 @@ func (d *decoder) members(s reflect.Value, path string, o *value.Object) {
 			return
 		}
 		p := join(path, name)
-		if v == nil || path == "" && !d.takesTop(name) || d.skip[p] {
+		if v == nil || (path == "" && !d.takesTop(name)) || d.skip[p] {
 			continue
 		}
 		if e, ok := d.bags[name]; ok && path == "" {
@@ -166,7 +166,7 @@ func (d *decoder) value(t reflect.Value, path string, v any) {
 // "".
 func tooLarge(t reflect.Value, v any) string {
 	text, _ := value.Text(v)
-	if f, ok := value.Float(v); !value.IsNumber(text) || ok && math.Abs(f) < 1<<31 {
+	if f, ok := value.Float(v); !value.IsNumber(text) || (ok && math.Abs(f) < 1<<31) {
 		return ""
 	}
 	return fmt.Sprintf(" that fits into %d bits", t.Type().Bits())

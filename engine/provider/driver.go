@@ -141,7 +141,7 @@ func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Create
 		return fail(err)
 	}
 	unsettled, err := settle()
-	if errors.Is(err, ErrDraining) || err != nil && ctx.Err() != nil {
+	if errors.Is(err, ErrDraining) || (err != nil && ctx.Err() != nil) {
 		err = &SettlingError{Unput: propertiesOf(settled), Err: err}
 	}
 	if err != nil {

@@ -110,7 +110,7 @@ func AccessDenied(err error) bool {
 		error
 		HTTPStatusCode() int
 	}](err)
-	return ok && answer.HTTPStatusCode() == http.StatusForbidden ||
+	return (ok && answer.HTTPStatusCode() == http.StatusForbidden) ||
 		HasCode(err, "AccessDenied", "AccessDeniedException", "UnauthorizedOperation", "AuthorizationError", "AuthorizationErrorException")
 }
 

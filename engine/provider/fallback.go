@@ -14,7 +14,7 @@ import (
 func (r *Router) NeedsCloudFormation(typeName string) bool {
 	typ, known := schema.Lookup(typeName)
 	return r.mayUseCloudFormation(typeName) &&
-		(remote.Is(typeName) || known && !typ.Provisionable || r.Described[typeName].CloudFormationOnly)
+		(remote.Is(typeName) || (known && !typ.Provisionable) || r.Described[typeName].CloudFormationOnly)
 }
 
 // Fallback returns the provider for a new resource whose type Cloud Control turns out not to support.

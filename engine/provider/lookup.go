@@ -37,7 +37,7 @@ func (d *Driver) Holder(ctx context.Context, r *Request) (*Holder, error) {
 // creates. It returns "" if the create reuses an existing resource, or if the type cannot be looked
 // up by name.
 func (d *Driver) Marked(r *Request) string {
-	if r.Held || d.res.Lookup == nil && d.res.Holder == nil {
+	if r.Held || (d.res.Lookup == nil && d.res.Holder == nil) {
 		return ""
 	}
 	return r.OwnerTag

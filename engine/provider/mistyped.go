@@ -90,7 +90,7 @@ func expectedType(shape *schema.Property, v any) string {
 			return "a number"
 		}
 	case "boolean":
-		if isNumber || !strings.EqualFold(s, "true") && !strings.EqualFold(s, "false") {
+		if isNumber || (!strings.EqualFold(s, "true") && !strings.EqualFold(s, "false")) {
 			return "true or false"
 		}
 	case "array":

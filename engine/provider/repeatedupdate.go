@@ -94,7 +94,7 @@ func containsDeclared(read, declared any) bool {
 	}
 	a, isText := value.Text(read)
 	b, _ := value.Text(declared)
-	return isText && a == b || value.Equal(read, declared)
+	return (isText && a == b) || value.Equal(read, declared)
 }
 
 // busy matches the temporary resource statuses during which a service rejects changes. It excludes

@@ -21,7 +21,7 @@ func applySatellites(ctx context.Context, r *Request, satellites []Satellite) er
 			return !slices.ContainsFunc(satellites, func(o Satellite) bool {
 				// The API calls of s wait for those of o if s is declared to come after o. For
 				// properties that are being removed, that order is reversed.
-				return s.follows(o) && s.wanted(r) || o.follows(s) && !o.wanted(r)
+				return (s.follows(o) && s.wanted(r)) || (o.follows(s) && !o.wanted(r))
 			})
 		})
 		if len(ready) == 0 {

@@ -45,7 +45,7 @@ func (m *mapping) object(s reflect.Value, path string, shapes map[string]*schema
 	slices.Sort(names)
 	for _, name := range names {
 		p := join(path, name)
-		if m.skip[p] || path == "" && !m.takesTop(name) {
+		if m.skip[p] || (path == "" && !m.takesTop(name)) {
 			continue
 		}
 		if e, ok := m.bags[name]; ok && path == "" {

@@ -165,7 +165,7 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 // that runs only in WaitFull mode, where the user has asked to wait.
 func (w *Waiter) extendedToDeadline(ctx context.Context) *Waiter {
 	deadline, ok := ctx.Deadline()
-	if !ok || w.TimeoutWarns && w.From != WaitFull {
+	if !ok || (w.TimeoutWarns && w.From != WaitFull) {
 		return w
 	}
 	// Time out this long before the context does, because the waiter's error is more specific.

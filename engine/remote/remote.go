@@ -52,7 +52,7 @@ func Mark(t *template.Template, local func(logicalID string) bool) (*template.Te
 // presigned URL that expires and differs on every run.
 func MarkExpanded(declared, expanded *template.Template, local func(logicalID string) bool) (*template.Template, error) {
 	isRemote := func(r *template.Resource) bool {
-		return isApplication(r) || r.Type == DeclaredType(Stack) && !local(r.LogicalID)
+		return isApplication(r) || (r.Type == DeclaredType(Stack) && !local(r.LogicalID))
 	}
 	if !slices.ContainsFunc(expanded.Resources, isRemote) {
 		return expanded, nil
@@ -98,7 +98,7 @@ func isApplication(r *template.Resource) bool {
 func onlyApplications(t *template.Template) bool {
 	return slices.Equal(t.Macros(), []string{ServerlessTransform}) && !t.Loops() &&
 		!slices.ContainsFunc(t.Resources, func(r *template.Resource) bool {
-			return strings.HasPrefix(r.Type, "AWS::Serverless::") && !isApplication(r) ||
+			return (strings.HasPrefix(r.Type, "AWS::Serverless::") && !isApplication(r)) ||
 				t.Body.Object("Resources").Object(r.LogicalID).Has("Connectors")
 		})
 }

@@ -169,7 +169,7 @@ func (r *Run) Changed() bool {
 // approved.
 func (r *Run) HeldBack() bool {
 	c := r.Counts()
-	return r.Outcome == ApprovalRequired || r.Outcome == PlanChanged && c.Created+c.Updated+c.Deleted == 0
+	return r.Outcome == ApprovalRequired || (r.Outcome == PlanChanged && c.Created+c.Updated+c.Deleted == 0)
 }
 
 // A Stack is the result of a command for one stack.

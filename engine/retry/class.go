@@ -172,7 +172,7 @@ func (c Classifier) mayBeEventualConsistency(text string) bool {
 		return false
 	}
 	return strings.Contains(text, "does not exist") ||
-		containsAny(text, notFoundPatterns) && c.NewDependency != nil && c.NewDependency()
+		(containsAny(text, notFoundPatterns) && c.NewDependency != nil && c.NewDependency())
 }
 
 // CallerDenied reports whether AWS denied the caller's own identity.

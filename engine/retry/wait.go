@@ -108,7 +108,7 @@ func repeat(ctx context.Context, waitFor func(error) *wait, op func(context.Cont
 		delay := w.backoff.Delay(attempt)
 		delay -= rand.N(delay / 4) // jitter keeps competing writers from colliding again
 		step := time.Since(start) + delay
-		if w.limit > 0 && spent[w]+step > w.limit || total+step > timeout {
+		if (w.limit > 0 && spent[w]+step > w.limit) || total+step > timeout {
 			return &exhaustedError{fmt.Errorf("%w (retried for %s)", err, total.Round(time.Second))}
 		}
 		spent[w] += step

@@ -42,7 +42,7 @@ func (s *Set) distinctiveSecrets() (texts []string) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for text := range s.known {
-		if len(text) >= 16 || len(text) >= 8 && strings.ContainsAny(text, "0123456789") {
+		if len(text) >= 16 || (len(text) >= 8 && strings.ContainsAny(text, "0123456789")) {
 			texts = append(append(texts, text), encoded(text)...)
 		}
 	}

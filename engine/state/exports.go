@@ -210,7 +210,7 @@ func (x *Exports) change(ctx context.Context, known *exportIndex, scanned *value
 	for tries := 1; ; tries++ {
 		index := known
 		known = nil
-		if index == nil || !index.usable && needed { // read again before rebuilding: another run may have created the index
+		if index == nil || (!index.usable && needed) { // read again before rebuilding: another run may have created the index
 			var err error
 			if index, err = x.load(ctx); err != nil {
 				return err
@@ -241,7 +241,7 @@ func (x *Exports) change(ctx context.Context, known *exportIndex, scanned *value
 			x.loaded = index
 			return nil
 		}
-		if tries == 5 || !isConflict(err) && !isTransient(err) {
+		if tries == 5 || (!isConflict(err) && !isTransient(err)) {
 			return err
 		}
 		if err := pause(ctx, wait); err != nil {

@@ -173,7 +173,7 @@ func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	}
 	top := stackname.Top(k.Name)
 	runs, err := k.store.Stack(top, k.Region).RunIndex(ctx)
-	if is[*AccessError](err) || err == nil && runs.index == nil {
+	if is[*AccessError](err) || (err == nil && runs.index == nil) {
 		// Return the whole journal, because only the stack's index of past runs could show that a
 		// later deploy succeeded.
 		return j, nil
@@ -207,7 +207,7 @@ func (index *runIndex) deployAfter(g *Segment) string {
 		return ""
 	}
 	finished, err := time.Parse(time.RFC3339, index.Runs[i].FinishedAt)
-	if err == nil && g.Timestamp > 0 && g.Timestamp < finished.UnixMilli() ||
+	if (err == nil && g.Timestamp > 0 && g.Timestamp < finished.UnixMilli()) ||
 		slices.ContainsFunc(index.Runs[i:], func(r RunSummary) bool { return r.RunID == g.RunID }) {
 		return index.Runs[i].RunID
 	}

@@ -192,7 +192,7 @@ func (d *ledgerDoc) settle(s Settlement, wasInState func(string, Entry) bool, no
 			return false
 		}
 		removedFromState := !d.addedByThisRun[id] && row == nil && wasInState(id, e)
-		return e.done(row) || removedFromState || named && fate == FateOver || d.addedByThisRun[id] && fate == FateNothing
+		return e.done(row) || removedFromState || (named && fate == FateOver) || (d.addedByThisRun[id] && fate == FateNothing)
 	})
 	for id, e := range d.sent {
 		if d.addedByThisRun[id] && s.Fates[id] == FateUnknown && e.FailedAt == 0 && !e.done(s.Record.Row(id)) {
@@ -200,7 +200,7 @@ func (d *ledgerDoc) settle(s Settlement, wasInState func(string, Entry) bool, no
 			d.sent[id] = e
 		}
 	}
-	d.recorded = d.recorded || d.exists && s.Record != nil
+	d.recorded = d.recorded || (d.exists && s.Record != nil)
 	if !s.Sealed.IsZero() && len(d.sent) > 0 {
 		d.end(s.Sealed)
 	}

@@ -129,7 +129,7 @@ type Lock struct {
 func (l *Lock) Follows(listing Presence) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.contended || listing.lock != Absent && listing.lock != l.etag
+	return l.contended || (listing.lock != Absent && listing.lock != l.etag)
 }
 
 // Lock acquires the stack's lock, or returns a *HeldError. Cancelling ctx stops the wait, but does

@@ -52,7 +52,7 @@ func (e *MissingError) Remedy() string {
 func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*MissingError, error) {
 	nested := k.Top() != k.Name
 	recorded := slices.ContainsFunc(d.Entries, func(e Deployment) bool { return e.Outcome == DeploymentSucceeded || e.Outcome == DeploymentPartial })
-	if p.Record || p.Handover || p.Retained && !recorded || !nested && len(p.Histories) == 0 {
+	if p.Record || p.Handover || (p.Retained && !recorded) || (!nested && len(p.Histories) == 0) {
 		return nil, nil
 	}
 	var last RunSummary
@@ -62,7 +62,7 @@ func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*Missin
 			return nil, err
 		}
 		last = runs.lastDeployOrDestroy()
-		if last.Command == "destroy" || !recorded && !strings.HasPrefix(last.Engine, "cdkd-action/") {
+		if last.Command == "destroy" || (!recorded && !strings.HasPrefix(last.Engine, "cdkd-action/")) {
 			return nil, nil
 		}
 	}

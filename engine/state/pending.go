@@ -149,8 +149,8 @@ func (p *Pending) empty() bool { return p.Empty() }
 // has since been deleted or migrated, and the entries do not prove that the stack owns their
 // resources.
 func (p *Pending) Live(ledgerNonce string, r *Record) bool {
-	return p.LedgerNonce != "" && p.LedgerNonce == ledgerNonce ||
-		p.RecordModified != 0 && r != nil && r.LastModified == p.RecordModified
+	return (p.LedgerNonce != "" && p.LedgerNonce == ledgerNonce) ||
+		(p.RecordModified != 0 && r != nil && r.LastModified == p.RecordModified)
 }
 
 func (p *Pending) clone() *Pending {

@@ -290,7 +290,7 @@ func (r *Resource) object() *value.Object {
 		w.o.Set("properties", &value.Object{})
 	}
 	w.object("attributes", r.Attributes)
-	w.put("dependencies", texts(r.Dependencies), len(r.Dependencies) > 0 || r.Dependencies != nil && w.o.Has("dependencies"))
+	w.put("dependencies", texts(r.Dependencies), len(r.Dependencies) > 0 || (r.Dependencies != nil && w.o.Has("dependencies")))
 	w.text("deletionPolicy", r.DeletionPolicy)
 	w.text("updateReplacePolicy", r.UpdateReplacePolicy)
 	w.text("provisionedBy", r.ProvisionedBy)

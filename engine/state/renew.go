@@ -216,7 +216,7 @@ func (l *Lock) markLost() {
 // lock is assumed to be held.
 func (l *Lock) Verify(ctx context.Context) error {
 	found, _, err := l.stack.peek(ctx)
-	if own := l.Record(); err != nil || found != nil && found.Owner == own.Owner && found.Acquired.Equal(own.Acquired) {
+	if own := l.Record(); err != nil || (found != nil && found.Owner == own.Owner && found.Acquired.Equal(own.Acquired)) {
 		return nil
 	}
 	l.warnLost(found)

@@ -290,7 +290,7 @@ func (k *Stack) keep(ctx context.Context, list *Retained, etag ETag, kept []Kept
 		return nil
 	}
 	at := aws.ToTime(out.LastModified)
-	if off := now.Sub(at); at.IsZero() || off < time.Second && off > -time.Second {
+	if off := now.Sub(at); at.IsZero() || (off < time.Second && off > -time.Second) {
 		return nil
 	}
 	return k.wrapRetainError(write(at))

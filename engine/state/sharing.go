@@ -105,12 +105,12 @@ func (s *Store) Sharing(ctx context.Context, cfg aws.Config, account string, a A
 func (s *Store) hasMarkerFor(ctx context.Context, a AssetStorage) (bool, error) {
 	all, err := s.AssetStorages(ctx)
 	return slices.ContainsFunc(all, func(o AssetStorage) bool {
-		return o.AssetBucket == a.AssetBucket || o.ContainerRepo == a.ContainerRepo && strings.EqualFold(o.Region, a.Region)
+		return o.AssetBucket == a.AssetBucket || (o.ContainerRepo == a.ContainerRepo && strings.EqualFold(o.Region, a.Region))
 	}), err
 }
 
 // isPermanent reports whether err is permanent: a 4xx response or an object that cannot be parsed.
 func isPermanent(err error) bool {
 	st := status(err)
-	return st >= 400 && st < 500 || is[*MalformedError](err) || is[*VersionError](err)
+	return (st >= 400 && st < 500) || is[*MalformedError](err) || is[*VersionError](err)
 }

@@ -104,7 +104,7 @@ func (k *Stack) Presence(ctx context.Context) (Presence, error) {
 		if name == lockName {
 			p.lock = etag
 		}
-		p.OpenCreates = p.OpenCreates || name == ledgerName && size > longestEmptyLedger
+		p.OpenCreates = p.OpenCreates || (name == ledgerName && size > longestEmptyLedger)
 		if event, ok := strings.CutPrefix(name, eventsFolder); ok {
 			p.Events = true
 			if id, ok := strings.CutSuffix(event, eventsSuffix); ok {

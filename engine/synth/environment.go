@@ -87,7 +87,7 @@ func projectPrograms(dir string) (all []string) {
 func named(name string, patterns []string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool {
 		ok, err := path.Match(p, name)
-		return ok || err != nil && p == name
+		return ok || (err != nil && p == name)
 	})
 }
 

@@ -57,7 +57,7 @@ func intendedSetting(path []string) string {
 		// match a setting's name without "cdkd" only at the top level of cdk.json. behaviorVersion
 		// is matched in both places.
 		unqualified := len(path) == 1 || setting == "behaviorVersion"
-		if resembles(name, "cdkd"+setting) || resembles(name, "cdkdaction"+setting) || unqualified && resembles(name, setting) {
+		if resembles(name, "cdkd"+setting) || resembles(name, "cdkdaction"+setting) || (unqualified && resembles(name, setting)) {
 			return setting
 		}
 	}

@@ -109,7 +109,7 @@ func hasTransform(v any) bool {
 	switch v := v.(type) {
 	case *value.Object:
 		for name, member := range v.All() {
-			if name == "Fn::Transform" || name != "Metadata" && hasTransform(member) {
+			if name == "Fn::Transform" || (name != "Metadata" && hasTransform(member)) {
 				return true
 			}
 		}

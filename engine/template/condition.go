@@ -20,7 +20,7 @@ type decision struct {
 func (s *Scope) decide(e *evaluation, faults *Faults) {
 	for name := range s.t.Conditions.All() {
 		_, err := e.condition(name)
-		if err == nil || s.undecided(name) && errors.Is(err, ErrUnknown) {
+		if err == nil || (s.undecided(name) && errors.Is(err, ErrUnknown)) {
 			continue
 		}
 		if s.warn == nil {

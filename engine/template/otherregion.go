@@ -26,7 +26,7 @@ func (e *evaluation) receive(v any, region string, at *place) error {
 	section, rest, _ := strings.Cut(at.String(), ".")
 	id, _, _ := strings.Cut(rest, ".")
 	r := e.s.resources[id]
-	resolvedAgain := section == "Outputs" || r != nil && (r.Type == "AWS::CloudFormation::Stack" || catalog.IsCustom(r.Type))
+	resolvedAgain := section == "Outputs" || (r != nil && (r.Type == "AWS::CloudFormation::Stack" || catalog.IsCustom(r.Type)))
 	for _, reference := range dynamicref.Find(value.JSON(v)) {
 		if reference.ByARN() {
 			continue

@@ -60,7 +60,7 @@ func build(name string, body *value.Object, faults *Faults) *Template {
 		if loops && !b.t.extended() {
 			b.add("", "Fn::ForEach needs \"Transform\": %q", LanguageExtensions)
 		}
-		b.t.needsExpansion = b.t.needsExpansion || loops || b.t.extended() && hasComputedNames(body.Value(section))
+		b.t.needsExpansion = b.t.needsExpansion || loops || (b.t.extended() && hasComputedNames(body.Value(section)))
 	}
 	for id, v := range b.section("Parameters").All() {
 		b.parameter(id, v)
@@ -284,7 +284,7 @@ func (t *Template) extended() bool { return slices.Contains(t.Transform, Languag
 
 func alphanumeric(s string) bool {
 	for _, c := range []byte(s) {
-		if !('0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z') {
+		if !(('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')) {
 			return false
 		}
 	}

@@ -205,7 +205,7 @@ func joinPieces(pieces []any) any {
 			m = marked{clear: piece.(string), stored: piece.(string), ordinary: true}
 		}
 		hasSecret = hasSecret || ok
-		masked = masked || ok && m.stored == secret.Masked
+		masked = masked || (ok && m.stored == secret.Masked)
 		all.clear += m.clear
 		all.stored += m.stored
 		all.noEcho = all.noEcho || m.noEcho

@@ -15,7 +15,7 @@ func function(v any) (name string, arg any, ok bool) {
 		return "", nil, false
 	}
 	name, arg, ok = o.Sole()
-	if !ok || name != "Ref" && !strings.HasPrefix(name, "Fn::") {
+	if !ok || (name != "Ref" && !strings.HasPrefix(name, "Fn::")) {
 		return "", nil, false
 	}
 	return name, arg, true

@@ -186,7 +186,7 @@ func (s *step) rollback(ctx context.Context) error {
 // deletesData reports whether a rollback's plan deletes a data store, also in a nested stack.
 func deletesData(p *plan.Plan) bool {
 	return slices.ContainsFunc(p.Children, deletesData) || slices.ContainsFunc(p.Changes, func(c *plan.Change) bool {
-		deleted := c.Action == plan.Delete || c.Action == plan.Replace && !plan.Keeps(c.UpdateReplacePolicy)
+		deleted := c.Action == plan.Delete || (c.Action == plan.Replace && !plan.Keeps(c.UpdateReplacePolicy))
 		return deleted && plan.RemovalNeedsConsent(c.Type)
 	})
 }
@@ -309,7 +309,7 @@ func (s *step) forceUnlock(ctx context.Context) error {
 			failed = true
 			s.surface.Error(s.annotation("Stack "+format.UnlockSubject(u), u.Err))
 		}
-		removed = removed || u.There && u.Err == nil
+		removed = removed || (u.There && u.Err == nil)
 	}
 	if err != nil {
 		if !s.in.JSON {

@@ -24,7 +24,7 @@ import (
 // try again.
 func (s *step) comment(run *result.Run) (done bool) {
 	// Their plans are not the pull request's, and must not replace it.
-	otherPlan := s.in.Command == ci.Refactor || s.in.Command == ci.Rollback && s.in.DryRun
+	otherPlan := s.in.Command == ci.Refactor || (s.in.Command == ci.Rollback && s.in.DryRun)
 	if !s.commenting() || s.in.Command == ci.Check || otherPlan {
 		return true
 	}
@@ -60,7 +60,7 @@ func (s *step) commentsAfterMerge() bool {
 // posted on the pull request. If the error were not posted, the comment would still show the
 // previous deploy's success.
 func (s *step) commentsOnRefusal() bool {
-	return s.commentsAfterMerge() || s.in.BehaviorVersion >= 4 && s.in.Command == ci.Deploy && !s.in.DryRun && s.scope() != ""
+	return s.commentsAfterMerge() || (s.in.BehaviorVersion >= 4 && s.in.Command == ci.Deploy && !s.in.DryRun && s.scope() != "")
 }
 
 func (s *step) withJobAndTargets(own report.Section, run *result.Run) report.Section {

@@ -78,8 +78,8 @@ func (s *step) warnOfSkippedApproval(run *result.Run) {
 		return
 	}
 	mode := ci.ApprovalMode(s.project.RequireApproval)
-	if mode == ci.ApprovalAnyChange && run.Changed() || mode == ci.ApprovalBroadening && len(broadening(run)) > 0 ||
-		mode == ci.ApprovalDestructive && len(destructive(run)) > 0 {
+	if (mode == ci.ApprovalAnyChange && run.Changed()) || (mode == ci.ApprovalBroadening && len(broadening(run)) > 0) ||
+		(mode == ci.ApprovalDestructive && len(destructive(run)) > 0) {
 		s.warnIgnored("requireApproval", string(mode))
 	}
 }

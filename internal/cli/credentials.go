@@ -224,7 +224,7 @@ func (e *precedenceError) Remedy() string {
 // withoutCredentials reports whether no credentials are available from the environment, an OIDC
 // token or the machine. Invalid credentials count as available.
 func (s *step) withoutCredentials(ctx context.Context) bool {
-	if s.givenCredentials() || len(s.in.RoleARNs) > 0 && s.hasIDToken() {
+	if s.givenCredentials() || (len(s.in.RoleARNs) > 0 && s.hasIDToken()) {
 		return false
 	}
 	ctx, cancel := s.window.Interruptible(ctx)

@@ -30,7 +30,7 @@ func (s *step) drift(ctx context.Context) error {
 	case s.in.Revert:
 		opt.Mode, question = result.DriftRevert, "Revert the drifted resources of stack %s?"
 	}
-	if s.in.App != "" || s.hasPatterns() || len(s.in.Stacks) == 0 && !s.in.All {
+	if s.in.App != "" || s.hasPatterns() || (len(s.in.Stacks) == 0 && !s.in.All) {
 		sel, err := s.selectionAndState(ctx)
 		switch {
 		case errors.As(err, new(*synth.NoAppError)) && slices.Equal(s.in.Stacks, []string{"**"}):

@@ -145,7 +145,7 @@ func (s *step) environmentURL(run *result.Run) string {
 		s.log.Info().Msgf("no output matches %s, so the deployment has no URL", report.Line(s.in.EnvironmentURL))
 		return ""
 	}
-	if at, err := url.Parse(text); err != nil || at.Host == "" || at.Scheme != "https" && at.Scheme != "http" {
+	if at, err := url.Parse(text); err != nil || at.Host == "" || (at.Scheme != "https" && at.Scheme != "http") {
 		s.notice(fmt.Errorf("environment-url: %s must be an https:// URL, or a Stack.Output of a deployed stack that contains one", report.Line(s.in.EnvironmentURL)), guide.Inputs)
 		return ""
 	}

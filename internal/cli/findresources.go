@@ -32,7 +32,7 @@ func (s *step) findResources(ctx context.Context) error {
 	for _, stack := range stacks {
 		top := stackname.Top(stack.Stack)
 		selected := s.in.Stacks == nil || slices.Contains(s.in.Stacks, top) || slices.Contains(s.in.Stacks, stack.Stack)
-		if !selected || s.in.StackRegion != "" && !strings.EqualFold(s.in.StackRegion, stack.Region) {
+		if !selected || (s.in.StackRegion != "" && !strings.EqualFold(s.in.StackRegion, stack.Region)) {
 			continue
 		}
 		if stack.Err != nil {

@@ -17,7 +17,7 @@ func (s *step) checkOutputsFile() error {
 		return nil
 	}
 	info, err := os.Stat(s.path(s.in.OutputsFile))
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && !info.IsDir()) {
 		return nil
 	}
 	return &engine.InputError{What: fmt.Sprintf("outputs-file: cannot create a file at %q", s.in.OutputsFile), Next: "use a file path such as outputs.json"}

@@ -81,7 +81,7 @@ func (s *step) nextCommand(run *result.Run) (command string, same []string) {
 		return s.adviceInputs("").AddFlags(advice.Command(string(ci.Diff), append(slices.Compact(formed), "--against", string(ci.AgainstCloudFormation))...))
 	}
 	args := slices.Clone(s.in.Stacks)
-	if s.in.All || len(args) == 0 && s.in.Command == ci.Diff {
+	if s.in.All || (len(args) == 0 && s.in.Command == ci.Diff) {
 		args = append(args, "--all")
 	}
 	return s.followUp(ci.Deploy, args)

@@ -89,7 +89,7 @@ func (s *step) checkOwner(status engine.StackStatus) (refuse bool, _ error) {
 	case status.Missing != nil:
 		err.What += ", and its state file is missing"
 	}
-	if s.runs(ci.GC) || s.runs(ci.Drift) && !s.in.Accept && !s.in.Revert {
+	if s.runs(ci.GC) || (s.runs(ci.Drift) && !s.in.Accept && !s.in.Revert) {
 		err.Next = "make changes to it from that repository"
 		return false, err
 	}
@@ -107,7 +107,7 @@ func (s *step) checkMissing(status engine.StackStatus) (refuse bool, _ error) {
 	if status.Owner.Commit == "" && s.runs(ci.Destroy, ci.StateDestroy, ci.Sweep) {
 		return false, status.Missing
 	}
-	return s.in.BehaviorVersion >= 3 || !s.hasExplicitVersion() && status.Owner.BehaviorVersion >= 3, status.Missing
+	return s.in.BehaviorVersion >= 3 || (!s.hasExplicitVersion() && status.Owner.BehaviorVersion >= 3), status.Missing
 }
 
 func (s *step) checkVersion(status engine.StackStatus) (refuse bool, _ error) {

@@ -61,7 +61,7 @@ func (s *step) flushAppWarnings() {
 }
 
 func (s *step) onlyPlans() bool {
-	return s.in.Command == ci.Diff || s.in.Command == ci.Check || s.in.Command == ci.Deploy && s.in.DryRun
+	return s.in.Command == ci.Diff || s.in.Command == ci.Check || (s.in.Command == ci.Deploy && s.in.DryRun)
 }
 
 // logUnreported logs the warnings that [step.warn] deferred to the final report, but that the

@@ -206,7 +206,7 @@ func (s *Sandbox) latencyOf(c *call) time.Duration {
 	defer s.mu.Unlock()
 	best, d := -1, time.Duration(0)
 	for _, l := range s.latencies {
-		if l.service != "" && l.service != c.Service || l.action != "" && l.action != c.Action {
+		if (l.service != "" && l.service != c.Service) || (l.action != "" && l.action != c.Action) {
 			continue
 		}
 		weight := 0

@@ -71,7 +71,7 @@ func usesRequire(repo fs.FS, dir, app string) bool {
 	var manifest struct{ Type string }
 	text, _ := fs.ReadFile(repo, path.Join(dir, "package.json"))
 	_ = json.Unmarshal(text, &manifest) // without a readable manifest, the type is CommonJS
-	commonJS := strings.Contains(app, ".cjs") || javaScriptFile.MatchString(app) && manifest.Type != "module"
+	commonJS := strings.Contains(app, ".cjs") || (javaScriptFile.MatchString(app) && manifest.Type != "module")
 	return commonJS && !exists(repo, dir, "tsconfig.json")
 }
 

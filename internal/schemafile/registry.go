@@ -72,7 +72,7 @@ func (r *Registry) Type() *Type {
 }
 
 func (r *Registry) tagProperty() string {
-	if r.Tagging == nil || r.Tagging.Taggable != nil && !*r.Tagging.Taggable {
+	if r.Tagging == nil || (r.Tagging.Taggable != nil && !*r.Tagging.Taggable) {
 		return ""
 	}
 	name := "Tags"

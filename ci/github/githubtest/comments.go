@@ -115,7 +115,7 @@ func (s *Server) minimize(w http.ResponseWriter, r *http.Request, _ token) {
 	if !hide {
 		verb = "unminimize"
 	}
-	if err != nil || !hide && !strings.HasPrefix(in.Query, "mutation($id:ID!){unminimizeComment(input:{subjectId:$id})") {
+	if err != nil || (!hide && !strings.HasPrefix(in.Query, "mutation($id:ID!){unminimizeComment(input:{subjectId:$id})")) {
 		s.faults = append(s.faults, "GraphQL: unknown query "+in.Query)
 		refuse(w, http.StatusBadRequest, "Problems parsing JSON")
 		return

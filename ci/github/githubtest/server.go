@@ -55,7 +55,7 @@ func everything(level string) Permissions {
 // allow reports whether one of the scopes is granted, at the level that the method needs.
 func (p Permissions) allow(method string, scopes []string) bool {
 	return len(scopes) == 0 || slices.ContainsFunc(scopes, func(scope string) bool {
-		return p[scope] == "write" || p[scope] == "read" && method == http.MethodGet
+		return p[scope] == "write" || (p[scope] == "read" && method == http.MethodGet)
 	})
 }
 

@@ -73,7 +73,7 @@ func (w *Watch) During(ctx context.Context) error {
 func (w *Watch) For(ctx context.Context, period time.Duration, stop <-chan struct{}) error {
 	for end := time.Now().Add(period); ; {
 		over := !time.Now().Before(end)
-		if complete, err := w.poll(ctx); err != nil || complete && over {
+		if complete, err := w.poll(ctx); err != nil || (complete && over) {
 			return err
 		}
 		delay := pollInterval

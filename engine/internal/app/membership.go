@@ -38,8 +38,8 @@ func (t *Target) MayDeclare(r refgraph.Reference) bool {
 		case []any:
 			return slices.ContainsFunc(v, contains)
 		case *value.Object:
-			return r.Kind == assembly.Import && mayBe(v.Value("Fn::ImportValue"), r.Name) ||
-				r.Kind == assembly.OutputRead && mayBe(v.Object("Fn::GetStackOutput").Value("StackName"), r.Producer.Name) ||
+			return (r.Kind == assembly.Import && mayBe(v.Value("Fn::ImportValue"), r.Name)) ||
+				(r.Kind == assembly.OutputRead && mayBe(v.Object("Fn::GetStackOutput").Value("StackName"), r.Producer.Name)) ||
 				slices.ContainsFunc(v.Keys(), func(key string) bool { return contains(v.Value(key)) })
 		}
 		return false

@@ -46,7 +46,7 @@ func findRecorded(ctx context.Context, env *run.Env, store *state.Store, stacks 
 	inRegion := func(r state.Ref) bool { return stacks.Region == "" || r.Region == "" || r.Region == stacks.Region }
 	var refs []state.Ref
 	for _, r := range all {
-		if stacks.All && inRegion(r) || slices.Contains(stacks.Refs, r) {
+		if (stacks.All && inRegion(r)) || slices.Contains(stacks.Refs, r) {
 			refs = append(refs, r)
 		}
 	}

@@ -26,7 +26,7 @@ const (
 )
 
 func (s Schedule) blocks(o result.Outcome) bool {
-	return s != PlanOrder && (o.ExitCode() == 1 || o == result.Cancelled || s == DestroyOrder && o == result.Partial)
+	return s != PlanOrder && (o.ExitCode() == 1 || o == result.Cancelled || (s == DestroyOrder && o == result.Partial))
 }
 
 // Work processes one stack. The stacks that wait for this one normally start when Work returns;

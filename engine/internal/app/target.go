@@ -98,7 +98,7 @@ func (t *Target) DependsOn() []string { return t.dependsOn }
 // RegionGuessed reports whether nobody chose the stack's region. synthesized says that this run
 // synthesized the app, and so offered it the default region.
 func (t *Target) RegionGuessed(env *run.Env, synthesized bool) bool {
-	fromDefault := t.anyRegion || synthesized && t.Region == env.Region()
+	fromDefault := t.anyRegion || (synthesized && t.Region == env.Region())
 	return fromDefault && env.Config.AWS.Region == ""
 }
 

@@ -58,7 +58,7 @@ func (s *stack) exports() (all []export) {
 
 // placeIsKnown is false for a stack that may be meant for another account or region.
 func (s *stack) placeIsKnown() bool {
-	return s.base.deployed != nil || s.Account != "" && s.update.Known.Region != ""
+	return s.base.deployed != nil || (s.Account != "" && s.update.Known.Region != "")
 }
 
 // checkDuplicateExports reports the new exports whose names are taken in their account and region.

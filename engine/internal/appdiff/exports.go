@@ -111,10 +111,10 @@ func (c *comparison) reportExport(change exportChange, importers []*stack, o ord
 		_, new := s.reads()
 		position, selected := o.position[s]
 		releases := selected && !new[stackdiff.Read{Export: change.Export}]
-		weakened = weakened || releases && readsWeakly(new, change)
+		weakened = weakened || (releases && readsWeakly(new, change))
 		canGoFirst := releases && !o.dependencies.Reaches(s.Key(), producer.Key())
 		// This engine deploys such an importer first.
-		ownDeployFails = ownDeployFails || s != producer && !canGoFirst
+		ownDeployFails = ownDeployFails || (s != producer && !canGoFirst)
 		switch {
 		case s == producer, releases && o.dependencies.Reaches(producer.Key(), s.Key()):
 		case s.Template == nil:
@@ -152,7 +152,7 @@ func (c *comparison) reportExport(change exportChange, importers []*stack, o ord
 		prefix = fmt.Sprintf("%s (%s): ", plan.Location{Stack: change.in.Plan.Stack, LogicalID: source.LogicalID}, source.Type)
 	}
 	certain := change.ExportRemoved || change.ExportValue == stackdiff.Changes
-	rejected := c.rules == plan.CloudFormationRules || ownDeployFails && !c.giveUpExports
+	rejected := c.rules == plan.CloudFormationRules || (ownDeployFails && !c.giveUpExports)
 	switch {
 	case blocking != nil && certain && rejected:
 		c.addRisk(producer, riskOf(change.in.Plan.Stack, change.Source), risk)

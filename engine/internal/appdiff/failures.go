@@ -34,7 +34,7 @@ func (r *resource) label() string {
 
 // written reports whether the deploy is certain to create or update the resource.
 func (r *resource) written() bool {
-	return r.New != nil && (r.Action == plan.Create || r.Old != nil && len(r.Properties) > 0)
+	return r.New != nil && (r.Action == plan.Create || (r.Old != nil && len(r.Properties) > 0))
 }
 
 // predictFailures lists the changes that the deploy is likely to fail on. The stacks are those of one

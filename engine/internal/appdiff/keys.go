@@ -82,7 +82,7 @@ func (c *comparison) checkKeys(written, all []*resource) {
 	var needs []*claim
 	services := map[string]bool{}
 	for _, r := range written {
-		if k := r.claim(false); k != nil && (r.created() || r.Action == plan.Update && k.isNew()) && !r.FollowsHandler() {
+		if k := r.claim(false); k != nil && (r.created() || (r.Action == plan.Update && k.isNew())) && !r.FollowsHandler() {
 			needs, services[restype.Service(r.Type)] = append(needs, k), true
 		}
 	}
@@ -160,7 +160,7 @@ func (c *comparison) mayShare(k, other *claim) bool {
 		existing = other.Old
 	}
 	upserts := k.key.Upserts != nil && k.key.Upserts(k.values, other.values)
-	if upserts || k.key.Idempotent && plan.Equal(nil, k.New, existing) {
+	if upserts || (k.key.Idempotent && plan.Equal(nil, k.New, existing)) {
 		return true
 	}
 	leaves := other.before && (other.Action == plan.Delete || other.Action == plan.Replace)
@@ -172,7 +172,7 @@ func (c *comparison) mayShare(k, other *claim) bool {
 	}
 	// Within a stack, this engine deletes some types early, and takes over the resources of others.
 	adopts := func(res provider.Resource) bool { return res.Type == k.Type && res.Lookup != nil }
-	return k.key.FreedEarly && other.Action == plan.Delete || slices.ContainsFunc(c.env.Types(), adopts)
+	return (k.key.FreedEarly && other.Action == plan.Delete) || slices.ContainsFunc(c.env.Types(), adopts)
 }
 
 func (k *claim) conflictWith(other *claim, detail string) string {
@@ -225,7 +225,7 @@ func (c *comparison) conflictBetweenStacks(k, other *claim, o order) (v constrai
 	from, to := other.owner, k.owner
 	sameAccount := from.Account != "" && to.Account != ""
 	independent := !o.dependencies.Reaches(from.Key(), to.Key()) && !o.dependencies.Reaches(to.Key(), from.Key())
-	later := o.dependencies.Reaches(from.Key(), to.Key()) || independent && o.position[from] > o.position[to]
+	later := o.dependencies.Reaches(from.Key(), to.Key()) || (independent && o.position[from] > o.position[to])
 	switch {
 	case !other.before: // neither is deployed, and the two stacks may be alternatives
 	case from.Template == nil && sameAccount:

@@ -73,7 +73,7 @@ func (changed outputChanges) readBy(s *stack) map[stackdiff.Read]outputChange {
 		key.ThroughRole = false
 		for _, change := range changed[key] {
 			sameAccount := change.producer.base.account == s.base.account
-			reaches := read.ThroughRole || sameAccount && (read.Export == "" || change.producer.Region == s.Region)
+			reaches := read.ThroughRole || (sameAccount && (read.Export == "" || change.producer.Region == s.Region))
 			if old[read] && reaches {
 				found[read] = change
 			}

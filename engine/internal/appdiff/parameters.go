@@ -45,7 +45,7 @@ func parametersOf(s *stack, reset bool) (all stackdiff.Parameters) {
 		oldDefault, newDefault, defaultChanges := changedDefault(before, p)
 		defaultChanges = defaultChanges && !passed && (!returned || newDefault != deployed)
 
-		if opaque := p.NoEcho || stackdiff.IsStored(p) || before != nil && (before.NoEcho || stackdiff.IsStored(before)); opaque {
+		if opaque := p.NoEcho || stackdiff.IsStored(p) || (before != nil && (before.NoEcho || stackdiff.IsStored(before))); opaque {
 			delete(expected.Base, p.Name)
 			// CloudFormation returns only a mask for NoEcho, so a passed value counts as changed.
 			differs := passed && s.base.deployed != nil && (!returned || next != deployed)
@@ -99,7 +99,7 @@ func (s *stack) deployedValue(p *template.Parameter) (text string, known bool) {
 // mayBeAltered reports whether the question marks in a deployed value may stand for non-ASCII characters
 // that a template compares it with; see [cloudformation.Lossy].
 func (s *stack) mayBeAltered(deployed string) bool {
-	return strings.Contains(deployed, "?") && (anyNonASCII(s.base.templates) || s.Template != nil && anyNonASCII(s.InApp()))
+	return strings.Contains(deployed, "?") && (anyNonASCII(s.base.templates) || (s.Template != nil && anyNonASCII(s.InApp())))
 }
 
 func anyNonASCII(n *assembly.Nested) bool {

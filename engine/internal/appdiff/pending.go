@@ -162,7 +162,7 @@ func pendingChanges(p, merged *plan.Plan) map[*plan.Change]bool {
 	pending, ownCreates := map[*plan.Change]bool{}, map[string]bool{}
 	for _, c := range p.Changes {
 		pending[c] = c.Action != plan.NoChange && isPartOf(c, cmp.Or(mergedByID[c.LogicalID], &plan.Change{}))
-		ownCreates[c.Type] = ownCreates[c.Type] || c.Action == plan.Create && !pending[c]
+		ownCreates[c.Type] = ownCreates[c.Type] || (c.Action == plan.Create && !pending[c])
 	}
 	// The deletion of a revision, such as a Lambda version, is routine only beside its successor.
 	for _, c := range p.Changes {

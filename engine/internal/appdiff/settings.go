@@ -52,7 +52,7 @@ func noteSettings(s *stack) {
 	lacks := func(all, some []string) bool {
 		return slices.ContainsFunc(some, func(topic string) bool { return !slices.Contains(all, topic) })
 	}
-	if lacks(old.topics, s.Topics) || betweenAssemblies && lacks(s.Topics, old.topics) {
+	if lacks(old.topics, s.Topics) || (betweenAssemblies && lacks(s.Topics, old.topics)) {
 		note("the stack's notification topics change")
 	}
 }

@@ -72,7 +72,7 @@ func IsPathParameter(part any) bool {
 
 // sharePathPart is also true of two variables, because a resource can have only one below it (aws/aws-cdk#25172).
 func sharePathPart(a, b any) bool {
-	return value.Equal(a, b) || IsPathParameter(a) && IsPathParameter(b)
+	return value.Equal(a, b) || (IsPathParameter(a) && IsPathParameter(b))
 }
 
 func sameText(a, b *value.Object, property string) bool {
@@ -89,7 +89,7 @@ func sameKindOfDomain(a, b *value.Object) bool {
 // cannot coexist with a record of another type, and a simple record cannot coexist with a record of
 // the same type that has a SetIdentifier.
 func incompatibleRecords(a, b *value.Object) bool {
-	if !sameText(a, b, "HostedZoneId") && !sameText(a, b, "HostedZoneName") || !ShareDomain(a.Value("Name"), b.Value("Name")) {
+	if (!sameText(a, b, "HostedZoneId") && !sameText(a, b, "HostedZoneName")) || !ShareDomain(a.Value("Name"), b.Value("Name")) {
 		return false
 	}
 	if sameText(a, b, "Type") {

@@ -35,7 +35,7 @@ const (
 
 // Replaces reports whether every change of the property replaces the resource.
 func (r Replacement) Replaces(property string) bool {
-	return slices.Contains(r.Always, property) || r.AllExcept != nil && !slices.Contains(r.AllExcept, property)
+	return slices.Contains(r.Always, property) || (r.AllExcept != nil && !slices.Contains(r.AllExcept, property))
 }
 
 // Unchangeable lists properties that the schema calls updatable but that the service cannot change.

@@ -25,7 +25,7 @@ type Reading struct {
 }
 
 // Unfinished reports whether an earlier run left creates or other operations pending.
-func Unfinished(p state.Presence) bool { return p.OpenCreates || p.Listed && p.Pending }
+func Unfinished(p state.Presence) bool { return p.OpenCreates || (p.Listed && p.Pending) }
 
 // Acquire takes the lock and reads the stack's state concurrently. Because the read may finish
 // before the lock is held, the result must be checked with [Stack.Confirm] before anything is

@@ -144,7 +144,7 @@ func (l *Ledger) ReplacementUnconfirmed(ctx context.Context, logicalID string) b
 	v := l.stack.Inventory
 	fate, _ := v.Fate(logicalID)
 	unanswered := fate == state.FateUnknown || fate == state.FateOpen
-	return unanswered && v.Row(logicalID) == nil || v.HasEarlierCreate(logicalID) && fate != state.FateOver
+	return (unanswered && v.Row(logicalID) == nil) || (v.HasEarlierCreate(logicalID) && fate != state.FateOver)
 }
 
 // Settle writes the outcomes of this run's creates to the create-token ledger. It is called at the

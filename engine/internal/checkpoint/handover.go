@@ -82,7 +82,7 @@ func (h *Handover) Join() { h.exempt = true }
 func (h *Handover) Check(ctx context.Context, present state.Presence) error {
 	// The migration's progress is stored with the top-level stack. present lists only this stack's
 	// own objects, so a nested stack always has to read the progress.
-	if h.exempt || h.objects.Top() == h.objects.Name && !present.Handover {
+	if h.exempt || (h.objects.Top() == h.objects.Name && !present.Handover) {
 		return nil
 	}
 	return RefuseHandover(ctx, h.objects)

@@ -158,7 +158,7 @@ func (l *Ledger) Unconfirmed(ctx context.Context) map[string]state.Entry {
 	entries, pending := l.Open(ctx), l.stack.Pending.UnansweredCreates()
 	maps.DeleteFunc(entries, func(key string, _ state.Entry) bool {
 		fate, _ := l.stack.Inventory.Fate(key)
-		return pending[key] || l.Tracking() && fate == state.FateOver
+		return pending[key] || (l.Tracking() && fate == state.FateOver)
 	})
 	return entries
 }

@@ -145,7 +145,7 @@ func (p *Pending) OpenIDs() map[string]bool {
 func (p *Pending) UnansweredCreates() map[string]bool {
 	ids := map[string]bool{}
 	for _, op := range p.stored().Operations {
-		if !op.Void && (op.Malformed != "" || op.ChangeType == state.OpCreate && op.Stage != state.StageSettling) {
+		if !op.Void && (op.Malformed != "" || (op.ChangeType == state.OpCreate && op.Stage != state.StageSettling)) {
 			ids[op.LogicalID] = true
 		}
 	}
@@ -159,7 +159,7 @@ func (p *Pending) Any() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.suspended)+len(p.writtenAhead)+len(v.AllUnresolved())+len(v.Unsealed().Partial) > 0 ||
-		p.stack.Presence().Pending && !p.Loaded() || !p.stored().Empty()
+		(p.stack.Presence().Pending && !p.Loaded()) || !p.stored().Empty()
 }
 
 // Depose records in the pending file that resources await deletion, typically because they are
@@ -211,6 +211,6 @@ func (p *Pending) pruneDeposed(doc *state.Pending) {
 		// A replaced resource that was put back into use stays in the pending file until the saved
 		// state lists the resource. Until then, nothing else records it.
 		unsaved := v.InheritedRow(entry.LogicalID, row, time.Time{}) != nil && !inventory.InUse(p.stack.State.Written(), entry.LogicalID, row)
-		return entry.Malformed == "" && (v.InUse(entry.LogicalID, row) && !unsaved || v.IsDisposed(row))
+		return entry.Malformed == "" && ((v.InUse(entry.LogicalID, row) && !unsaved) || v.IsDisposed(row))
 	})
 }

@@ -82,7 +82,7 @@ func (p *Pending) prepareSeal() (s pendingChanges, needed bool) {
 		file.KeepVersions(!p.stack.Presence().Pending && !p.dirty && len(v.Failed()) == 0 &&
 			!slices.ContainsFunc(p.writtenAhead, func(op *Operation) bool { return op.entry.ChangeType != state.OpUpdate }))
 	}
-	return s, obsolete || p.dirty || !s.Empty() || len(s.suspended)+len(s.saved) > 0 || p.Loaded() && len(v.Inherited()) > 0
+	return s, obsolete || p.dirty || !s.Empty() || len(s.suspended)+len(s.saved) > 0 || (p.Loaded() && len(v.Inherited()) > 0)
 }
 
 func (s pendingChanges) removeEnded(doc *state.Pending) {
@@ -129,7 +129,7 @@ func (s pendingChanges) addUnfinished(doc *state.Pending) {
 // saved state may not reflect them yet.
 func (s pendingChanges) removeUntracked(doc *state.Pending, v *inventory.Inventory) {
 	doc.Operations = slices.DeleteFunc(doc.Operations, func(op state.OpenOperation) bool {
-		if op.Malformed != "" || op.ChangeType == state.OpCreate && op.Stage != state.StageSettling {
+		if op.Malformed != "" || (op.ChangeType == state.OpCreate && op.Stage != state.StageSettling) {
 			return false
 		}
 		_, unsaved := s.unsaved[keyOf(op)]

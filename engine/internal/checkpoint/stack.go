@@ -136,7 +136,7 @@ func (s *Stack) Succeeded() bool { return s.succeeded.Load() }
 
 // Fresh reports whether this run created a resource in the stack or an ancestor.
 func (s *Stack) Fresh(physicalID string) bool {
-	return s.Inventory.Fresh(physicalID) || s.Parent != nil && s.Parent.Fresh(physicalID)
+	return s.Inventory.Fresh(physicalID) || (s.Parent != nil && s.Parent.Fresh(physicalID))
 }
 
 // WriteParameters stores the stack's parameter values.

@@ -59,7 +59,7 @@ func secretsInPlace(read, recorded any) bool {
 		}
 		renamed := slices.ContainsFunc(o.Keys(), func(name string) bool { return !recorded.Has(name) })
 		for name, m := range recorded.All() {
-			if !secretsInPlace(o.Value(name), m) || renamed && !o.Has(name) && staterow.HasSecret(m) {
+			if !secretsInPlace(o.Value(name), m) || (renamed && !o.Has(name) && staterow.HasSecret(m)) {
 				return false
 			}
 		}

@@ -61,7 +61,7 @@ func IdentifierKey(typ string, identifier []string, properties *value.Object) Ke
 	kind := typ[strings.LastIndex(typ, ":")+1:]
 	own := slices.IndexFunc(identifier, func(part string) bool {
 		stem, named := strings.CutSuffix(part, "Name")
-		return named && (strings.HasSuffix(kind, stem) || strings.HasSuffix(stem, kind)) || part == kind || part == kind+"Identifier" || part == kind+"Id"
+		return (named && (strings.HasSuffix(kind, stem) || strings.HasSuffix(stem, kind))) || part == kind || part == kind+"Identifier" || part == kind+"Id"
 	})
 	if own < 0 || slices.ContainsFunc(identifier, func(part string) bool { return !properties.Has(part) }) {
 		return Key{}
@@ -107,7 +107,7 @@ func (k Key) Text(properties *value.Object) string {
 // Conflicts reports whether two resources cannot exist at the same time.
 func (k Key) Conflicts(a, b *value.Object) bool {
 	differs := func(name string) bool { return !plan.Equal(nil, catalog.At(a, name), catalog.At(b, name)) }
-	return !slices.ContainsFunc(k.Scope, differs) && k.Shared(a, b) || k.Excludes != nil && k.Excludes(a, b)
+	return (!slices.ContainsFunc(k.Scope, differs) && k.Shared(a, b)) || (k.Excludes != nil && k.Excludes(a, b))
 }
 
 // Shared reports whether two resources have equal or overlapping values for the key. Unlike

@@ -94,7 +94,7 @@ func (c *cleanup) deposedBatch(free, tied []inventory.Instance) Batch {
 	return Batch{Removals: removalsOf(free, deposedPolicy{l, step.Deploy}), Finish: func(results []Result) error {
 		l.reportUndeleted(results...)
 		stopped := l.stack.StopCause()
-		if stopped == nil || len(free)+len(tied) == 0 && !c.hasDeposed() && l.stack.Ousted() == nil {
+		if stopped == nil || (len(free)+len(tied) == 0 && !c.hasDeposed() && l.stack.Ousted() == nil) {
 			return nil
 		}
 		for _, r := range c.withNested(tied) {

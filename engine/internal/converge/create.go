@@ -184,7 +184,7 @@ func (g *Template) referenced(in inventory.Instance) bool {
 	mentions := func(values *value.Object) bool { return values != nil && refmatch.Mentions(values, in.Row) }
 	pending := g.inv.AllInDoubt()
 	for id, row := range g.inv.All() {
-		if id != in.LogicalID && (mentions(row.Properties) || mentions(row.Begun) || pending[id] != nil && mentions(pending[id].Properties)) {
+		if id != in.LogicalID && (mentions(row.Properties) || mentions(row.Begun) || (pending[id] != nil && mentions(pending[id].Properties))) {
 			return true
 		}
 	}

@@ -201,7 +201,7 @@ func (r *Remnants) RollBack(ctx context.Context, op *state.Operation) error {
 // cancelled.
 func (r *Remnants) deleteBeforeCreate(ctx context.Context, def step.Definition) error {
 	c, custom := def.Change, restype.IsCustom(def.Change.Type)
-	if custom && r.stack.Inventory.Row(c.LogicalID) != nil || !custom && def.Decision.Route.ProvisionedBy != state.ByCloudControl {
+	if (custom && r.stack.Inventory.Row(c.LogicalID) != nil) || (!custom && def.Decision.Route.ProvisionedBy != state.ByCloudControl) {
 		return nil
 	}
 	for _, op := range r.all(ctx) {

@@ -125,8 +125,8 @@ func (g *Template) Tasks() ([]graph.Task, graph.Edges) {
 	var tasks []graph.Task
 	scheduled, atRisk := map[string]bool{}, g.loop.repairer.AtRisk()
 	for _, c := range g.plan.Plan.Changes {
-		if c.Gone() || c.Action == plan.NoChange && g.inv.Stabilizing(c.LogicalID) == nil && !atRisk[c.LogicalID] &&
-			!slices.Contains(g.plan.Revisit, c.LogicalID) {
+		if c.Gone() || (c.Action == plan.NoChange && g.inv.Stabilizing(c.LogicalID) == nil && !atRisk[c.LogicalID] &&
+			!slices.Contains(g.plan.Revisit, c.LogicalID)) {
 			continue
 		}
 		scheduled[c.LogicalID] = true
@@ -194,7 +194,7 @@ func (g *Template) CountSettled() {
 	for id, changeType := range g.inv.AllConcluded() {
 		counted, c := g.report.Counted(id), g.plan.Plan.Change(id)
 		g.report.Count(func(n *result.Counts) {
-			if c != nil && (c.Action == plan.NoChange || !counted && !c.Gone()) {
+			if c != nil && (c.Action == plan.NoChange || (!counted && !c.Gone())) {
 				n.Unchanged--
 			}
 			switch {

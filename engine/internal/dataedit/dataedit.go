@@ -38,8 +38,8 @@ func editsOf(p plan.PropertyChange) (all []edit) {
 
 // same reports whether a part of the old value certainly equals a part of the new one.
 func (e edit) same(old, new any) bool {
-	readsResource := e.follows && graph.Mentioned(new) != nil || strings.Contains(value.JSON(new), `"Fn::GetAtt"`)
-	mayShift := readsResource || e.shifting && plan.Unresolved(new) || new == secret.Masked
+	readsResource := (e.follows && graph.Mentioned(new) != nil) || strings.Contains(value.JSON(new), `"Fn::GetAtt"`)
+	mayShift := readsResource || (e.shifting && plan.Unresolved(new)) || new == secret.Masked
 	return !mayShift && value.Equal(value.Stringify(old), value.Stringify(new))
 }
 
@@ -47,7 +47,7 @@ func (e edit) same(old, new any) bool {
 func (e edit) atLeast(old, new any) bool {
 	was, wasKnown := value.Float(old)
 	is, isKnown := value.Float(new)
-	return wasKnown && isKnown && is >= was || e.same(old, new)
+	return (wasKnown && isKnown && is >= was) || e.same(old, new)
 }
 
 func unknown(v any) bool {

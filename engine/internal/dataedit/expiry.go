@@ -82,7 +82,7 @@ func (e edit) notBefore(old, new any) bool {
 	}
 	was, oldErr := day(old)
 	is, newErr := day(new)
-	return oldErr == nil && newErr == nil && !is.Before(was) || e.same(old, new)
+	return (oldErr == nil && newErr == nil && !is.Before(was)) || e.same(old, new)
 }
 
 // selectsAllOf reports whether an old lifecycle rule applied to every object that a new one applies to.
@@ -93,7 +93,7 @@ func (e edit) selectsAllOf(old, new any) bool {
 	}
 	extends := func(was, is any) bool {
 		longer, _ := is.(string)
-		return e.same(was, is) || !unknown(was) && strings.HasPrefix(longer, plan.Readable(was))
+		return e.same(was, is) || (!unknown(was) && strings.HasPrefix(longer, plan.Readable(was)))
 	}
 	hasTags := func(was, is any) bool {
 		return every(elements(was), func(tag any) bool {
@@ -173,8 +173,8 @@ func (e edit) keepsBackups() bool {
 		unchanged := slices.ContainsFunc(new, func(rule any) bool {
 			return agree(was, rule, "ScheduleExpression") && agree(was, rule, "Lifecycle")
 		})
-		recognized := agree(was, is, "Lifecycle") || agree(was, is, "RuleName") && !unchanged
-		return recognized && e.keepsRule(was, is) || succeeds(was, is)
+		recognized := agree(was, is, "Lifecycle") || (agree(was, is, "RuleName") && !unchanged)
+		return (recognized && e.keepsRule(was, is)) || succeeds(was, is)
 	})
 }
 
@@ -213,5 +213,5 @@ func (e edit) keepsRule(old, new any) bool {
 func (e edit) keepsRecoveryPoints(old, new any) bool {
 	unlimited := func(days any) bool { return days == nil || isText(days, "-1") }
 	was, is := at(old, "Lifecycle", "DeleteAfterDays"), at(new, "Lifecycle", "DeleteAfterDays")
-	return unlimited(is) || !unlimited(was) && e.atLeast(was, is)
+	return unlimited(is) || (!unlimited(was) && e.atLeast(was, is))
 }

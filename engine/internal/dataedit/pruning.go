@@ -48,9 +48,9 @@ func (all Stacks) prunesMore(r resource) bool {
 		return b.Type == "AWS::S3::Bucket" && !b.Gone() && all.refersTo(bucket, b, after)
 	})
 	isNew := func(b resource) bool {
-		return b.Action == plan.Replace || b.Action == plan.Create && b.in.StartsEmpty(b.Change)
+		return b.Action == plan.Replace || (b.Action == plan.Create && b.in.StartsEmpty(b.Change))
 	}
-	if targets != nil && every(targets, isNew) || namesItsFiles(properties) {
+	if (targets != nil && every(targets, isNew)) || namesItsFiles(properties) {
 		return false
 	}
 	earlier := all.resources(func(old resource) bool {
@@ -60,7 +60,7 @@ func (all Stacks) prunesMore(r resource) bool {
 		was := expression{old.in.Before.Properties(old.Change).Value(destination), old.in}
 		sameScope := old.in == r.in || graph.Mentioned(bucket.value) == nil
 		sameName := sameScope && value.Equal(was.value, bucket.value)
-		keepsBucket := sameName || old == r && (followsReference(r.Change, destination) || all.followsParent(bucket))
+		keepsBucket := sameName || (old == r && (followsReference(r.Change, destination) || all.followsParent(bucket)))
 		return keepsBucket || slices.ContainsFunc(targets, func(b resource) bool { return all.refersTo(was, b, before) })
 	})
 	for _, prefix := range r.edits(keyPrefix) {
@@ -87,7 +87,7 @@ func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 		pruned = pruned && !namesItsFiles(properties)
 		samePrefix := !prefix.shifting && !prefix.follows && value.Equal(oldPrefix, prefix.new)
 		// If the change empties the old prefix, known parts do not prove that nothing is lost.
-		emptied := old == r && !retainsOldDestination(r.Desired) || old.Gone() && !retainsOldDestination(properties)
+		emptied := (old == r && !retainsOldDestination(r.Desired)) || (old.Gone() && !retainsOldDestination(properties))
 		narrowsKnown := pruned && !unknown(oldPrefix) && prefix.includes(oldPrefix, prefix.new)
 		partlyKnown := unknown(oldPrefix) || unknown(prefix.new)
 		if emptied && partlyKnown && !samePrefix && !narrowsKnown {
@@ -99,7 +99,7 @@ func (r resource) exceeds(earlier []resource, prefix, pruning edit) bool {
 		}
 		turnsOn := old == r && !pruned
 		isPredecessor := old == r || old.Gone()
-		grows = grows || turnsOn || isPredecessor && prefix.mayInclude(prefix.new, oldPrefix)
+		grows = grows || turnsOn || (isPredecessor && prefix.mayInclude(prefix.new, oldPrefix))
 	}
 	return grows
 }
@@ -120,7 +120,7 @@ func (r resource) mayBeNewerThan(buckets []resource) bool {
 	condition := creatingCondition(r.Change)
 	shares := func(b resource) bool { return b.in == r.in && creatingCondition(b.Change) == condition }
 	createdTogether := buckets != nil && every(buckets, shares)
-	return r.Action == plan.Create || condition != "" && !createdTogether
+	return r.Action == plan.Create || (condition != "" && !createdTogether)
 }
 
 // creatingCondition returns the condition that may have excluded a resource until now, or "".

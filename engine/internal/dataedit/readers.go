@@ -77,10 +77,10 @@ func (all Stacks) hasMovingReader(s *Stack, old, new resource) bool {
 	alike := old.Type != new.Type && service(old.Type) == service(new.Type)
 	reads := func(was, is any, depends bool) bool {
 		moves := func(was, is any) bool {
-			usedOld := all.refersTo(expression{was, s}, old, before) || depends && old.dropsName(was, is)
+			usedOld := all.refersTo(expression{was, s}, old, before) || (depends && old.dropsName(was, is))
 			return usedOld && all.refersTo(expression{is, s}, new, after) && !all.refersTo(expression{is, s}, old, before)
 		}
-		return alike && moves(was, is) || inSamePlace(was, is, moves)
+		return (alike && moves(was, is)) || inSamePlace(was, is, moves)
 	}
 	return reads(s.Before.Outputs, s.After.Outputs, false) || slices.ContainsFunc(s.Changes, func(c *plan.Change) bool {
 		return len(c.Properties) > 0 && reads(s.Before.Properties(c), s.After.Properties(c), resource{c, s}.dependsOn(old))

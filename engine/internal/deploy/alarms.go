@@ -55,7 +55,7 @@ func (d *deployer) findUnmonitored(ctx context.Context) (*state.Segment, error) 
 // run. The exception is a deploy that only resumes an earlier run: those changes are already live,
 // so the deploy continues to the monitoring phase, which rolls them back.
 func (d *deployer) checkAlarms(ctx context.Context, changesResources bool) error {
-	if !d.hasTriggers() || !changesResources && !d.plan.Plan.Changed() {
+	if !d.hasTriggers() || (!changesResources && !d.plan.Plan.Changed()) {
 		return nil
 	}
 	ctx, cancel := d.stack.env.Config.Window.Interruptible(ctx)

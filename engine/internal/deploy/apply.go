@@ -158,7 +158,7 @@ func (d *deployer) updateDependencies(saving bool) bool {
 	var updates []inventory.Transition
 	for _, c := range d.plan.Plan.Changes {
 		row, current := inv.Row(c.LogicalID), d.goal.Dependencies(c.LogicalID)
-		if row == nil || c.Gone() || !lacks(row.Dependencies, current) && !lacks(current, row.Dependencies) {
+		if row == nil || c.Gone() || (!lacks(row.Dependencies, current) && !lacks(current, row.Dependencies)) {
 			continue
 		}
 		saving = saving || lacks(row.Dependencies, current)

@@ -149,8 +149,8 @@ func unapprovedActions(now, approved *plan.Plan) (all []string) {
 		if approved != nil {
 			before = approved.Change(c.LogicalID)
 		}
-		if destroys(c.Action) && (before == nil || !destroys(before.Action) && !before.Untold) ||
-			c.Action == plan.Create && before != nil && before.Action != plan.Create {
+		if (destroys(c.Action) && (before == nil || (!destroys(before.Action) && !before.Untold))) ||
+			(c.Action == plan.Create && before != nil && before.Action != plan.Create) {
 			all = append(all, fmt.Sprintf("%s (%s) of %s: %s", c.LogicalID, c.Type, now.Stack, c.Action))
 		}
 	}

@@ -136,7 +136,7 @@ func (c *consumer) read(ctx context.Context, env *run.Env, direct []refgraph.Sta
 		}
 	}
 	c.unreadable = err != nil
-	if run.Is[*state.RequestError](err) && !run.Is[*state.AccessError](err) || run.Cancelled(err) {
+	if (run.Is[*state.RequestError](err) && !run.Is[*state.AccessError](err)) || run.Cancelled(err) {
 		return err
 	}
 	return nil

@@ -196,7 +196,7 @@ func (d *deployer) planUnderLock(ctx context.Context) (err error) {
 		if d.job.cleanupOnly() {
 			keepOnlyDeletes(d.plan.Plan)
 		}
-		if d.plan.ChangesResources() || d.plan.Readopted() || d.initial() || d.resumes() || provisional && d.before.Early {
+		if d.plan.ChangesResources() || d.plan.Readopted() || d.initial() || d.resumes() || (provisional && d.before.Early) {
 			err = d.confirm(ctx, provisional)
 		}
 		if err == nil {

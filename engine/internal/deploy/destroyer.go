@@ -159,10 +159,10 @@ func (d *destroyer) mayHaveImporters(record *state.Record) bool {
 	nested := d.stack.parent != nil
 	// A nested stack needs its own check for stacks that import its exports only if a deploy
 	// removes it. In a destroy, the check of the top-level stack's importers covers it.
-	if record == nil || nested && d.stack.session.selected == nil {
+	if record == nil || (nested && d.stack.session.selected == nil) {
 		return false
 	}
-	return staterow.HasNested(record) || record.Outputs.Len() > 0 && (!nested || len(record.Exports()) > 0)
+	return staterow.HasNested(record) || (record.Outputs.Len() > 0 && (!nested || len(record.Exports()) > 0))
 }
 
 // checkImporters fails if any stack but the ignored ones imports from this stack or its

@@ -24,7 +24,7 @@ func noEarlierStacks(ctx context.Context, stacks *app.Stacks, proposals map[stri
 			if hasEmptyStores || p.initial() {
 				created = append(created, state.Ref{Stack: t.Name, Region: t.Region})
 			}
-			asks = asks || hasEmptyStores && !disposable(t)
+			asks = asks || (hasEmptyStores && !disposable(t))
 		}
 		if !asks {
 			continue

@@ -330,7 +330,7 @@ func (g exportGuard) deployedLater(c state.Consumer) bool {
 // import of the exports in its new template.
 func (g exportGuard) dropsImportFirst(c state.Consumer) bool {
 	t, dependent := g.importer(c)
-	if t == nil || dependent && !g.mayGoFirst(t) {
+	if t == nil || (dependent && !g.mayGoFirst(t)) {
 		return false
 	}
 	return !slices.ContainsFunc(importsOf(templateOf(t, c)), func(name string) bool { return slices.Contains(c.Exports, name) })

@@ -103,7 +103,7 @@ func (g *gate) admit(ctx context.Context, d *deployer, err error) error {
 	g.proposals[t.Key()] = p
 	g.mu.Unlock()
 	hasWork := p.plan.Changed() || d.initial() || d.resumes()
-	if g.opt.StopAllOnRefusal && len(g.stacks.Targets()) > 1 && (err == nil && hasWork || p.refused()) {
+	if g.opt.StopAllOnRefusal && len(g.stacks.Targets()) > 1 && ((err == nil && hasWork) || p.refused()) {
 		g.previewOnce(ctx)
 		if err = cmp.Or(err, ctx.Err()); err == nil && p.checked && g.result(t) != nil {
 			err = errStopped

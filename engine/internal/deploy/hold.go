@@ -92,7 +92,7 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 		listed := slices.Contains(d.before.Record.CleanupAwaits, state.StackAddress(c.Stack))
 		inRun := slices.Contains(s.session.inRun, c.Stack) && !d.job.cleanupOnly()
 		uses := where(leaving, func(in *converge.Leaving) bool {
-			return c.unreadable && listed || trace.uses(ctx, c, in, identifiers[in])
+			return (c.unreadable && listed) || trace.uses(ctx, c, in, identifiers[in])
 		})
 		needs := closure(uses, leaving, func(a, b *converge.Leaving) bool { return a.DependsOn(b) || b.DependsOn(a) })
 		holdForAll := s.target.Features.HoldForAllConsumers
@@ -151,7 +151,7 @@ func (d *deployer) distinctIdentifiers(ctx context.Context, leaving []*converge.
 	}
 	for _, in := range leaving {
 		all[in] = slices.DeleteFunc(refmatch.Identifiers(in.Row), func(id string) bool {
-			return current[id] || slices.Contains(outputs, id) && !plan.HoldsData(in.Row.ResourceType)
+			return current[id] || (slices.Contains(outputs, id) && !plan.HoldsData(in.Row.ResourceType))
 		})
 	}
 	return all
@@ -170,7 +170,7 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 		// The error is ignored, so an output that cannot be resolved counts as changed.
 		v, export, _, _ := d.plan.Output(ctx, o.Name)
 		reads = reads.Where(func(r refgraph.Reference) bool {
-			return r.Name != o.Name && r.Name != export || !value.Equal(v, d.before.Record.Outputs.Value(r.Name))
+			return (r.Name != o.Name && r.Name != export) || !value.Equal(v, d.before.Record.Outputs.Value(r.Name))
 		})
 	}
 	return len(reads) > 0
@@ -236,7 +236,7 @@ func (d *deployer) resourceNeedingName(in *converge.Leaving, consumers []refgrap
 	}
 	unselected := where(s.session.selected.Unselected, func(t *app.Target) bool { return t.Template != nil && slices.Contains(consumers, t.Node(s.env)) })
 	for _, t := range slices.Concat(s.session.selected.Targets, unselected) {
-		if t.Key() == s.target.Key() || t.Region != s.target.Region && !restype.IsGlobal(typ) {
+		if t.Key() == s.target.Key() || (t.Region != s.target.Region && !restype.IsGlobal(typ)) {
 			continue
 		}
 		for _, r := range t.Declared() {

@@ -146,6 +146,6 @@ func FinalReferences(ev *planner.Evaluator) inventory.Transition {
 // imports, or the consumer stacks that postponed deletes wait for.
 func outputsDiffer(before, after *state.Record) bool {
 	return !value.Equal(staterow.OrEmpty(before.Outputs), staterow.OrEmpty(after.Outputs)) ||
-		before.ListsExports() && !slices.Equal(before.ExportNames, after.ExportNames) ||
+		(before.ListsExports() && !slices.Equal(before.ExportNames, after.ExportNames)) ||
 		!slices.Equal(before.Imports, after.Imports) || !slices.Equal(before.CleanupAwaits, after.CleanupAwaits)
 }

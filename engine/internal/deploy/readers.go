@@ -25,7 +25,7 @@ import (
 func (s *stack) warnOfReaders(ctx context.Context, p *planner.Plan) {
 	var affected []string
 	for _, o := range p.Plan.Outputs {
-		if !o.Export && (o.Action == plan.Delete || o.Action == plan.Update && p.Plan.Destructive()) {
+		if !o.Export && (o.Action == plan.Delete || (o.Action == plan.Update && p.Plan.Destructive())) {
 			affected = append(affected, o.Name)
 		}
 	}

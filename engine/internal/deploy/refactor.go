@@ -125,7 +125,7 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 		return slices.Contains(planned.App.Selected, plan.Location{Stack: name}.TopStack()) && current.ETags[name] != planned.ETags[name] &&
 			(slices.Equal(current.Moves, planned.Moves) || !current.SameResult(planned, name))
 	}
-	if !current.Completes(planned) || approved != nil && slices.ContainsFunc(names, unapproved) {
+	if !current.Completes(planned) || (approved != nil && slices.ContainsFunc(names, unapproved)) {
 		return &run.PlanChangedError{What: "another run changed the state after the moves were planned", Next: "review the new plan and run the command again"}
 	}
 	// A signal does not stop the writes, because a half-written move blocks all changes to both

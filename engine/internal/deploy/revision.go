@@ -45,7 +45,7 @@ func CheckStacks(ctx context.Context, env *run.Env, selection app.Selection) err
 // stop the other stacks.
 func checkEarly(ctx context.Context, env *run.Env, stacks *app.Stacks, opt DeployOptions) error {
 	stopsOthers := env.Config.CheckStack != nil && opt.StopAllOnRefusal && len(stacks.Targets()) > 1
-	if opt.DryRun || opt.Revision.MayFollow == nil && !stopsOthers {
+	if opt.DryRun || (opt.Revision.MayFollow == nil && !stopsOthers) {
 		return nil
 	}
 	return opt.Revision.checkAll(ctx, stacks)
@@ -108,7 +108,7 @@ func (d *deployer) openDeployment(ctx context.Context) (*deployment, error) {
 // start writes this deploy's entry to the stack's deployment record, before the deploy's first
 // change.
 func (d *deployment) start(ctx context.Context, changes bool) error {
-	if d == nil || !changes && d.entry.Commit == "" {
+	if d == nil || (!changes && d.entry.Commit == "") {
 		// The deploy has no changes and its commit is unknown. It needs no entry, because the stack
 		// still matches the recorded commit.
 		return nil

@@ -23,7 +23,7 @@ import (
 func (d *deployer) recordValuesRead(complete bool) (changed bool) {
 	inv := d.stack.checkpoint.Inventory
 	earlier := inv.Header().ValuesRead
-	if d.parent != nil || earlier == nil && !complete && !d.initial() {
+	if d.parent != nil || (earlier == nil && !complete && !d.initial()) {
 		return false
 	}
 	values := append([]state.ValueRead{}, d.plan.ValuesRead()...)
@@ -73,7 +73,7 @@ func (t *tracer) uses(ctx context.Context, c *consumer, in *converge.Leaving, id
 	// An identifier that appears in one of the consumer's pending operations counts as a use,
 	// whatever its source, because the consumer's run may have been killed before it saved where
 	// the value came from.
-	return refersToAny(c.sent, identifiers) || c.hasInstances && t.received(ctx, c, t.producer.formerOwners([]*converge.Leaving{in}), identifiers, nil)
+	return refersToAny(c.sent, identifiers) || (c.hasInstances && t.received(ctx, c, t.producer.formerOwners([]*converge.Leaving{in}), identifiers, nil))
 }
 
 func refersToAny(texts, identifiers []string) bool {
@@ -87,7 +87,7 @@ func refersToAny(texts, identifiers []string) bool {
 func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.Stack, identifiers []string, downstream []*consumer) bool {
 	hasEqual := refersToAny(c.values, identifiers)
 	values, known := c.valuesRead()
-	if hasEqual && slices.Contains(owners, c.Stack) || !known {
+	if (hasEqual && slices.Contains(owners, c.Stack)) || !known {
 		return hasEqual
 	}
 	self, downstream := t.producer.stack.target.Node(t.producer.stack.env), append(slices.Clone(downstream), c)

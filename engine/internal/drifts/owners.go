@@ -155,7 +155,7 @@ func (h host) isNamedBy(fact catalog.Owner, row *state.Resource, entry *value.Ob
 		case fact.As == "":
 			return refmatch.IsNameOf(name, h.row)
 		}
-		return name == as || near && isARN && (strings.HasSuffix(name, "/"+as) || strings.HasSuffix(name, ":"+as))
+		return name == as || (near && isARN && (strings.HasSuffix(name, "/"+as) || strings.HasSuffix(name, ":"+as)))
 	})
 }
 

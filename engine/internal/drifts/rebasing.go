@@ -88,7 +88,7 @@ func (r rebasing) afterSending(name string, visible bool) {
 	typ, was := r.row.ResourceType, r.previous.Properties.Value(name)
 	_, shared := catalog.SharedList(typ, name)
 	// An update sends only the changed elements of these, so the others can still be drifted.
-	byElement := name == "Tags" || shared && catalog.ConcernOf(name).Grants()
+	byElement := name == "Tags" || (shared && catalog.ConcernOf(name).Grants())
 	if !r.row.Properties.Has(name) {
 		removal := catalog.Of(typ).Removals.For(name).Under(true)
 		stale := r.row.ProvisionedBy == state.BySDK && plan.Equal(nil, was, r.baseline.Value(name)) && removal.Corrected(true, was) == removal

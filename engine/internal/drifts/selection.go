@@ -55,7 +55,7 @@ func selectStacks(ctx context.Context, env *run.Env, opt DriftOptions) (accounts
 // one resource.
 func selectResources(ctx context.Context, accounts []accountStacks, names []string) error {
 	matches, similar := map[string][]string{}, map[string][]string{}
-	severalStacks := len(accounts) > 1 || len(accounts) == 1 && len(accounts[0].refs) > 1
+	severalStacks := len(accounts) > 1 || (len(accounts) == 1 && len(accounts[0].refs) > 1)
 	for i := range accounts {
 		a := &accounts[i]
 		a.only = map[state.Ref][]string{}

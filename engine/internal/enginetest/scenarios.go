@@ -39,7 +39,7 @@ func Only(id string) string {
 		panic(err)
 	}
 	for name := range o.Resources {
-		if name != id && (id != "Thing" || name != "Role" && name != "Handler") {
+		if name != id && (id != "Thing" || (name != "Role" && name != "Handler")) {
 			delete(o.Resources, name)
 		}
 	}

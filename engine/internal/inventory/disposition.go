@@ -143,7 +143,7 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 		return v
 	}
 	v.Lacks = in.missingConsent(cause, v.Policy, consent)
-	switch refused := v.Lacks == plan.ConsentToReplace && guarded || v.Lacks == plan.ConsentToDelete && consent.Required; {
+	switch refused := (v.Lacks == plan.ConsentToReplace && guarded) || (v.Lacks == plan.ConsentToDelete && consent.Required); {
 	// A missing approval must not prevent the original resource from being restored, so its
 	// replacement is retained instead of deleted.
 	case refused && cause == OnRestore:
@@ -164,7 +164,7 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 func (in Instance) decideSwitchToEmptyStore(cause Cause, needs plan.Consent, consent Consent) Verdict {
 	v := Disposition(in, cause, consent)
 	v.Exchange = (v.action == Retain || v.action == Snapshot) && in.holdsData() && plan.RemovalNeedsConsent(in.Row.ResourceType)
-	if given := consent.LoseData || needs == plan.ConsentToDelete && consent.Delete; v.Exchange && !given {
+	if given := consent.LoseData || (needs == plan.ConsentToDelete && consent.Delete); v.Exchange && !given {
 		v.Lacks = needs
 		if consent.ForExchange {
 			v.action = Refuse

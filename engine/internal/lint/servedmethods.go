@@ -19,7 +19,7 @@ func (s Stack) stillServedMethods() (warnings []string) {
 		}
 		api := row.Properties.String("RestApiId")
 		if !slices.ContainsFunc(s.Plan.Changes, func(other *plan.Change) bool {
-			return other.PhysicalID == api || other.Type == restype.RestDeployment && other.Action == plan.Create && other.Desired.String("RestApiId") == api
+			return other.PhysicalID == api || (other.Type == restype.RestDeployment && other.Action == plan.Create && other.Desired.String("RestApiId") == api)
 		}) {
 			warnings = append(warnings, fmt.Sprintf("%s (%s): the stages of REST API %s keep serving this method until the API is deployed again. "+
 				"In a later commit, call addToLogicalId on its deployment", c.LogicalID, c.Type, api))

@@ -32,7 +32,7 @@ func stackDependency(stack, typ string, properties *value.Object) string {
 		// CloudFormation stack that declares it.
 		query := properties.Object("ResourceQuery")
 		id := query.Object("Query").Value("StackIdentifier")
-		if query == nil && !properties.Has("Configuration") || query.String("Type") == "CLOUDFORMATION_STACK_1_0" && (id == nil || isStack(id, stack)) {
+		if (query == nil && !properties.Has("Configuration")) || (query.String("Type") == "CLOUDFORMATION_STACK_1_0" && (id == nil || isStack(id, stack))) {
 			return "the group selects its members by stack. Add a stack tag, and select it with a TAG_FILTERS_1_0 query"
 		}
 	case "AWS::Events::Rule":

@@ -69,9 +69,9 @@ func (s stackReaders) dependency(r plan.Resource) string {
 		isName := func(v any) bool {
 			text := withStackName(v, s.target.Name)
 			named := stackNameParameter.FindStringSubmatch(text)
-			return text == stack || named != nil && named[1] == stack
+			return text == stack || (named != nil && named[1] == stack)
 		}
-		if given != nil && containsValue(given, isName) || strings.Contains(arns, ":stack/"+stack+"/") {
+		if (given != nil && containsValue(given, isName)) || strings.Contains(arns, ":stack/"+stack+"/") {
 			return "it lets code describe stack " + stack + ", which fails unless CloudFormation manages that stack. " +
 				"Pass the values that the code needs as references or SSM parameters"
 		}

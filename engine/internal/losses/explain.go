@@ -23,7 +23,7 @@ func Explain(c *plan.Change, why string) (text, property string) {
 	p, retention := c.Properties[i], catalog.Of(c.Type).Retention
 	known := func(v any, present bool) bool {
 		text, _ := value.Text(v)
-		return !present || text != "" && text[0] >= '0' && text[0] <= '9'
+		return !present || (text != "" && text[0] >= '0' && text[0] <= '9')
 	}
 	if p.Path != retention.Property || p.Unread || !known(p.Old, p.HasOld) || !known(p.New, p.HasNew) {
 		return why, p.Path

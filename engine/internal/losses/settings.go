@@ -169,7 +169,7 @@ func propertyLoss(typ string, p plan.PropertyChange) (k kind, why string) {
 	entry := catalog.Of(typ)
 	if standard := entry.Retention.Default; p.Path == entry.Retention.Property {
 		old, new := retentionPeriod(p.Old, p.HasOld, standard), retentionPeriod(p.New, p.HasNew, standard)
-		if p.Unresolved || new < old || p.Unread && new < catalog.Forever {
+		if p.Unresolved || new < old || (p.Unread && new < catalog.Forever) {
 			return retentionShortened, fmt.Sprintf("%s may shorten data retention", p.Path)
 		}
 	}
@@ -194,7 +194,7 @@ func propertyLoss(typ string, p plan.PropertyChange) (k kind, why string) {
 func retentionPeriod(v any, present bool, standard float64) float64 {
 	text, _ := value.Text(v)
 	n, err := strconv.ParseFloat(text, 64)
-	if !present || err != nil || n == 0 && standard == catalog.Forever {
+	if !present || err != nil || (n == 0 && standard == catalog.Forever) {
 		return standard
 	}
 	return n

@@ -18,8 +18,8 @@ func removes(c *plan.Change) bool {
 // concernsData reports whether a change's action affects stored data, whatever its settings.
 func concernsData(p *plan.Plan, c *plan.Change) bool {
 	affectsOthers := planfact.Of(c).Effects != planfact.Effects{} || dataedit.EndsBackups(p, c)
-	mayHaveData := isStore(c) && !keepsLogs(c) || hidesContents(p, c)
-	return affectsOthers || c.Exchange == plan.Exchanged || removes(c) && mayHaveData
+	mayHaveData := (isStore(c) && !keepsLogs(c)) || hidesContents(p, c)
+	return affectsOthers || c.Exchange == plan.Exchanged || (removes(c) && mayHaveData)
 }
 
 // keepsLogs reports whether a replacement retains a log group. No app depends on reading its old logs.

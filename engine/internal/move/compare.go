@@ -73,7 +73,7 @@ func withoutPathTags(properties *value.Object) *value.Object {
 	properties = properties.Clone()
 	properties.Set("Tags", slices.DeleteFunc(slices.Clone(tags), func(v any) bool {
 		tag, _ := v.(*value.Object)
-		return tag.String("Key") == "Name" && strings.Contains(tag.String("Value"), "/") || strings.HasPrefix(tag.String("Key"), "aws-cdk:cr-owned")
+		return (tag.String("Key") == "Name" && strings.Contains(tag.String("Value"), "/")) || strings.HasPrefix(tag.String("Key"), "aws-cdk:cr-owned")
 	}))
 	return properties
 }

@@ -118,7 +118,7 @@ func (d *detector) collect(s Planned) {
 			d.removed, d.removedOfType[r.typ] = append(d.removed, r), append(d.removedOfType[r.typ], r)
 		case c.Action == plan.Create:
 			r.path, r.properties = c.Path, withoutPathTags(c.Desired)
-			r.opaque = r.opaque || s.Template != nil && doNotRefactor(s.Template.Resource(c.LogicalID))
+			r.opaque = r.opaque || (s.Template != nil && doNotRefactor(s.Template.Resource(c.LogicalID)))
 			d.created, d.creates[r.Location] = append(d.created, r), r
 		}
 	}

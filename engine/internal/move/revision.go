@@ -63,7 +63,7 @@ func (d *detector) supersedes(from, to *resource, origins func(expression any) [
 	// Compare the hashed property itself. A different hash does not prove new content, because the
 	// hash also changes when a resource that the property refers to is renamed.
 	desired := to.properties.Value(name)
-	return !d.matcher(to, desired)(from.properties.Value(name)) || onlyHashDiffers(from, to) && sameStack(from, to) && origins(desired) == nil
+	return !d.matcher(to, desired)(from.properties.Value(name)) || (onlyHashDiffers(from, to) && sameStack(from, to) && origins(desired) == nil)
 }
 
 // supersedes reports whether the mapping file entry e maps the resource in row to a new revision of
@@ -73,10 +73,10 @@ func (a App) supersedes(e Entry, row *state.Resource, entries []Entry) bool {
 	from, to := newResource(e.From, row.ResourceType, ""), newResource(e.To, row.ResourceType, "")
 	declared := a.Declared[e.To]
 	if declared == nil {
-		return to.opaque || onlyHashDiffers(from, to) && (!to.data || catalog.Of(to.typ).HashedProperty != "")
+		return to.opaque || (onlyHashDiffers(from, to) && (!to.data || catalog.Of(to.typ).HashedProperty != ""))
 	}
 	from.properties, to.properties = row.Properties, declared.Properties
-	to.opaque = to.opaque || doNotRefactor(declared) && !to.data // a data store may be moved despite the CDK's do-not-refactor marker
+	to.opaque = to.opaque || (doNotRefactor(declared) && !to.data) // a data store may be moved despite the CDK's do-not-refactor marker
 	return new(detector).supersedes(from, to, func(expression any) (all []renaming) {
 		mentioned := graph.Mentioned(expression)
 		for _, other := range entries {

@@ -40,7 +40,7 @@ func (a App) unmatched(records Records) (_ Entry, found bool) {
 		chain := append([]plan.Location{e.From}, a.Mapping.chain(e.From)...)
 		i := slices.IndexFunc(chain, func(l plan.Location) bool { return records.row(l) != nil })
 		matched := i >= 0 && slices.ContainsFunc(chain[i:], func(l plan.Location) bool { return a.Types[l] != "" })
-		applied := i > 0 && slices.Contains(records.earlier(chain[i]), e.From) || records.vacated(e.From) || records.vacated(e.To)
+		applied := (i > 0 && slices.Contains(records.earlier(chain[i]), e.From)) || records.vacated(e.From) || records.vacated(e.To)
 		if !matched && !applied && !e.betweenRevisions() && !(slices.Contains(a.Elsewhere, e.To.TopStack()) && i < 0) {
 			return e, true
 		}

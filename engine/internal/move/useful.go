@@ -69,6 +69,6 @@ func replacedAnyway(p *plan.Plan, c *plan.Change, removedTypes map[string]bool) 
 	}
 	return slices.ContainsFunc(c.Properties, func(property plan.PropertyChange) bool {
 		mayReplace := property.Replaces || property.MayReplace
-		return certainlyReplaces(property) || mayReplace && slices.ContainsFunc(graph.Mentioned(property.New), getsNewID)
+		return certainlyReplaces(property) || (mayReplace && slices.ContainsFunc(graph.Mentioned(property.New), getsNewID))
 	})
 }

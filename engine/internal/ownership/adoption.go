@@ -163,10 +163,10 @@ func (p *Prover) CheckAdoption(ctx context.Context, c *plan.Change, properties *
 // as it does if the existing resource was already being deleted.
 func (p *Prover) AwaitFree(ctx context.Context, c *plan.Change, properties *value.Object, taken *ExistsError) bool {
 	req := p.declaredName(c, properties)
-	return req == nil || taken.Owner == nil && p.Names.awaitDeletion(ctx, req, taken.PhysicalID, func() bool {
+	return req == nil || (taken.Owner == nil && p.Names.awaitDeletion(ctx, req, taken.PhysicalID, func() bool {
 		holders, err := p.lookUpDeclared(ctx, req)
 		return err == nil && holders[0] == nil
-	})
+	}))
 }
 
 // AdmitAdoption checks, just before a create is sent, that its declared name does not belong to

@@ -135,7 +135,7 @@ func (f *Finder) chooseCandidate(ctx context.Context, driver *provider.Driver, r
 	claimant := f.stack.Target.Name + " " + req.LogicalID
 	all = slices.DeleteFunc(all, func(c provider.Candidate) bool {
 		return c.Token != "" || sent.predates(c.PhysicalID) || cmp.Or(listing.claimed[c.PhysicalID], claimant) != claimant ||
-			!c.Created.IsZero() && c.Created.Before(since)
+			(!c.Created.IsZero() && c.Created.Before(since))
 	})
 	if len(all) == 0 {
 		return "", nil
@@ -159,7 +159,7 @@ func (f *Finder) chooseCandidate(ctx context.Context, driver *provider.Driver, r
 	}
 	c := matches[0]
 	_, generated := f.names.Namer(req.LogicalID, req.Type, nil).SuffixIn(req.Name)
-	proven := !c.Created.IsZero() && (c.Generated || generated) || complete && f.ownsParent(req, driver.Resource().Parent)
+	proven := (!c.Created.IsZero() && (c.Generated || generated)) || (complete && f.ownsParent(req, driver.Resource().Parent))
 	if len(matches) > 1 || c.Created.After(sent.to.Add(state.Skew)) || !proven {
 		return "", &UnprovenError{matches}
 	}
@@ -212,7 +212,7 @@ func containsResource(rows []*state.Resource, req *provider.Request, physicalID 
 	return slices.ContainsFunc(rows, func(row *state.Resource) bool {
 		// A Cloud Control identifier can also contain the parent resource's ID, separated by "|".
 		return row.Is(found) ||
-			row.ResourceType == req.Type && row.PhysicalID != physicalID && slices.Contains(strings.Split(row.PhysicalID, "|"), physicalID)
+			(row.ResourceType == req.Type && row.PhysicalID != physicalID && slices.Contains(strings.Split(row.PhysicalID, "|"), physicalID))
 	})
 }
 

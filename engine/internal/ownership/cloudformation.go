@@ -154,7 +154,7 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 			}
 		}
 		err := run.Join(run.NonNil(errs...))
-		if err == nil || len(refused) == 1 && requested {
+		if err == nil || (len(refused) == 1 && requested) {
 			return err
 		}
 		// Suggest one command for all the stacks, because a stack cannot be imported without the

@@ -94,7 +94,7 @@ const importCondition = "only if no other deployment uses the existing one, sinc
 // ExplainConflict adds advice for the user to the error of a create whose name or unique key is in
 // use. It returns other errors unchanged.
 func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, resolved template.Resolved, err error) error {
-	if !retry.NameTaken(err) && !isRejection(err) || run.Remedy(err) != "" {
+	if (!retry.NameTaken(err) && !isRejection(err)) || run.Remedy(err) != "" {
 		return err
 	}
 	properties := resolved.Clear.(*value.Object)

@@ -59,7 +59,7 @@ func (p slotCheck) checkDuplicate(ctx context.Context, c *plan.Change, s slot, p
 	row := staterow.New(c.Type, p.Stack.Run.Env.Mask(s.occupant), nil)
 	row.ProvisionedBy = state.BySDK
 	o.add(row)
-	if !p.checksAdoption() || p.Stack.Inventory.HasEarlierCreate(c.LogicalID) || snapshot && !rejects {
+	if !p.checksAdoption() || p.Stack.Inventory.HasEarlierCreate(c.LogicalID) || (snapshot && !rejects) {
 		return o, nil
 	}
 	switch err := p.checkOverwrite(ctx, c, s, false, true); {

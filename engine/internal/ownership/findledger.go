@@ -59,7 +59,7 @@ func (s ledgerSearch) findFromLedger(ctx context.Context, key string, entry stat
 		v, err = Verdict{Status: Absent}, nil
 	}
 	row.PhysicalID = cmp.Or(v.PhysicalID, v.Candidate)
-	if r := f.declaration(c.req.LogicalID); entry.Retain || r != nil && r.DeletionPolicy == "Retain" {
+	if r := f.declaration(c.req.LogicalID); entry.Retain || (r != nil && r.DeletionPolicy == "Retain") {
 		row.DeletionPolicy = "Retain"
 	}
 	v.Row, v.Exact, v.Description = row, c.exact, f.describe(c)
@@ -165,7 +165,7 @@ func (f *Finder) findByGeneratedName(ctx context.Context, driver *provider.Drive
 func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c rebuiltCreate) (v Verdict, err error) {
 	res, req := driver.Resource(), c.req
 	needed := restype.SearchProperties(req.Type)
-	identified := c.exact || c.located && restype.FoundByProperties(driver)
+	identified := c.exact || (c.located && restype.FoundByProperties(driver))
 	switch {
 	case restype.HasAmbiguousKey(req.Type) && res.FindTagged == nil:
 		return Verdict{}, nil
@@ -173,7 +173,7 @@ func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c reb
 		return f.findByKey(ctx, driver, c)
 	case res.Candidates == nil && res.Lookup == nil && !res.Tags.AtCreate,
 		res.Candidates != nil && restype.IsPart(req.Type) && !c.exact,
-		res.Name != "" && (c.lacks(res.Name) || req.Name == "" && !req.Properties.Has(res.Name)),
+		res.Name != "" && (c.lacks(res.Name) || (req.Name == "" && !req.Properties.Has(res.Name))),
 		len(needed) > 0 && (!c.declared || slices.ContainsFunc(needed, c.lacks)):
 		return Verdict{}, nil
 	case res.FindTagged != nil:
@@ -191,7 +191,7 @@ func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c reb
 	// these values came from the template, they may be wrong when the logical ID has since been
 	// removed or now describes a different resource.
 	nameRecorded := res.Name == "" || c.entry.Called != ""
-	recorded := c.exact || c.located || nameRecorded && len(needed) == 0
+	recorded := c.exact || c.located || (nameRecorded && len(needed) == 0)
 	stillDeclared := c.declared && req.LogicalID == c.key
 	if v.Status != Ours && !recorded && !stillDeclared {
 		v.Status = Unknown

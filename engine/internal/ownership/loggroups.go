@@ -42,7 +42,7 @@ func (p *Prover) PrefetchLogGroups(ctx context.Context, foresee func(*plan.Chang
 		req := p.Cloud.Request(c.LogicalID, c.Type)
 		req.Properties = foresee(c)
 		p.Names.Set(req)
-		if functionOfLogGroup(req) != "" || !req.Declared && p.receivesFunctionLogs(c.LogicalID) {
+		if functionOfLogGroup(req) != "" || (!req.Declared && p.receivesFunctionLogs(c.LogicalID)) {
 			requests = append(requests, req)
 		}
 	}

@@ -130,7 +130,7 @@ func (d DroppedMembers) ReadHint() *value.Object {
 // update's previous properties. It adds only elements that are still in live, the properties read
 // from AWS, and reports whether it added any.
 func (d DroppedMembers) AddTo(previous, live *value.Object, property string) (added bool) {
-	isMap := previous.Object(property) != nil || !previous.Has(property) && live.Object(property) != nil
+	isMap := previous.Object(property) != nil || (!previous.Has(property) && live.Object(property) != nil)
 	for _, member := range membersOf(live, property) {
 		if !slices.Contains(d[property], memberID(property, member)) {
 			continue

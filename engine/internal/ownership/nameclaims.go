@@ -108,7 +108,7 @@ func (w wantedName) declaredBy(t *template.Template, logicalID string, assumeCon
 		return false
 	}
 	r := t.Resource(logicalID)
-	if r == nil || r.Type != w.typ || r.Condition != "" && !assumeCondition {
+	if r == nil || r.Type != w.typ || (r.Condition != "" && !assumeCondition) {
 		return false
 	}
 	declared, literal := r.Properties.Value(w.name.Property).(string)
@@ -159,7 +159,7 @@ func (c *Claims) checkWanted(ctx context.Context, wanted wantedName) error {
 	typ, name := wanted.typ, wanted.name
 	members := c.peers.members()
 	for _, m := range members {
-		if !c.isOtherStackInScope(m.ref(), typ) || name.Generated && !generateSameNames(m.ref().Stack, c.stack.Target.Name) {
+		if !c.isOtherStackInScope(m.ref(), typ) || (name.Generated && !generateSameNames(m.ref().Stack, c.stack.Target.Name)) {
 			continue
 		}
 		for id, row := range m.inventory().All() {
@@ -304,7 +304,7 @@ func (c *Claims) SurveyEarly(ctx context.Context, record *state.Record) (wait fu
 func (c *Claims) PredictConflicts(ctx context.Context) (map[string]*NameTakenError, error) {
 	conflicts := map[string]*NameTakenError{}
 	for _, change := range c.desired.changes() {
-		if change.Action != plan.Create && change.Action != plan.Replace || change.Refused != "" || change.Type == restype.NestedStack {
+		if (change.Action != plan.Create && change.Action != plan.Replace) || change.Refused != "" || change.Type == restype.NestedStack {
 			continue
 		}
 		name := plan.PhysicalName(c.stack.Target.Name, change.LogicalID, change.Type, change.Desired)

@@ -82,7 +82,7 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 	slots, empty := slotsOf(driver, properties), 0
 	for _, s := range slots {
 		resumed := p.sentEarlier(s)
-		if p.Stack.Fresh(s.host) || p.tracksSlot(s) || resumed && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID) {
+		if p.Stack.Fresh(s.host) || p.tracksSlot(s) || (resumed && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID)) {
 			continue
 		}
 		// If the resource is attached to something outside the stack, such as a shared role,
@@ -92,7 +92,7 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		shared := facts.Exclusive && p.RejectsAdoption() && !p.stackOrParentHasHost(s)
 		// If own is true, any resource that the change would overwrite counts as this stack's. That
 		// resource is then read only in order to let a rollback restore it.
-		own := generated && !shared || resumed
+		own := (generated && !shared) || resumed
 		if own && p.planning {
 			continue
 		}
@@ -124,8 +124,8 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		if differs || adds {
 			row.Observed = p.Cloud.Redact(found)
 		}
-		if !own && (differs || shared && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID)) {
-			if err := p.checkOverwrite(ctx, c, s, differs, shared || !plan.Unresolved(properties) && !staterow.HasSecret(properties)); err != nil {
+		if !own && (differs || (shared && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID))) {
+			if err := p.checkOverwrite(ctx, c, s, differs, shared || (!plan.Unresolved(properties) && !staterow.HasSecret(properties))); err != nil {
 				return o, err
 			}
 		}
@@ -165,7 +165,7 @@ func (p *Prover) sentEarlier(s slot) bool {
 		// If the create-token ledger has no properties for a create, the create may never have been
 		// sent. Such a create counts only if the place s, such as a bucket's policy, belongs to one
 		// of the stack's own resources.
-		if sent := SentProperties(entry); entry.Type() == s.typ && (sent == nil && p.hasHost(s) || sent != nil && s.heldBy(staterow.New(s.typ, "", sent))) {
+		if sent := SentProperties(entry); entry.Type() == s.typ && ((sent == nil && p.hasHost(s)) || (sent != nil && s.heldBy(staterow.New(s.typ, "", sent)))) {
 			return true
 		}
 	}

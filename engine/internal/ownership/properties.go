@@ -147,7 +147,7 @@ func (f *Finder) renamedCreate(typ string, properties *value.Object) (state.Entr
 // identifying properties, or if they refer to a resource that does not exist yet.
 func (f *Finder) preexisting(ctx context.Context, c *plan.Change) (planned *value.Object, ids []string) {
 	driver := f.ByProperties(c)
-	if driver == nil || restype.ResendReason(c.Type) != "" && driver.Resource().Find == nil {
+	if driver == nil || (restype.ResendReason(c.Type) != "" && driver.Resource().Find == nil) {
 		return nil, nil
 	}
 	if identity := f.Identity(driver, c.Desired); identity.Len() == 0 || plan.Unresolved(identity) {

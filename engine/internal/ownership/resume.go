@@ -88,8 +88,8 @@ func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.R
 		if !driver.Resource().Idempotent {
 			id, err := driver.Find(ctx, req)
 			earlier, _ := driver.Find(ctx, &asSent)
-			if err != nil || id != "" && id == earlier && !entry.Older(id) &&
-				staterow.New(c.Type, id, asSent.Properties).Is(staterow.New(c.Type, id, req.Properties)) {
+			if err != nil || (id != "" && id == earlier && !entry.Older(id) &&
+				staterow.New(c.Type, id, asSent.Properties).Is(staterow.New(c.Type, id, req.Properties))) {
 				return id, err
 			}
 		}
@@ -195,7 +195,7 @@ func (p *Prover) FindConflicting(ctx context.Context, c *plan.Change, req *provi
 		if row == nil || row.ResourceType != c.Type || row.PhysicalID == "" {
 			continue
 		}
-		if read, err := p.Cloud.Read(ctx, key, row); sameKey || err == nil && p.Names.Collides(req, staterow.New(c.Type, row.PhysicalID, read)) {
+		if read, err := p.Cloud.Read(ctx, key, row); sameKey || (err == nil && p.Names.Collides(req, staterow.New(c.Type, row.PhysicalID, read))) {
 			req.OwnerTag, req.Held = tag, req.Held && tag == ""
 			return row.PhysicalID
 		}

@@ -104,7 +104,7 @@ func (s slot) heldBy(row *state.Resource) bool {
 			})
 		}
 	}
-	if row.ResourceType != s.typ || s.occupant != "" && row.PhysicalID != s.occupant {
+	if row.ResourceType != s.typ || (s.occupant != "" && row.PhysicalID != s.occupant) {
 		return false
 	}
 	// Equal physical IDs are enough. Comparing properties would miss a generated name, which is not

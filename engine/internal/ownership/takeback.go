@@ -70,7 +70,7 @@ func (p *Prover) wanted(ctx context.Context, c *plan.Change, properties *value.O
 	if name.Value == "" || plan.Unresolved(key) || staterow.HasSecret(key) {
 		return nil
 	}
-	identified := p.hasExclusiveName(name, c.Type, c.Route.ProvisionedBy) || !name.Generated && catalog.Of(c.Type).Name.Label
+	identified := p.hasExclusiveName(name, c.Type, c.Route.ProvisionedBy) || (!name.Generated && catalog.Of(c.Type).Name.Label)
 	if named := identified && p.RejectsAdoption() && c.Action == plan.Create; !named && !p.Adopts(c) {
 		return nil
 	}

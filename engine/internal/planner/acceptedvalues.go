@@ -98,7 +98,7 @@ func updateOverwrites(c *plan.Change, row *state.Resource, path []string) bool {
 	_, shared := catalog.SharedList(c.Type, strings.Join(path, "."))
 	withOthers := c.Route.ProvisionedBy != state.ByCloudControl && catalog.ClearedIfOmitted(c.Type, property)
 	sent := slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool {
-		return p.Path == property || withOthers && !catalog.UpdatedSeparately(c.Type, p.Path)
+		return p.Path == property || (withOthers && !catalog.UpdatedSeparately(c.Type, p.Path))
 	})
 	if !sent || shared || property == entry.AttributeList.Property {
 		return false

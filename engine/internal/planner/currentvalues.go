@@ -61,14 +61,14 @@ func (p *Plan) readCurrent(ctx context.Context, row *state.Resource, own *owners
 	fixed, exact := restype.FixedProperties(router, typ, declared), staterow.IsExact(own.Last)
 	isWithheld := func(name string) bool {
 		old := last.Value(name)
-		omitted := old == nil || old == state.Masked && !exact // as older releases stored a possible secret
-		return own.Last.Properties == nil || last.Has(name) && omitted
+		omitted := old == nil || (old == state.Masked && !exact) // as older releases stored a possible secret
+		return own.Last.Properties == nil || (last.Has(name) && omitted)
 	}
 	writesValue := catalog.Of(typ).WritesValue
 	policies := principalPolicies(staterow.New(typ, "", desired))
 	for name, v := range desired.All() {
 		// A repeated name can hide a new identity, and a mask can hide a new value.
-		mayDiffer := slices.Contains(usesNew, name) || exact && staterow.Masked(v)
+		mayDiffer := slices.Contains(usesNew, name) || (exact && staterow.Masked(v))
 		switch {
 		case writesValue(name) && !isWithheld(name): // plain text has no identity
 			if mayDiffer && staterow.Masked(v) {

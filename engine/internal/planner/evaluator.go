@@ -155,7 +155,7 @@ func (ev *Evaluator) Ref(ctx context.Context, logicalID string) (any, error) {
 		return ev.foreseen(ctx, logicalID, "")
 	}
 	if name := ev.UnreadRef(row); name != "" {
-		if v, found, err := ev.liveAttribute(ctx, logicalID, row, name); found && v != nil && v != "" || err != nil {
+		if v, found, err := ev.liveAttribute(ctx, logicalID, row, name); (found && v != nil && v != "") || err != nil {
 			return v, err
 		}
 	}
@@ -227,7 +227,7 @@ func (ev *Evaluator) storedValue(ctx context.Context, logicalID string, row *sta
 	hasSecrets := len(row.NoEchoLeaves)+len(row.NoEchoAttributes) > 0
 	masked := func(v any) bool {
 		text, _ := v.(string)
-		return staterow.Masked(v) || hasSecrets && strings.Contains(text, secret.Masked) // the mask may be part of a string, such as an ARN
+		return staterow.Masked(v) || (hasSecrets && strings.Contains(text, secret.Masked)) // the mask may be part of a string, such as an ARN
 	}
 	v, found := get(ev.AttributeRow(row))
 	if found && !masked(v) {

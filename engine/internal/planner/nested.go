@@ -145,7 +145,7 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 func (pl *Planner) updatePreviews(ctx context.Context, p *Plan, record *state.Record, previews map[string]*preview) []error {
 	var outdated []*plan.Change
 	for _, c := range p.Plan.Changes {
-		if c.Action == plan.Retain || c.Type != restype.NestedStack && !replacesNested(c) {
+		if c.Action == plan.Retain || (c.Type != restype.NestedStack && !replacesNested(c)) {
 			continue
 		}
 		if v, unknown := previews[c.LogicalID], p.unknownParameters(c); v == nil || !slices.Equal(v.unknown, unknown) {
@@ -186,7 +186,7 @@ func (p *Plan) applyPreviews(previews map[string]*preview, unsettled []string) (
 		}
 		child, row := previews[r.LogicalID].plan, p.compared.Row(r.LogicalID)
 		pending := slices.ContainsFunc(unsettled, func(stack string) bool { return stackname.Within(stack, stackname.Child(p.target.Name, r.LogicalID)) })
-		if p.Plan.Change(r.LogicalID).Action == plan.NoChange && (pending || child != nil && child.hasWork()) {
+		if p.Plan.Change(r.LogicalID).Action == plan.NoChange && (pending || (child != nil && child.hasWork())) {
 			r.ChildChanged, changed = true, true
 		}
 		var steady []string
@@ -242,7 +242,7 @@ func (pl *Planner) child(p *Plan, r *run.Run, t *app.Target) *Planner {
 // previewRemoval plans the deletion of a nested stack. It returns nil if that is not deployed.
 func (pl *Planner) previewRemoval(ctx context.Context, p *Plan, logicalID string, row *state.Resource) (*Plan, error) {
 	record, err := pl.readNested(ctx, p, logicalID, row)
-	if err != nil || record == nil && row == nil {
+	if err != nil || (record == nil && row == nil) {
 		return nil, err
 	}
 	// The parent lists the nested stack, but it has no state. Its first deploy may have been

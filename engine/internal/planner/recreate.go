@@ -29,7 +29,7 @@ func (pl *Planner) recreations(ctx context.Context, scope *template.Scope, recor
 		how, row := t.Recreation(r.LogicalID), record.Row(r.LogicalID)
 		switch {
 		case how == "":
-		case (row == nil || row.ProvisionedBy != "" && row.ProvisionedBy == t.RecreationLayer(r.LogicalID)) && pl.previousRunUnfinished(ctx):
+		case (row == nil || (row.ProvisionedBy != "" && row.ProvisionedBy == t.RecreationLayer(r.LogicalID))) && pl.previousRunUnfinished(ctx):
 			// Assume that the unfinished earlier run was an attempt of the same command, and has
 			// already deleted or recreated the resource.
 		case row == nil:

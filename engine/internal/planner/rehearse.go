@@ -127,7 +127,7 @@ func errorFromKnownValues(shape *schema.Type, previous, wanted *value.Object, tr
 	again := try(known)
 	// Two SDK validation errors count as the same even if their text differs. The second attempt
 	// omits properties, which can only lengthen the list of missing fields.
-	if again != nil && again.Error() == err.Error() || run.Is[smithy.InvalidParamsError](err) && run.Is[smithy.InvalidParamsError](again) {
+	if (again != nil && again.Error() == err.Error()) || (run.Is[smithy.InvalidParamsError](err) && run.Is[smithy.InvalidParamsError](again)) {
 		return err
 	}
 	return nil

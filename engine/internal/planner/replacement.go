@@ -193,7 +193,7 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) *ReplacementEr
 		}
 		if v.Exchange {
 			because, next = exchangeReason, keep+"; to switch to an empty one, "+p.target.ConsentAdvice(c.LogicalID)+" ("+describeOldStore(v)+")"
-		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) {
+		} else if pin != "" || (p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type)) {
 			// Do not suggest Retain here, because the app would still switch to a new resource without
 			// the data.
 			next = keep + "; to accept the data loss, " + p.target.ConsentAdvice(c.LogicalID)

@@ -153,7 +153,7 @@ func counterpart(stored []any, i int, live []any) any {
 		other, _ := v.(*value.Object)
 		return slices.ContainsFunc(keys, func(key string) bool { return !value.Equal(element.Value(key), other.Value(key)) })
 	})
-	if len(matches) != 1 || len(keys) == 0 && len(stored) > 1 {
+	if len(matches) != 1 || (len(keys) == 0 && len(stored) > 1) {
 		return nil
 	}
 	return matches[0]

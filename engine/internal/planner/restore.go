@@ -53,7 +53,7 @@ func (p *Plan) RevertsInPlace(c *plan.Change) bool {
 // the two are not swapped again.
 func (p *Plan) revertAvoidsReplacement(c *plan.Change, in inventory.Instance) bool {
 	current := p.stack.Inventory.Row(c.LogicalID)
-	if c.Action != plan.Update && c.Action != plan.MayReplace || current == nil || !plan.HoldsData(c.Type) {
+	if (c.Action != plan.Update && c.Action != plan.MayReplace) || current == nil || !plan.HoldsData(c.Type) {
 		return false
 	}
 	return !p.updatable(c, in.Row, cmp.Or(staterow.Begun(p.cloud.Router(), current), current.Properties))
@@ -115,9 +115,9 @@ func (p *Plan) severalDeposed(logicalID string) bool {
 }
 
 func (p *Plan) dependsOnNew(logicalID string) bool {
-	return p.parent != nil && p.parent.dependsOnNew(p.target.ParentLogicalID) || slices.ContainsFunc(p.Dependencies[logicalID], func(id string) bool {
+	return (p.parent != nil && p.parent.dependsOnNew(p.target.ParentLogicalID)) || slices.ContainsFunc(p.Dependencies[logicalID], func(id string) bool {
 		c := p.Plan.Change(id)
-		return c != nil && (c.Action == plan.Create || mayReplace(c) && (c.Restores == "" || p.severalDeposed(id) || p.restoreMayFail(id)))
+		return c != nil && (c.Action == plan.Create || (mayReplace(c) && (c.Restores == "" || p.severalDeposed(id) || p.restoreMayFail(id))))
 	})
 }
 

@@ -112,7 +112,7 @@ func (p *Plan) movedChanges() (removals, creates []movedChange) {
 // because they may be in stacks that are deployed separately. The create alone does harm too: the
 // new, empty resource would block the move back.
 func (pl *Planner) refuseRevertedMoves(ctx context.Context, p *Plan) error {
-	if p.options.Stacks == nil || pl.parent != nil && !pl.stack.Lock.Taken() {
+	if p.options.Stacks == nil || (pl.parent != nil && !pl.stack.Lock.Taken()) {
 		return nil
 	}
 	removals, creates := p.movedChanges()

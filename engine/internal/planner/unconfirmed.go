@@ -43,7 +43,7 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 	// A destroy's lock stands for a pending delete of every resource in its stack.
 	destroying := iosync.OnceValue(func() bool {
 		lock, err := p.stack.Objects.Peek(ctx)
-		return err != nil || lock != nil && lock.Operation == state.Destroying
+		return err != nil || (lock != nil && lock.Operation == state.Destroying)
 	})
 	for _, in := range p.stack.Inventory.Inherited() {
 		// An earlier run replaced this resource, and the plan may put it back into use. But if an
@@ -94,7 +94,7 @@ func (p *Plan) unconfirmedCreates(ctx context.Context, pending *state.Pending, o
 	}
 	for _, op := range pending.Operations {
 		row := p.compared.Row(op.LogicalID)
-		unrecorded := row == nil || op.Replacing && row.Is(op.Previous)
+		unrecorded := row == nil || (op.Replacing && row.Is(op.Previous))
 		if op.ChangeType == state.OpCreate && unrecorded && !op.Void && op.Malformed == "" && op.ResourceType != restype.NestedStack {
 			creates[op.LogicalID] = unconfirmedCreate{op.ResourceType, op.Name, row == nil && plan.Keeps(op.DeletionPolicy)}
 		}
@@ -105,7 +105,7 @@ func (p *Plan) unconfirmedCreates(ctx context.Context, pending *state.Pending, o
 // resumes reports whether c is expected to take over the resource that an earlier run's unfinished
 // create may have produced.
 func (p *Plan) resumes(c *plan.Change, create unconfirmedCreate) bool {
-	if c.Type != create.typ || c.Restores != "" || c.Action != plan.Create && !staterow.CertainReplacement(c) {
+	if c.Type != create.typ || c.Restores != "" || (c.Action != plan.Create && !staterow.CertainReplacement(c)) {
 		return false
 	}
 	namer := p.prover.Names.Namer(c.LogicalID, c.Type, c.Desired)

@@ -28,12 +28,12 @@ func (p *Plan) checkUnknownSecrets(ctx context.Context, dryRun bool) {
 					continue
 				}
 				reason := fmt.Sprintf("%s needs the secret attribute %s.%s, which is not in state", property, ref.LogicalID, ref.Attribute)
-				sent := c.Action == plan.Create || !slices.Contains(r.Unresolved, property) &&
-					slices.ContainsFunc(c.Properties, func(changed plan.PropertyChange) bool { return !propagated(changed) })
+				sent := c.Action == plan.Create || (!slices.Contains(r.Unresolved, property) &&
+					slices.ContainsFunc(c.Properties, func(changed plan.PropertyChange) bool { return !propagated(changed) }))
 				// The secret may still be produced again: the resource that provides it has not
 				// finished creating, or the real deploy may be given a NoEcho parameter that
 				// updates that resource.
-				mayBeIssued := producer.Unready || dryRun && len(omittedSecrets(p.target)) > 0
+				mayBeIssued := producer.Unready || (dryRun && len(omittedSecrets(p.target)) > 0)
 				if sent && !mayBeIssued {
 					p.Refuse(c, reason, maskedError("attribute "+ref.Attribute, ref.LogicalID, producer.ResourceType))
 				} else if dryRun {
@@ -52,7 +52,7 @@ func (p *Plan) lacksSecret(ref plan.Reference) bool {
 		return false
 	}
 	action := p.Plan.Change(ref.LogicalID).Action
-	return action == plan.NoChange || action == plan.Update && catalog.Of(producer.ResourceType).SecretHint != ""
+	return action == plan.NoChange || (action == plan.Update && catalog.Of(producer.ResourceType).SecretHint != "")
 }
 
 func maskedError(what, logicalID, typ string) error {

@@ -68,7 +68,7 @@ func (u upstream) parameterChange(account, region, name string) *plan.Change {
 // SendsNamedValue reports whether a change may send the value of an SSM parameter or a secret. A
 // change of only its tags or policies leaves a value that was set outside the app.
 func SendsNamedValue(c *plan.Change) bool {
-	if c.Type != byname.Parameter && c.Type != byname.Secret || c.Action == plan.NoChange || c.Gone() {
+	if (c.Type != byname.Parameter && c.Type != byname.Secret) || c.Action == plan.NoChange || c.Gone() {
 		return false
 	}
 	return c.Action != plan.Update || slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path != "Tags" })
@@ -107,7 +107,7 @@ func (ev *Evaluator) Foreseen(name string) (text string, written bool, err error
 	c := ev.upstream.parameterChange(ev.cloud.Account(), ev.target.Region, name)
 	// A version or label, as in name:3, selects a value that an update leaves as it is.
 	pinned := len(dynamicref.New(dynamicref.SSM, name).Selectors) > 0
-	if c == nil || pinned && c.Action == plan.Update {
+	if c == nil || (pinned && c.Action == plan.Update) {
 		return "", false, nil
 	}
 	text, known := value.Text(c.Desired.Value("Value"))

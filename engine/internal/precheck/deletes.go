@@ -15,7 +15,7 @@ import (
 
 // checkDelete warns if AWS will reject the delete of a removed or replaced resource.
 func (s *pass) checkDelete(ctx context.Context, r *resource) {
-	deletes := r.Action == plan.Delete || r.created() && !plan.Keeps(r.UpdateReplacePolicy)
+	deletes := r.Action == plan.Delete || (r.created() && !plan.Keeps(r.UpdateReplacePolicy))
 	if !deletes || r.row == nil || r.Refused != "" {
 		return
 	}

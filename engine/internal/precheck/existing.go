@@ -22,7 +22,7 @@ import (
 // existing one.
 func (s *pass) checkOverwrite(ctx context.Context, r *resource) {
 	facts := catalog.Of(r.Type)
-	if checked := facts.Slot.Exclusive || facts.Identical.Rejected || facts.Slot.Defined() && s.Predict; !checked || !r.written() {
+	if checked := facts.Slot.Exclusive || facts.Identical.Rejected || (facts.Slot.Defined() && s.Predict); !checked || !r.written() {
 		return
 	}
 	s.read(ctx, "existing resources of", r.Type, func(ctx context.Context) error {
@@ -80,7 +80,7 @@ func (s *pass) reportTaken(r *resource, err error, certain bool) {
 // wait is skipped if the plan is refused for another reason anyway.
 func (s *pass) awaitDeletions(ctx context.Context) {
 	final := func(f finding) bool {
-		return f.occupied != nil || f.taken != nil && (f.taken.Owner != nil || !restype.NameLingers(f.of.Type))
+		return f.occupied != nil || (f.taken != nil && (f.taken.Owner != nil || !restype.NameLingers(f.of.Type)))
 	}
 	if slices.ContainsFunc(s.findings, final) || slices.ContainsFunc(s.resources, func(r *resource) bool { return r.Refused != "" }) {
 		return

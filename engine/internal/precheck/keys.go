@@ -19,7 +19,7 @@ import (
 // newKey returns the value that a change newly needs and that must be unique in AWS, such as a name
 // or a listener's port. It returns false if the value is unknown or the resource already has it.
 func (r *resource) newKey() (probe.Key, bool) {
-	if !r.written() || !r.created() && r.Action != plan.Update {
+	if !r.written() || (!r.created() && r.Action != plan.Update) {
 		return probe.Key{}, false
 	}
 	key, ok := probe.KeyOf(r.cloud.Router(), r.Type, r.Route.ProvisionedBy, r.new)
@@ -49,7 +49,7 @@ func (s *pass) mayRefuse(r *resource, key probe.Key) bool {
 func (s *pass) collides(r *resource, key probe.Key) bool {
 	for _, other := range s.byType[r.Type] {
 		has, wants := key.Conflicts(r.new, other.old), other != r && key.Conflicts(r.new, other.new)
-		if has && (other != r || r.created()) || wants && other.order < r.order {
+		if (has && (other != r || r.created())) || (wants && other.order < r.order) {
 			s.reportCollision(r, key, other, wants)
 			return true
 		}
@@ -62,7 +62,7 @@ func (s *pass) collides(r *resource, key probe.Key) bool {
 // in the new template.
 func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, wants bool) {
 	subject, change := key.Property+" "+key.Shown(r.new), key.Alternative(r.new)+ifName(r, key, advice.RenameEffect)
-	identical := plan.Equal(nil, r.new, other.old) || wants && plan.Equal(nil, r.new, other.new)
+	identical := plan.Equal(nil, r.new, other.old) || (wants && plan.Equal(nil, r.new, other.new))
 	switch {
 	case key.Adopts, other.Refused != "", key.FreedEarly && other.Action == plan.Delete:
 	case key.Idempotent && r.created() && identical:
@@ -123,8 +123,8 @@ func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe
 		return restype.SharesNames(typ, r.Type) && (strings.EqualFold(id, holder.PhysicalID) || state.SameResource(typ, id, holder.PhysicalID))
 	}
 	holds := func(row *state.Resource) bool {
-		return row != nil && (row.ResourceType == r.Type && key.Conflicts(r.new, row.Sent()) ||
-			hasID(row.ResourceType, row.PhysicalID) && state.Apart(r.Type, r.new, row.Sent()) == "")
+		return row != nil && ((row.ResourceType == r.Type && key.Conflicts(r.new, row.Sent())) ||
+			(hasID(row.ResourceType, row.PhysicalID) && state.Apart(r.Type, r.new, row.Sent()) == ""))
 	}
 	if i := slices.IndexFunc(s.resources, func(other *resource) bool { return holds(other.row) }); i >= 0 {
 		s.reportCollision(r, key, s.resources[i], false)
@@ -133,7 +133,7 @@ func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe
 	freed := s.inUpstream(func(c *plan.Change) bool {
 		return hasID(c.OldType(), c.PhysicalID) && c.Action != plan.NoChange && c.Action != plan.Retain
 	})
-	if freed || len(key.Scope) > 0 && r.follows((*resource).deletedFirst) {
+	if freed || (len(key.Scope) > 0 && r.follows((*resource).deletedFirst)) {
 		return nil
 	}
 	if own, err := r.plan.MayHaveLeft(ctx, r.Type, holds); own || err != nil {

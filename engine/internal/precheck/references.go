@@ -21,7 +21,7 @@ func (s *pass) checkReferences(ctx context.Context) {
 		}
 		old := probe.References(r.cloud.Place(), r.Type, r.old)
 		for _, ref := range probe.References(r.cloud.Place(), r.Type, r.new) {
-			if !slices.Contains(old, ref) && (ref.OfAWS() || !s.followsHandler(r) && !r.mayImport(ref)) {
+			if !slices.Contains(old, ref) && (ref.OfAWS() || (!s.followsHandler(r) && !r.mayImport(ref))) {
 				users[ref] = append(users[ref], r)
 			}
 		}
@@ -46,7 +46,7 @@ func (s *pass) checkReferences(ctx context.Context) {
 // resource may then be in another region, so it cannot be checked in this one.
 func (r *resource) mayImport(ref probe.Reference) bool {
 	written := value.JSON(r.plan.Resource(r.LogicalID).Properties)
-	return !strings.Contains(written, ref.Name) && (strings.Contains(written, `"Fn::GetStackOutput"`) || r.parent != nil && r.parent.mayImport(ref))
+	return !strings.Contains(written, ref.Name) && (strings.Contains(written, `"Fn::GetStackOutput"`) || (r.parent != nil && r.parent.mayImport(ref)))
 }
 
 // mayDeclare reports whether a stack of the run may declare the resource that ref names.

@@ -80,13 +80,13 @@ func (r *resource) follows(matches func(*resource) bool) bool {
 		seen[d] = true
 		return matches(d) || slices.ContainsFunc(d.dependencies, visit) || slices.ContainsFunc(d.children, visit)
 	}
-	return slices.ContainsFunc(r.dependencies, visit) || r.parent != nil && r.parent.follows(matches)
+	return slices.ContainsFunc(r.dependencies, visit) || (r.parent != nil && r.parent.follows(matches))
 }
 
 // followsHandler reports whether something with unknown effects, such as a custom resource handler,
 // runs before r is deployed.
 func (s *pass) followsHandler(r *resource) bool {
-	runs := func(c *plan.Change) bool { return c.Untold || restype.IsCustom(c.Type) && c.Action != plan.NoChange }
+	runs := func(c *plan.Change) bool { return c.Untold || (restype.IsCustom(c.Type) && c.Action != plan.NoChange) }
 	return r.follows(func(d *resource) bool { return runs(d.Change) }) || s.inUpstream(runs)
 }
 

@@ -30,7 +30,7 @@ func (s *pass) checkVersions() {
 
 // deletesInstance reports whether a resource's physical ID is certain to become invalid.
 func deletesInstance(c *plan.Change) bool {
-	return c.Action == plan.Delete || staterow.CertainReplacement(c) && !c.DeletesFirst && !plan.Keeps(c.UpdateReplacePolicy)
+	return c.Action == plan.Delete || (staterow.CertainReplacement(c) && !c.DeletesFirst && !plan.Keeps(c.UpdateReplacePolicy))
 }
 
 // stopsUsing reports whether a change to a Lambda function's property removes a mention of the ID

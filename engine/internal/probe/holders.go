@@ -81,7 +81,7 @@ func checkNotDeleting(ctx context.Context, d *provider.Driver, r *provider.Reque
 func isDeleting(status string) bool { return strings.Contains(strings.ToLower(status), "delet") }
 
 func isGone(d *provider.Driver, err error) bool {
-	return errors.Is(err, provider.ErrNotFound) || d != nil && provider.HasCode(err, d.Resource().Gone...)
+	return errors.Is(err, provider.ErrNotFound) || (d != nil && provider.HasCode(err, d.Resource().Gone...))
 }
 
 func byHolder(ctx context.Context, d *provider.Driver, r *provider.Request) (Holder, error) {

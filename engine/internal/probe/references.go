@@ -160,7 +160,7 @@ func (r Reference) OfAWS() bool { return strings.Contains(r.ID, ":iam::aws:polic
 func (r Reference) Named(name string) bool {
 	const suffix = len("-AbCdEf") // the random suffix of a secret's complete ARN
 	return strings.EqualFold(strings.TrimPrefix(r.Name, "/"), strings.TrimPrefix(name, "/")) ||
-		r.Type == secretType && r.ID != r.Name && len(r.Name) == len(name)+suffix && strings.HasPrefix(r.Name, name+"-")
+		(r.Type == secretType && r.ID != r.Name && len(r.Name) == len(name)+suffix && strings.HasPrefix(r.Name, name+"-"))
 }
 
 // Missing checks that the referenced resource exists and is usable. If it is not, problem and

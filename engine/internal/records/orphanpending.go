@@ -77,7 +77,7 @@ func describePending(place *state.Stack, p *state.Pending, sent map[string]state
 	maps.DeleteFunc(only, func(id string, _ state.Entry) bool { return slices.Contains(has, id) })
 	has = append(has, slices.Sorted(maps.Keys(only))...)
 	for _, id := range ids {
-		if id != run.AllPending && !slices.Contains(has, id) || len(has) == 0 {
+		if (id != run.AllPending && !slices.Contains(has, id)) || len(has) == 0 {
 			next := "no operations are pending"
 			if len(has) > 0 {
 				next = "operations are pending for " + strings.Join(has, ", ")

@@ -120,7 +120,7 @@ func (s *rewriter) sub(id, place string, arg any, whole *value.Object) any {
 	}
 	filled := placeholder.ReplaceAllStringFunc(text, func(p string) string {
 		m := placeholder.FindStringSubmatch(p)
-		if !slices.Contains(s.gone, m[1]) || m[2] == "" && variables.Has(m[1]) {
+		if !slices.Contains(s.gone, m[1]) || (m[2] == "" && variables.Has(m[1])) {
 			return p
 		}
 		if plain, ok := value.Text(s.resolve(id, place, m[1], m[2], p)); ok {

@@ -104,7 +104,7 @@ func (s *scrubber) ledger(ctx context.Context, record *state.Record, write bool)
 		cleaned := map[string]string{}
 		for _, name := range run.SortedKeys(entries) {
 			id, sent := state.Subject(name), ownership.SentProperties(entries[name])
-			if e := entries[name]; s.secrets.Contains(e.Called) || e.ByName() && s.secrets.Contains(e.Token) {
+			if e := entries[name]; s.secrets.Contains(e.Called) || (e.ByName() && s.secrets.Contains(e.Token)) {
 				s.Keys = run.AppendUnique(s.Keys, "the name in the pending create of "+id)
 			}
 			if sent == nil {

@@ -132,7 +132,7 @@ func (s *scrubber) masksForCopies(o *value.Object) *value.Object {
 	masks := &value.Object{}
 	for name, v := range o.All() {
 		text, _ := v.(string)
-		if slices.ContainsFunc(s.masked, func(was string) bool { return text == was || len(was) >= 8 && strings.Contains(text, was) }) {
+		if slices.ContainsFunc(s.masked, func(was string) bool { return text == was || (len(was) >= 8 && strings.Contains(text, was)) }) {
 			masks.Set(name, secret.Masked)
 		}
 	}
@@ -232,7 +232,7 @@ func storedForm(recorded, clear, stored any) any {
 	if recorded != nil && value.Equal(recorded, clear) {
 		return stored
 	}
-	if text, ok := recorded.(string); ok && (stored == secret.Masked && !staterow.StandsForSecret(text) || matchesAroundSecrets(text, stored)) {
+	if text, ok := recorded.(string); ok && ((stored == secret.Masked && !staterow.StandsForSecret(text)) || matchesAroundSecrets(text, stored)) {
 		return secret.Masked
 	}
 	return nil

@@ -65,7 +65,7 @@ func CertainlyUses(v any, identifiers []any, depends bool) bool {
 	text, _ := v.(string)
 	return slices.ContainsFunc(identifiers, func(identifier any) bool {
 		name, _ := identifier.(string)
-		if len(name) >= distinctiveLength || depends && name != "" {
+		if len(name) >= distinctiveLength || (depends && name != "") {
 			return hasWord(text, name, nameCharacters+".")
 		}
 		return !plan.Unset(identifier) && value.Equal(v, identifier)

@@ -74,7 +74,7 @@ func (r *Repairer) Cascade(ctx context.Context, logicalID, typ string) error {
 	for i := 0; i < len(ids); i++ {
 		for _, id := range dependents(r.stack.AsRead(), ids[i]) {
 			row, c := r.inventory.Row(id), r.planned(id)
-			if read[id] || row == nil || c == nil || !c.Gone() && !r.prover.Desired().Waits.Reaches(id, logicalID) || !r.MayCascade(row, deleted[ids[i]].ResourceType) {
+			if read[id] || row == nil || c == nil || (!c.Gone() && !r.prover.Desired().Waits.Reaches(id, logicalID)) || !r.MayCascade(row, deleted[ids[i]].ResourceType) {
 				continue
 			}
 			read[id] = true
@@ -110,7 +110,7 @@ func (r *Repairer) AtRisk() map[string]bool {
 	desired, atRisk := r.prover.Desired(), map[string]bool{}
 	for _, c := range desired.Plan.Changes {
 		mayBeDeleted := c.Action == plan.Create || // it may be missing because an earlier run deleted it
-			c.Action != plan.NoChange && r.stack.Target.MayDeleteFirst(r.router, c) ||
+			(c.Action != plan.NoChange && r.stack.Target.MayDeleteFirst(r.router, c)) ||
 			r.inventory.Stabilizing(c.LogicalID) != nil // it is recreated if it has since failed to stabilize
 		if !mayBeDeleted || c.Gone() || len(dependents(r.stack.AsRead(), c.LogicalID)) == 0 {
 			continue

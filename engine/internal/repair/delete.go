@@ -26,7 +26,7 @@ func (r *Repairer) DeleteFirst(ctx context.Context, c *plan.Change, old *state.R
 		r.executor.JournalFailedDelete(id, old, out.Err)
 	}
 	err := out.Failure()
-	if row := r.inventory.Row(id); err == nil || row != nil && row.Stripped {
+	if row := r.inventory.Row(id); err == nil || (row != nil && row.Stripped) {
 		r.ReportOtherStacks(ctx, id, old)
 	}
 	if provider.HasCode(err, "ResourceInUse", "DependencyViolation") {
@@ -48,7 +48,7 @@ func (r *Repairer) DeleteFailedCreate(ctx context.Context, op *state.Operation) 
 	current := r.inventory.Row(op.LogicalID)
 	// A resource with the Snapshot policy is kept, because no snapshot can be taken after a failed
 	// create.
-	if current != nil && current.PhysicalID == op.PhysicalID || !verdict.Deletes() || verdict.Policy == "Snapshot" {
+	if (current != nil && current.PhysicalID == op.PhysicalID) || !verdict.Deletes() || verdict.Policy == "Snapshot" {
 		return nil
 	}
 	return r.Apply(ctx, step.Delete{Cause: step.Rollback, Instance: step.Untracked, LogicalID: op.LogicalID, Row: row, Verdict: verdict}).Failure()

@@ -238,7 +238,7 @@ func (r *Repairer) RepairFamily(ctx context.Context, onFailure OnFailure) {
 	}
 	for _, s := range f.stacks {
 		ids := slices.DeleteFunc(slices.Clone(s.Record.LogicalIDs()), func(id string) bool {
-			return !r.rollingBack() && s.Removes(id) || len(r.hostsToReattach(f, s.Name, id, s.Record.Row(id))) == 0
+			return (!r.rollingBack() && s.Removes(id)) || len(r.hostsToReattach(f, s.Name, id, s.Record.Row(id))) == 0
 		})
 		if len(ids) == 0 {
 			continue
@@ -333,7 +333,7 @@ func (r *Repairer) ClearFamilyMarks(ctx context.Context) {
 		}
 		// A rollback also keeps the resource marked as possibly deleted if a delete request was
 		// sent, because that request may still take effect.
-		return !owned || host.Stripped || unrepaired[mark] || r.rollingBack() && host.DeleteSent != 0
+		return !owned || host.Stripped || unrepaired[mark] || (r.rollingBack() && host.DeleteSent != 0)
 	})
 	for id := range r.prover.NestedRows() {
 		r.stack.Commit(editMarks(id, nil, obsolete))

@@ -35,7 +35,7 @@ func (r *Repairer) ReportOtherStacks(ctx context.Context, logicalID string, host
 	}
 	for _, s := range stacks {
 		sameRegion := s.Region == own.Region
-		if s.Record == nil || sameRegion && s.Stack == own.Name || !sameRegion && !restype.IsGlobal(host.ResourceType) {
+		if s.Record == nil || (sameRegion && s.Stack == own.Name) || (!sameRegion && !restype.IsGlobal(host.ResourceType)) {
 			continue
 		}
 		target := &app.Target{Name: s.Stack, Replacements: own.Replacements}

@@ -29,7 +29,7 @@ import (
 func (r *Repairer) RecordOverwrites() {
 	for _, op := range r.inventory.Completed() {
 		row := r.inventory.Row(op.LogicalID)
-		if row == nil || op.ChangeType != state.OpCreate && staterow.TakenBack(op) == nil {
+		if row == nil || (op.ChangeType != state.OpCreate && staterow.TakenBack(op) == nil) {
 			continue
 		}
 		for _, id := range r.Sharers(op.LogicalID, row, nil) {
@@ -71,7 +71,7 @@ func (r *Repairer) Sharers(logicalID string, row *state.Resource, leaving map[st
 func (r *Repairer) RestoreSharers(ctx context.Context, logicalID string, leaving map[string]*state.Resource) error {
 	row := r.lastSent(logicalID, staterow.WithSentTargets(r.router, r.inventory.Row(logicalID)))
 	for _, id := range r.Sharers(logicalID, row, leaving) {
-		upToDate := r.inventory.WasTakenBack(id) || r.inventory.WasCreated(id) && !upsertMerges(r.router, row)
+		upToDate := r.inventory.WasTakenBack(id) || (r.inventory.WasCreated(id) && !upsertMerges(r.router, row))
 		if upToDate || !r.mayHaveOverwritten(ctx, logicalID, row) {
 			continue
 		}
@@ -101,7 +101,7 @@ func claimOf(stack *checkpoint.Stack, logicalID string) ownership.Claim {
 // RestoreOtherStacks is called when a logical ID is removed. It reapplies the properties of the
 // other stacks that manage the same AWS resource.
 func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row *state.Resource) error {
-	if !r.rollingBack() && len(r.prover.NestedRows()) == 0 || !r.mayHaveOverwritten(ctx, logicalID, row) {
+	if (!r.rollingBack() && len(r.prover.NestedRows()) == 0) || !r.mayHaveOverwritten(ctx, logicalID, row) {
 		return nil
 	}
 	row = r.lastSent(logicalID, row)
@@ -173,7 +173,7 @@ func (r *Repairer) spareSharedTargets(ctx context.Context, update *provider.Requ
 	}
 	for _, c := range claims {
 		restore := r.restoreInUnrelatedStack
-		if inFamily(r.stack, c.Stack) || !r.rollingBack() && r.prover.Claims.InRun(c.Stack) {
+		if inFamily(r.stack, c.Stack) || (!r.rollingBack() && r.prover.Claims.InRun(c.Stack)) {
 			restore = r.restoreSharedResource
 		}
 		if err := restore(ctx, update.LogicalID, dropped, c); err != nil {
@@ -241,7 +241,7 @@ func (r *Repairer) restoreSharedResource(ctx context.Context, logicalID string, 
 			r.report.Warn("%s (%s) moved to stack %s with all entries of its %s; remove unwanted entries manually", logicalID, form.Host, c.Stack, form.List)
 		}
 	}
-	if _, spreads := restype.SpreadOf(removed.ResourceType); value.Equal(previous, kept.Properties) || spreads && !staterow.SharesTarget(removed, c.Row) {
+	if _, spreads := restype.SpreadOf(removed.ResourceType); value.Equal(previous, kept.Properties) || (spreads && !staterow.SharesTarget(removed, c.Row)) {
 		return nil
 	}
 	req, decision, err := r.storedRequest(ctx, logicalID, kept, kept.Properties.Keys())

@@ -194,7 +194,7 @@ func (w staleSettings) addTo(previous, live *value.Object) (removed, kept []stri
 			// remove a property without looking at that value.
 			previous.Set(name, true)
 		default:
-			if !w.dropped.Complete(name) || w.dropped.Any(name) && !live.Has(name) {
+			if !w.dropped.Complete(name) || (w.dropped.Any(name) && !live.Has(name)) {
 				kept = run.AppendUnique(kept, name)
 			}
 			if !w.dropped.AddTo(previous, live, name) {

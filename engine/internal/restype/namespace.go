@@ -6,5 +6,5 @@ import "github.com/org/cdkd-action/engine/internal/catalog"
 // global tables do.
 func SharesNames(a, b string) bool {
 	property := catalog.Of(a).Name.Property
-	return a == b || Service(a) == Service(b) && property != "" && property != "Name" && property == catalog.Of(b).Name.Property
+	return a == b || (Service(a) == Service(b) && property != "" && property != "Name" && property == catalog.Of(b).Name.Property)
 }

@@ -61,7 +61,7 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 
 func undoMayDelete(op *state.Operation) bool {
 	return op.ChangeType == state.OpCreate || op.ResourceType == restype.NestedStack || staterow.Replaced(op) ||
-		op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID
+		(op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID)
 }
 
 // finishClean ends a rollback that undid everything.

@@ -67,7 +67,7 @@ func (s *Stack) removeFailed(journal *state.Journal, ids []string) error {
 		newest = journal.Segments[n-1]
 	}
 	droppable := func(in *state.Segment, op *state.Operation) bool {
-		return in == newest || staterow.IsPartialCreate(op) && restype.IsCustom(op.ResourceType)
+		return in == newest || (staterow.IsPartialCreate(op) && restype.IsCustom(op.ResourceType))
 	}
 	var errs []error
 	for _, id := range ids {

@@ -67,7 +67,7 @@ func (g *goal) tryFailed(ctx context.Context, a *attempt) (undone bool, _ error)
 		return false, err
 	}
 	// A nested stack's rollback returns no error for resources that can never be restored.
-	switch permanent := err != nil || !automatic && g.progress.isPermanent(id); {
+	switch permanent := err != nil || (!automatic && g.progress.isPermanent(id)); {
 	case permanent:
 		g.progress.reportFailed(op, err)
 		g.progress.addUser(g.failedUser(op, g.operations, true))
@@ -203,9 +203,9 @@ func (g *goal) mayUseNewOutside() bool {
 		return false
 	}
 	row := g.parent.inv.Row(g.stack.Target.ParentLogicalID)
-	return g.parent.mayUseNewOutside() || row != nil && slices.ContainsFunc(g.parent.operations, func(op *state.Operation) bool {
+	return g.parent.mayUseNewOutside() || (row != nil && slices.ContainsFunc(g.parent.operations, func(op *state.Operation) bool {
 		return undoMayDelete(op) && slices.Contains(row.Dependencies, op.LogicalID)
-	})
+	}))
 }
 
 // undoFailure undoes a failed operation. For an update, s has the settings of this try.

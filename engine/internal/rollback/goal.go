@@ -116,7 +116,7 @@ func (g *goal) undo(ctx context.Context, operations []*state.Operation) (remaini
 	g.operations = operations
 	_ = g.owner.loop.Run(ctx, g) // a rollback reports its failures instead of returning them
 	return slices.DeleteFunc(slices.Clone(operations), func(op *state.Operation) bool {
-		return op.ResourceType == restype.NestedStack && slices.Contains(g.reverted, op) || slices.Contains(g.progress.disowned, op.LogicalID)
+		return (op.ResourceType == restype.NestedStack && slices.Contains(g.reverted, op)) || slices.Contains(g.progress.disowned, op.LogicalID)
 	})
 }
 
@@ -153,7 +153,7 @@ func (g *goal) Finish(ctx context.Context) error {
 	// delete.
 	damaged := slices.DeleteFunc(g.repairer.Damaged(), func(id string) bool {
 		c := g.prover.Desired().Plan.Change(id)
-		return g.sameRun() && c != nil && c.Gone() || g.wasCreated(id)
+		return (g.sameRun() && c != nil && c.Gone()) || g.wasCreated(id)
 	})
 	onFailure := func(id string, row *state.Resource, err error) {
 		g.progress.report(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ChangeType: state.OpDelete, Previous: row}, err)
@@ -225,7 +225,7 @@ func (g *goal) countUndone(op *state.Operation) {
 // changed counts once.
 func (g *goal) countUndo(op *state.Operation) {
 	action, row := plan.Update, g.inv.Row(op.LogicalID)
-	exchanged := g.inv.WasRecreated(op.LogicalID) || row != nil && row.PhysicalID != op.PhysicalID
+	exchanged := g.inv.WasRecreated(op.LogicalID) || (row != nil && row.PhysicalID != op.PhysicalID)
 	if op.ChangeType == state.OpCreate {
 		action = plan.Delete
 	} else if isReplacement(op) && exchanged {
@@ -234,7 +234,7 @@ func (g *goal) countUndo(op *state.Operation) {
 	family, at := g.owner.family, g.owner.pathOf(op.LogicalID)
 	family.mu.Lock()
 	before := family.counted[at]
-	if before == plan.Delete || before == plan.Replace && action == plan.Update {
+	if before == plan.Delete || (before == plan.Replace && action == plan.Update) {
 		action = before
 	}
 	family.counted[at] = action

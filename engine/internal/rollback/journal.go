@@ -156,10 +156,10 @@ func (s *Stack) dropLedgerEntries(ctx context.Context, operations []*state.Opera
 		// The ledger entry may belong to a later run's unfinished replacement of this resource,
 		// which is not undone here.
 		ofReplacement := pending[id] && entry.Replaces(op.PhysicalID)
-		if ofReplacement || unanswered && row == nil && op.ChangeType == state.OpCreate && s.mayExistOutsideState(ctx, op) {
+		if ofReplacement || (unanswered && row == nil && op.ChangeType == state.OpCreate && s.mayExistOutsideState(ctx, op)) {
 			continue // keep the ledger entry, which is the only way to find the resource
 		}
-		deleted := row == nil && (op.ChangeType == state.OpCreate || op.OldDeletedFirst && !unanswered && !entry.Undo)
+		deleted := row == nil && (op.ChangeType == state.OpCreate || (op.OldDeletedFirst && !unanswered && !entry.Undo))
 		restored := row != nil && staterow.Replaced(op) && row.Is(op.Previous) && entry.Replaces(row.PhysicalID)
 		if entry.Base != "" && (deleted || restored || s.inv.WasRecreated(id)) {
 			ids = append(ids, id)

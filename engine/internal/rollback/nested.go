@@ -78,7 +78,7 @@ func (g *goal) usedBy(child *Stack, dependencies, previous []string) (used []str
 		replaced := slices.ContainsFunc(g.operations, func(op *state.Operation) bool {
 			return op.LogicalID == id && op.Previous != nil && rowAfter(op).Is(dependency) && !op.Previous.Is(dependency)
 		})
-		if dependency == nil || slices.Contains(previous, id) && !replaced {
+		if dependency == nil || (slices.Contains(previous, id) && !replaced) {
 			continue
 		}
 		for _, row := range child.inv.All() {

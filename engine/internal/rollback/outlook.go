@@ -104,7 +104,7 @@ func (s *Stack) deletesStore(c *plan.Change, row *state.Resource) bool {
 	if c == nil {
 		return false
 	}
-	deletes := c.Action == plan.Delete || c.Action == plan.Replace && !s.retainsReplacement(c.LogicalID, row)
+	deletes := c.Action == plan.Delete || (c.Action == plan.Replace && !s.retainsReplacement(c.LogicalID, row))
 	return deletes && step.Decide(s.stack, inventory.CurrentOf(c.LogicalID, row), inventory.OnLiveRollback).Action() == inventory.Refuse
 }
 

@@ -24,7 +24,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 	for _, segment := range slices.Backward(journal.Segments) {
 		show := func(op *state.Operation, row *state.Resource) {
 			c, excluded := s.changeUndoing(op, row), in.excludes(op.LogicalID)
-			if segment.Imported(op.LogicalID) || excluded && !c.Gone() {
+			if segment.Imported(op.LogicalID) || (excluded && !c.Gone()) {
 				return
 			}
 			if excluded {
@@ -64,7 +64,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 		return append(slices.DeleteFunc(slices.Clone(updates), func(u user) bool { return !slices.Contains(u.dependencies, id) }), outside...)
 	}
 	for _, id := range nested {
-		if c := p.Change(id); c != nil && c.Action == plan.Retain || in.excludes(id) {
+		if c := p.Change(id); (c != nil && c.Action == plan.Retain) || in.excludes(id) {
 			continue // the nested stack is kept, with all of its resources
 		}
 		if child, err := s.nested(id).planNested(ctx, runs[id], in.within(id), usersOf(id)); err != nil {

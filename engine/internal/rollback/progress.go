@@ -185,7 +185,7 @@ func (p *progress) report(op *state.Operation, err error) {
 
 // needsRevertFailed reports whether a failed update in this stack or a parent has yet to be reverted.
 func (p *progress) needsRevertFailed() bool {
-	return slices.ContainsFunc(p.copyUnrecordedUsers(), user.needsRevertFailed) || p.parent != nil && p.parent.progress.needsRevertFailed()
+	return slices.ContainsFunc(p.copyUnrecordedUsers(), user.needsRevertFailed) || (p.parent != nil && p.parent.progress.needsRevertFailed())
 }
 
 // reportFailed is like report, for an operation that failed during the deploy but may have changed

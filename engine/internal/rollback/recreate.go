@@ -137,7 +137,7 @@ func (g *goal) findCascaded(ctx context.Context, parent *state.Operation) error 
 		mayCascade := func(from string) bool {
 			return deletedTypes[from] != "" && g.repairer.MayCascade(row, deletedTypes[from])
 		}
-		if op != nil && !op.OldDeletedFirst || op == nil && staterow.IsAttached(g.router, row, parent.Previous) || !slices.ContainsFunc(row.Dependencies, mayCascade) {
+		if (op != nil && !op.OldDeletedFirst) || (op == nil && staterow.IsAttached(g.router, row, parent.Previous)) || !slices.ContainsFunc(row.Dependencies, mayCascade) {
 			continue
 		}
 		if gone, err := g.repairer.Cascaded(ctx, id, row, parent.LogicalID); err != nil {

@@ -22,7 +22,7 @@ func (g *goal) updateReferences(ctx context.Context) {
 	maps.Copy(rows, g.inv.Rows())
 	// Dependencies come first, because updating a resource may change its own ID or attributes too.
 	for _, id := range dependenciesFirst(rows) {
-		if u := g.unwanted[id]; u != nil && u.kind == created || g.progress.isStuck(id) || g.scope.excludes(id) {
+		if u := g.unwanted[id]; (u != nil && u.kind == created) || g.progress.isStuck(id) || g.scope.excludes(id) {
 			continue
 		}
 		row := cmp.Or(g.inv.Row(id), rows[id])

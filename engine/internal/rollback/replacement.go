@@ -158,10 +158,10 @@ func (g *goal) mayDeleteReplacement(ctx context.Context, op *state.Operation, or
 // replaced but did not delete. Such a resource may still be in service, so the rollback must not
 // delete it.
 func (g *goal) deposedEarlier(logicalID string, row *state.Resource) bool {
-	return g.sameRun() && g.inv.InheritedRow(logicalID, row, time.Time{}) != nil ||
-		restype.IsCustom(row.ResourceType) && slices.ContainsFunc(g.older, func(op *state.Operation) bool {
+	return (g.sameRun() && g.inv.InheritedRow(logicalID, row, time.Time{}) != nil) ||
+		(restype.IsCustom(row.ResourceType) && slices.ContainsFunc(g.older, func(op *state.Operation) bool {
 			return op.LogicalID == logicalID && op.OldRetained && row.Is(op.Previous)
-		})
+		}))
 }
 
 // resumeUndo finishes the work of an earlier rollback that restored the original resource but did

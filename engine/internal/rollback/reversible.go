@@ -51,7 +51,7 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 				continue
 			}
 			createdFirst := staterow.Replaced(op) && !op.OldDeletedFirst
-			if c := p.Change(op.LogicalID); c != nil && row.PhysicalID == op.PhysicalID && (createdFirst || op.ChangeType == state.OpCreate && c.Action == plan.Delete) {
+			if c := p.Change(op.LogicalID); c != nil && row.PhysicalID == op.PhysicalID && (createdFirst || (op.ChangeType == state.OpCreate && c.Action == plan.Delete)) {
 				if user := s.unjournaledUser(op, record, journal, p, in, usersOf(op.LogicalID)); user != "" {
 					refuse(op, "%s would still use it, because that change is not in the rollback journal (the run may have been killed)", user)
 				}

@@ -183,7 +183,7 @@ func (s *schedule) due(a *attempt) bool {
 		return step.TasksFailed(a.err) || len(s.undoneSince(a.seen)) > 0
 	}
 	return slices.ContainsFunc(s.undoneSince(a.seen), func(undone *undoorder.Step) bool {
-		return slices.Contains(a.Needs, undone) && !isReplacement(a.Op) || s.goal.unblocks(undone.Op, a)
+		return (slices.Contains(a.Needs, undone) && !isReplacement(a.Op)) || s.goal.unblocks(undone.Op, a)
 	})
 }
 

@@ -133,7 +133,7 @@ func (g *goal) explainWait(op *state.Operation, endsEarly bool) func(limit int) 
 }
 
 func (g *goal) revertsFailedUpdates() bool {
-	return len(g.failedUpdates) > 0 || g.parent != nil && g.parent.revertsFailedUpdates()
+	return len(g.failedUpdates) > 0 || (g.parent != nil && g.parent.revertsFailedUpdates())
 }
 
 // waitFailed reports whether a service's revert was sent, but its rollout failed or timed out.
@@ -184,7 +184,7 @@ func (g *goal) awaitEarlierRevert(ctx context.Context, op *state.Operation, row 
 		mode.Abandoned = abandoned
 	}
 	err := g.repairer.Executor().AwaitRollout(revertmode.With(ctx, mode), op.LogicalID, row)
-	if failure, ok := errors.AsType[*provider.SettleError](err); ok && failure.State == "INACTIVE" || errors.Is(err, provider.ErrNotFound) {
+	if failure, ok := errors.AsType[*provider.SettleError](err); (ok && failure.State == "INACTIVE") || errors.Is(err, provider.ErrNotFound) {
 		return nil // a deleted service has no tasks
 	}
 	if provider.AccessDenied(err) {

@@ -124,5 +124,5 @@ func (s *Stack) begin() (end func()) {
 // inEffect reports whether no rollback has undone a journaled operation yet.
 func (s *Stack) inEffect(op *state.Operation) bool {
 	row := s.inv.Row(op.LogicalID)
-	return op.IDFromError || row != nil && !staterow.AlreadyUndone(op, row)
+	return op.IDFromError || (row != nil && !staterow.AlreadyUndone(op, row))
 }

@@ -46,7 +46,7 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	// Remember the failure that stopped the stack. That is normally the first one reported, but an
 	// interrupted retry is only a consequence of another resource's failure. If that failure is
 	// reported later, as can happen with a nested stack, it replaces the interruption.
-	if r.firstFailure == nil || Is[*retry.InterruptedError](r.firstFailure) && !Is[*retry.InterruptedError](err) {
+	if r.firstFailure == nil || (Is[*retry.InterruptedError](r.firstFailure) && !Is[*retry.InterruptedError](err)) {
 		r.firstFailure = err
 	}
 	if r.onFailure != nil {

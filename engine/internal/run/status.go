@@ -24,7 +24,7 @@ type StackStatus struct {
 func (e *Env) ReadStatus(ctx context.Context, objects *state.Stack, present state.Presence) StackStatus {
 	s, nested := StackStatus{Ref: state.Ref{Stack: objects.Name, Region: objects.Region}, Account: e.AccountID()}, objects.Top() != objects.Name
 	checked := e.Config.CheckStack != nil
-	if present.Deployments || nested && checked {
+	if present.Deployments || (nested && checked) {
 		s.Deployments, s.Unread = objects.ReadDeployments(ctx)
 	}
 	if s.Unread == nil && checked {

@@ -44,7 +44,7 @@ func Cancelled(err error) bool {
 // Ending adds ErrAbandoned to an error that occurred only because the run is ending.
 // Other errors are returned unchanged.
 func (e *Env) Ending(err error) error {
-	if e.Config.Window.Interrupted() && Cancelled(err) || errors.Is(err, ErrNotStarted) || errors.Is(err, ErrHalted) {
+	if (e.Config.Window.Interrupted() && Cancelled(err)) || errors.Is(err, ErrNotStarted) || errors.Is(err, ErrHalted) {
 		return errors.Join(ErrAbandoned, err)
 	}
 	return err

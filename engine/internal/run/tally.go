@@ -42,7 +42,7 @@ func (r *Reporter) Counted(logicalID string) bool {
 // returns how many were forgotten, which the caller must subtract from the result's counts.
 func (r *Reporter) Discount(logicalID string, whole bool) int {
 	own, nested := logicalRef{r.stack.Name, logicalID}, stackname.Child(r.stack.Name, logicalID)
-	return r.tally.counted.DeleteFunc(func(ref logicalRef) bool { return ref == own || whole && stackname.Within(ref.stack, nested) })
+	return r.tally.counted.DeleteFunc(func(ref logicalRef) bool { return ref == own || (whole && stackname.Within(ref.stack, nested)) })
 }
 
 // DeletedByRollback records that a rollback deleted the resource.

@@ -48,7 +48,7 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	}
 	// The saved create request has its NoEcho values masked. Searching for the resource is
 	// therefore impossible if the search may need one of those values.
-	if staterow.Masked(req.Name) || res.Candidates != nil && !res.Tags.AtCreate && staterow.Masked(req.Properties) {
+	if staterow.Masked(req.Name) || (res.Candidates != nil && !res.Tags.AtCreate && staterow.Masked(req.Properties)) {
 		if wanted {
 			return createResult{text: "it will be looked up with this deploy's parameters before its create is retried", resend: true}, nil
 		}

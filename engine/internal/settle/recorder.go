@@ -109,7 +109,7 @@ func (w recorder) dropTokens(ctx context.Context, outcomes, rollbackDeletes []ou
 	}
 	var finished []string
 	for _, o := range outcomes {
-		if o.op.ChangeType == state.OpCreate && (o.completed != nil || o.noEffect && o.closed()) || w.deletedResultOfToken(ctx, o) {
+		if (o.op.ChangeType == state.OpCreate && (o.completed != nil || (o.noEffect && o.closed()))) || w.deletedResultOfToken(ctx, o) {
 			finished = append(finished, o.op.LogicalID)
 		}
 	}

@@ -120,7 +120,7 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 		v.Status, err = ownership.Ours, nil
 	}
 	tracked := v.Status == ownership.Ours && u.stack.Inventory.AccountsFor(v.Row)
-	mayHaveOverwritten := v.Status == ownership.Unknown || v.Status == ownership.Foreign || tracked && v.Proof == ownership.ByName
+	mayHaveOverwritten := v.Status == ownership.Unknown || v.Status == ownership.Foreign || (tracked && v.Proof == ownership.ByName)
 	switch {
 	case err == nil && mayHaveOverwritten && policy.reclaim(key, entry):
 	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, nil):

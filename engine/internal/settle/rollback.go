@@ -98,9 +98,9 @@ func (u *Unconfirmed) CreatedBy(completed []*state.Operation) map[string]*state.
 	deletes := func(in inventory.Instance) bool { return step.Decide(u.stack, in, inventory.OnRollback).Deletes() }
 	for _, op := range completed {
 		// A custom resource's update also creates a resource if its handler returns a new ID.
-		replaced := staterow.Replaced(op) || restype.IsCustom(op.ResourceType) && op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID
+		replaced := staterow.Replaced(op) || (restype.IsCustom(op.ResourceType) && op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID)
 		if row := u.stack.Inventory.Row(op.LogicalID); row != nil && row.PhysicalID == op.PhysicalID &&
-			(op.ChangeType == state.OpCreate && deletes(inventory.CurrentOf(op.LogicalID, row)) || replaced && deletes(inventory.DeposeUndone(op.LogicalID, row))) {
+			((op.ChangeType == state.OpCreate && deletes(inventory.CurrentOf(op.LogicalID, row))) || (replaced && deletes(inventory.DeposeUndone(op.LogicalID, row)))) {
 			rows[op.LogicalID] = row
 		}
 	}

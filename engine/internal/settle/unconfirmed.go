@@ -26,7 +26,7 @@ type Unconfirmed struct {
 // their results. It does not read the create-token ledger.
 func (u *Unconfirmed) Possible(r checkpoint.Reading) bool {
 	lock := u.stack.Lock
-	return lock.Taken() && (r.Presence.OpenCreates || lock.TookOver() && r.Presence.Ledger)
+	return lock.Taken() && (r.Presence.OpenCreates || (lock.TookOver() && r.Presence.Ledger))
 }
 
 // Open loads the create-token ledger of a stack that is being destroyed.

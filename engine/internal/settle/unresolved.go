@@ -26,7 +26,7 @@ func (s *Settler) RefuseUnresolved() error {
 	var first error
 	for _, c := range s.Prover().Desired().Plan.Changes {
 		u := cmp.Or(unresolved[c.LogicalID], s.disputedHost(c, unresolved))
-		if u == nil || c.Action == plan.NoChange || u.Void && (c.Action != plan.Create || u.Type != c.Type) {
+		if u == nil || c.Action == plan.NoChange || (u.Void && (c.Action != plan.Create || u.Type != c.Type)) {
 			continue
 		}
 		s.stack.Report.Edit(func(r *result.Stack) {

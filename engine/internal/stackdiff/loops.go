@@ -25,7 +25,7 @@ func expanded(n *assembly.Nested, known template.Environment, scenarios []map[st
 	out := *n
 	for i, values := range scenarios {
 		t, err := n.Template.Expand(context.Background(), known, values)
-		if err != nil || i > 0 && !value.Equal(t.Body, out.Template.Body) {
+		if err != nil || (i > 0 && !value.Equal(t.Body, out.Template.Body)) {
 			return nil
 		}
 		out.Template = t

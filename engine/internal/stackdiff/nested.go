@@ -154,7 +154,7 @@ func (c *Comparison) passedParameters(old, new passing) (all Parameters) {
 		seen[p.Name] = true
 		was, before := old.parameter(p.Name)
 		is, after := new.parameter(p.Name)
-		hidden := p.NoEcho || before != nil && before.NoEcho || c.noEchoReferences([]any{was, is}) > 0
+		hidden := p.NoEcho || (before != nil && before.NoEcho) || c.noEchoReferences([]any{was, is}) > 0
 		if hidden {
 			all.Hidden = append(all.Hidden, p.Name)
 			c.noteSecrets(c.base.shown.fold(was), c.head.shown.fold(is))

@@ -131,7 +131,7 @@ func (c *Comparison) certainlyDiffer(old, new any) bool {
 // identified returns the resource whose ID or ARN v is, or nil.
 func identified(s *side, v any) *resource {
 	name, arg, _ := object(v).Sole()
-	if name == "Ref" || name == "Fn::GetAtt" && argument(arg, 1) == "Arn" {
+	if name == "Ref" || (name == "Fn::GetAtt" && argument(arg, 1) == "Arn") {
 		return s.byID[argument(arg, 0)]
 	}
 	return nil

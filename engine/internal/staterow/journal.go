@@ -47,7 +47,7 @@ func AmendSegment(segment *state.Segment, pending state.OpenOperation, done *sta
 		return
 	}
 	known := slices.ContainsFunc(segment.Operations, func(op *state.Operation) bool {
-		return op.LogicalID == done.LogicalID && (reverts(done, op) || op.ChangeType == done.ChangeType && op.PhysicalID == done.PhysicalID)
+		return op.LogicalID == done.LogicalID && (reverts(done, op) || (op.ChangeType == done.ChangeType && op.PhysicalID == done.PhysicalID))
 	})
 	if !known {
 		segment.Operations = append(segment.Operations, done)

@@ -30,7 +30,7 @@ func FailedCreateID(logicalID string, err error) string {
 // IsPartialCreate reports whether a failed operation is a create that left a resource to delete.
 func IsPartialCreate(op *state.Operation) bool {
 	return op.ChangeType == state.OpCreate && op.PhysicalID != "" &&
-		(restype.IsCustom(op.ResourceType) || op.IDFromError && op.ProvisionedBy == state.ByCloudControl)
+		(restype.IsCustom(op.ResourceType) || (op.IDFromError && op.ProvisionedBy == state.ByCloudControl))
 }
 
 // Undoable returns the completed operations of the given runs, and their failed creates that left a
@@ -45,7 +45,7 @@ func Undoable(segments []*state.Segment) (ops []*state.Operation) {
 
 // Replaced reports whether the operation replaced the physical resource.
 func Replaced(op *state.Operation) bool {
-	if op.Previous == nil || op.WasReplaced != nil && !*op.WasReplaced {
+	if op.Previous == nil || (op.WasReplaced != nil && !*op.WasReplaced) {
 		return false
 	}
 	if op.Previous.PhysicalID != op.PhysicalID {
@@ -114,7 +114,7 @@ func InDoubt(op *state.OpenOperation, row *state.Resource) (names []string) {
 		sent, hasSent := op.Properties.Get(name)
 		before, had := PreviousProperties(op).Get(name)
 		recorded, has := row.Properties.Get(name)
-		changed := hasSent != had || !value.Equal(sent, before) || MaskedLeaves(sent, nil) != nil && !restype.MayReplace(op.ResourceType, name)
+		changed := hasSent != had || !value.Equal(sent, before) || (MaskedLeaves(sent, nil) != nil && !restype.MayReplace(op.ResourceType, name))
 		if changed && has == had && value.Equal(recorded, before) {
 			names = append(names, name)
 		}

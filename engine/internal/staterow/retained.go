@@ -10,7 +10,7 @@ import (
 // only if the stack could take the resource back by its name.
 func Retained(logicalID string, row *state.Resource) state.Kept {
 	kept := state.Kept{LogicalID: logicalID, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, OwnerTag: row.OwnerTag, ProvisionedBy: row.ProvisionedBy}
-	if _, named := plan.NameRuleOf(row.ResourceType); row.Properties == nil || !named && !row.Properties.Has(restype.Identifier(row.ResourceType)) {
+	if _, named := plan.NameRuleOf(row.ResourceType); row.Properties == nil || (!named && !row.Properties.Has(restype.Identifier(row.ResourceType))) {
 		return kept
 	}
 	kept.Properties, kept.Exact = Merge(row.Properties, row.Begun), IsExact(row)

@@ -16,7 +16,7 @@ func SubstituteID(values *value.Object, old, id string) *value.Object {
 		var b strings.Builder
 		for i := 0; i < len(s); {
 			n, text := 1, s[i:i+1]
-			startsName := !isNameByte(s, i-1) || i > 1 && s[i-2] == '\\' // a name may also start after a JSON escape such as \n
+			startsName := !isNameByte(s, i-1) || (i > 1 && s[i-2] == '\\') // a name may also start after a JSON escape such as \n
 			// Match the new ID too, so that it is left intact if it contains the old ID.
 			for _, candidate := range []string{old, id} {
 				if len(candidate) > n && strings.HasPrefix(s[i:], candidate) && startsName && !isNameByte(s, i+len(candidate)) {

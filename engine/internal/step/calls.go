@@ -172,7 +172,7 @@ func dependsOnNewRole(p *ownership.Prover, logicalID string) bool {
 	}
 	uses := func(id string) bool { return isIAM(id) && slices.Contains(desired.Dependencies[logicalID], id) }
 	return desired != nil && slices.ContainsFunc(p.Stack.Inventory.Completed(), func(op *state.Operation) bool {
-		return uses(op.LogicalID) || isIAM(op.LogicalID) && slices.ContainsFunc(desired.Dependencies[op.LogicalID], uses)
+		return uses(op.LogicalID) || (isIAM(op.LogicalID) && slices.ContainsFunc(desired.Dependencies[op.LogicalID], uses))
 	})
 }
 
@@ -186,6 +186,6 @@ func dependsOnNew(p *ownership.Prover, logicalID string) bool {
 	return desired != nil && slices.ContainsFunc(desired.Dependencies[logicalID], func(id string) bool {
 		row := p.Stack.Inventory.Row(id)
 		return row != nil && (p.Stack.Fresh(row.PhysicalID) || p.Stack.Inventory.InheritedRow(id, row, time.Time{}) != nil ||
-			row.ResourceType == restype.NestedStack && desired.Plan.Change(id).Action != plan.NoChange)
+			(row.ResourceType == restype.NestedStack && desired.Plan.Change(id).Action != plan.NoChange))
 	})
 }

@@ -204,7 +204,7 @@ func (x *Executor) reusesDeposedID(logicalID string, row *state.Resource) bool {
 		return false
 	}
 	driver := x.router.Driver(row.ResourceType)
-	mayReturnExisting := staterow.IsUpsert(x.router, row) || driver != nil && driver.Resource().Idempotent
+	mayReturnExisting := staterow.IsUpsert(x.router, row) || (driver != nil && driver.Resource().Idempotent)
 	return !mayReturnExisting
 }
 

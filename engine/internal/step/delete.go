@@ -191,7 +191,7 @@ func (s Delete) request(ctx context.Context, x *Executor, effects SideEffects, p
 func (s Delete) awaitIdle(ctx context.Context, x *Executor, req *provider.Request) error {
 	id, row := s.LogicalID, s.Row
 	driver := x.router.Driver(row.ResourceType)
-	mayBeBusy := (row.Begun != nil || row.Unready) && x.stack.AsRead().Row(id).Is(row) || req.FinalSnapshot != "" ||
+	mayBeBusy := ((row.Begun != nil || row.Unready) && x.stack.AsRead().Row(id).Is(row)) || req.FinalSnapshot != "" ||
 		x.inventory.WasRecovered(id) || x.inventory.WasConfirmed(id, row) || x.inventory.Stabilizing(id) != nil || x.inventory.InDoubt(id) != nil
 	if driver == nil || row.ProvisionedBy == state.ByCloudControl || !mayBeBusy {
 		return nil
@@ -256,7 +256,7 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 	}
 	refused := err != nil && !provider.Ambiguous(err) && !run.Cancelled(err)
 	repairable := staterow.DetachedOnDelete(x.router, row) != nil
-	done(!refused || effect.Had() && repairable)
+	done(!refused || (effect.Had() && repairable))
 	pending.End(err)
 	x.trackPartialDelete(pending.Entry(), effect.Had(), err)
 	if err != nil && unprotected && isProtected(row.Properties) {
@@ -271,7 +271,7 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 // stores and of the CDK's custom resources that empty them.
 func losesData(typ string) bool {
 	target, _ := restype.ClearedBy(typ)
-	return plan.HoldsData(typ) || target != "" && typ != restype.BucketNotifications
+	return plan.HoldsData(typ) || (target != "" && typ != restype.BucketNotifications)
 }
 
 // trackPartialDelete keeps a failed delete as a pending operation if AWS may have accepted it, as

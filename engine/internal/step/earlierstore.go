@@ -24,7 +24,7 @@ func (x *Executor) journalCreate(op *state.Operation, earlier bool) {
 	// The condition after || is true if an earlier run had already sent this create, and this run
 	// found an existing resource. That resource may be older than both runs, so a rollback must not
 	// delete it.
-	mayBeInService := earlier && plan.HoldsData(op.ResourceType) || staterow.Existing(op) != nil && x.inventory.HasEarlierCreate(op.LogicalID)
+	mayBeInService := (earlier && plan.HoldsData(op.ResourceType)) || (staterow.Existing(op) != nil && x.inventory.HasEarlierCreate(op.LogicalID))
 	if mayBeInService && recorded && x.inventory.DeletedFirst(op.LogicalID) == nil {
 		x.inventory.Apply(inventory.Confirmed{LogicalID: op.LogicalID, Row: row})
 		return

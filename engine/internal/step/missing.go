@@ -45,7 +45,7 @@ type deletionDetector struct {
 
 func (d *deletionDetector) Update(ctx context.Context, req *provider.Request) (provider.Updated, error) {
 	updated, err := d.call.update(ctx, d.Provider, req)
-	if err == nil || d.exists || !errors.Is(err, provider.ErrNotFound) && !provider.HasCode(err, d.notFound...) {
+	if err == nil || d.exists || (!errors.Is(err, provider.ErrNotFound) && !provider.HasCode(err, d.notFound...)) {
 		return updated, err
 	}
 	if _, readErr := d.Read(ctx, req); !errors.Is(readErr, provider.ErrNotFound) {

@@ -24,7 +24,7 @@ func (x *Executor) removeProtection(ctx context.Context, call permit, decision p
 
 func canUnprotect(router *provider.Router, typ string) bool {
 	driver := router.Driver(typ)
-	return cloudcontrol.Protects(typ) || driver != nil && driver.Resource().Unprotect != nil
+	return cloudcontrol.Protects(typ) || (driver != nil && driver.Resource().Unprotect != nil)
 }
 
 // deleteRemedies maps the error codes of rejected deletes to advice for the user.
@@ -67,7 +67,7 @@ func isProtected(properties *value.Object) bool {
 		list, _ := v.([]any)
 		for _, entry := range list {
 			o, _ := entry.(*value.Object)
-			if o != nil && (isProtectionSetting(o.String("Key")) && isEnabled(o.Value("Value")) || isProtected(o)) {
+			if o != nil && ((isProtectionSetting(o.String("Key")) && isEnabled(o.Value("Value"))) || isProtected(o)) {
 				return true
 			}
 		}

@@ -110,7 +110,7 @@ func mergePrevious(a, b, want any) any {
 		}
 		out := []any{}
 		for _, v := range slices.Concat(listA, listB) {
-			if !has(out, v) && (!has(listOf(want), v) || has(listA, v) && has(listB, v)) {
+			if !has(out, v) && (!has(listOf(want), v) || (has(listA, v) && has(listB, v))) {
 				out = append(out, v)
 			}
 		}

@@ -122,7 +122,7 @@ func usedAsList(v any, expression *value.Object) bool {
 	case *value.Object:
 		for name, member := range v.All() {
 			args := v.List(name)
-			if (name == "Fn::Join" || name == "Fn::Select") && len(args) == 2 && value.Equal(args[1], expression) || usedAsList(member, expression) {
+			if ((name == "Fn::Join" || name == "Fn::Select") && len(args) == 2 && value.Equal(args[1], expression)) || usedAsList(member, expression) {
 				return true
 			}
 		}

@@ -194,7 +194,7 @@ func (i *importer) checkResumed() error {
 // that stack, or an unfinished export created it.
 func (i *importer) keepsState() bool {
 	begun := i.migration.begun
-	return i.before.Record != nil && (i.migration.deleting() || begun != nil && len(begun.Stacks) > 0 && !i.opt.Force)
+	return i.before.Record != nil && (i.migration.deleting() || (begun != nil && len(begun.Stacks) > 0 && !i.opt.Force))
 }
 
 // deleting reports whether an earlier run started to delete the CloudFormation stacks.

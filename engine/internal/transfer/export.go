@@ -102,7 +102,7 @@ func (x *exporter) rehearse(ctx context.Context) error {
 	}
 	begun := handover.Current()
 	if begun != nil {
-		if begun.Direction != state.ToCloudFormation || x.opt.StackName != "" && !begun.Is(x.opt.StackName) {
+		if begun.Direction != state.ToCloudFormation || (x.opt.StackName != "" && !begun.Is(x.opt.StackName)) {
 			return checkpoint.NewHandoverError(x.stack.Objects, begun)
 		}
 		x.out.StackName = begun.Stack

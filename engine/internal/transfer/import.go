@@ -97,7 +97,7 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 	if err := checkLogicalIDs(t, opt.Resources); err != nil {
 		return nil, err
 	}
-	i.all = len(opt.Resources) == 0 && opt.Tagged == nil || opt.Auto
+	i.all = (len(opt.Resources) == 0 && opt.Tagged == nil) || opt.Auto
 	i.requested = maps.Clone(opt.Resources)
 	if err := i.findTagged(ctx); err != nil {
 		return nil, err

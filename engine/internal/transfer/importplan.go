@@ -185,7 +185,7 @@ func (i *importer) refused() (all []ImportedResource) {
 	for _, r := range i.out.Resources {
 		_, named := i.requested[r.LogicalID]
 		nested := i.children[r.LogicalID] != nil // for a nested stack, list its resources instead
-		if r.Outcome != ImportDone && r.Outcome != SkippedOutOfScope && (named || i.live != nil && !nested) {
+		if r.Outcome != ImportDone && r.Outcome != SkippedOutOfScope && (named || (i.live != nil && !nested)) {
 			all = append(all, r)
 		}
 	}

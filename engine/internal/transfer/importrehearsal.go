@@ -51,7 +51,7 @@ func rehearseImports(ctx context.Context, all []*migration) error {
 // state was computed.
 func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 	m.out.block(m.cfn.Obstacles(ctx, m.live, func(stack string) bool { return m.addImporter(all, stack) })...)
-	if m.live.ParentID != "" || m.live.Busy() || len(m.live.Resources) == 0 && m.out.Obstacles != nil {
+	if m.live.ParentID != "" || m.live.Busy() || (len(m.live.Resources) == 0 && m.out.Obstacles != nil) {
 		return nil
 	}
 	m.checkOutputConsumers(ctx)

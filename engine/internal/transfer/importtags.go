@@ -133,7 +133,7 @@ func taggedAs(t *app.Target, tags []types.Tag, by string) string {
 			if r.Type == template.MetadataType || r.Type == restype.NestedStack {
 				continue
 			}
-			if r.LogicalID == name || path != "" && (path == name || path == name+"/Resource" || path == name+"/Default") {
+			if r.LogicalID == name || (path != "" && (path == name || path == name+"/Resource" || path == name+"/Default")) {
 				return r.LogicalID
 			}
 		}
@@ -150,7 +150,7 @@ func (i *importer) readTagged(ctx context.Context, req *provider.Request, driver
 	for _, arn := range arns {
 		for _, id := range restype.IDsOfARN(req.Type, arn) {
 			s, err := i.readLive(ctx, req, driver, id)
-			if errors.Is(err, provider.ErrNotFound) || err == nil && !s.hasARN(req.Type, arn) {
+			if errors.Is(err, provider.ErrNotFound) || (err == nil && !s.hasARN(req.Type, arn)) {
 				continue
 			}
 			if err != nil {

@@ -130,7 +130,7 @@ func (m *migration) open(ctx context.Context, several bool) error {
 	if err != nil {
 		return err
 	}
-	if live == nil || m.begun != nil && len(live.Resources) == 0 && (live.Template == nil || len(m.begun.Stacks) > 0) {
+	if live == nil || (m.begun != nil && len(live.Resources) == 0 && (live.Template == nil || len(m.begun.Stacks) > 0)) {
 		return m.checkWithoutStack(ctx, several)
 	}
 	if slices.ContainsFunc(live.Tree(), func(l *cloudformation.Live) bool { return m.stack.Target.RefersToOwnStorage(l.Template) }) {

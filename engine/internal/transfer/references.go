@@ -87,7 +87,7 @@ func (x *exporter) checkProducers(ctx context.Context) error {
 // warns that they will read the values from CloudFormation, and blocks the export if that cannot
 // work or StrictReferences forbids it.
 func (x *exporter) checkConsumers(ctx context.Context) error {
-	if x.parent != nil || x.before.Record.Outputs.Len() == 0 && len(x.stack.Target.Nested) == 0 {
+	if x.parent != nil || (x.before.Record.Outputs.Len() == 0 && len(x.stack.Target.Nested) == 0) {
 		return nil
 	}
 	references, err := app.ReferencesTo(ctx, x.stack.Run.Env, x.node())

@@ -105,5 +105,5 @@ func (g grants) match(other grant) bool {
 // includes reports whether pattern matches all that other does. It understands only a final *.
 func includes(pattern, other string) bool {
 	prefix, open := strings.CutSuffix(pattern, "*")
-	return pattern == other || open && strings.HasPrefix(other, prefix)
+	return pattern == other || (open && strings.HasPrefix(other, prefix))
 }

@@ -82,7 +82,7 @@ func newestFirst(segment Segment) (steps []*Step) {
 }
 
 func recreates(op *state.Operation) bool {
-	return op.OldDeletedFirst || staterow.Replaced(op) && !op.OldRetained
+	return op.OldDeletedFirst || (staterow.Replaced(op) && !op.OldRetained)
 }
 
 func overwrote(op *state.Operation) bool { return staterow.Existing(op) != nil }

@@ -106,7 +106,7 @@ func mayRestoreCode(op *state.Operation) bool {
 	if op.Previous == nil || restype.IsCustom(typ) || restype.Service(typ) == restype.Service(restype.Role) {
 		return false
 	}
-	return inPlace(op) && changesProperties(op) || recreates(op)
+	return (inPlace(op) && changesProperties(op)) || recreates(op)
 }
 
 // withParts returns a resource and those that define what it runs, such as a task definition.

@@ -65,7 +65,7 @@ func adoptGroup(ctx context.Context, r *provider.Request) (string, error) {
 		return r.PhysicalID, nil
 	}
 	out, err := ec2Client(r.Session).DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{GroupNames: []string{r.PhysicalID}})
-	if provider.HasCode(err, groupGone...) || err == nil && len(out.SecurityGroups) != 1 {
+	if provider.HasCode(err, groupGone...) || (err == nil && len(out.SecurityGroups) != 1) {
 		return "", provider.ErrNotFound
 	} else if err != nil {
 		return "", err

@@ -332,7 +332,7 @@ func mayReuseUnchecked(r *provider.Request) bool {
 // tag. If the deploy role may not tag resources, both tags are empty, and that also counts as a
 // match.
 func owns(ctx context.Context, r *provider.Request, h *provider.Holder) bool {
-	return r.Held || h != nil && (h.Tags[provider.OwnerTagKey] == r.OwnerTag || r.Owns != nil && r.Owns(ctx, h))
+	return r.Held || (h != nil && (h.Tags[provider.OwnerTagKey] == r.OwnerTag || (r.Owns != nil && r.Owns(ctx, h))))
 }
 
 // errCreatedConcurrently wraps the error of a create whose name was free when the engine checked

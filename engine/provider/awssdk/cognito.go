@@ -150,7 +150,7 @@ func putPoolFactors(ctx context.Context, r *provider.Request) error {
 		in.MfaConfiguration = types.UserPoolMfaTypeOff
 	}
 	enabled := func(factor string) bool { return slices.Contains(texts(r.Properties, "EnabledMfas"), factor) }
-	if enabled("SMS_MFA") || !r.Properties.Has("EnabledMfas") && r.Properties.Has("SmsConfiguration") { // without EnabledMfas, SMS is the default factor
+	if enabled("SMS_MFA") || (!r.Properties.Has("EnabledMfas") && r.Properties.Has("SmsConfiguration")) { // without EnabledMfas, SMS is the default factor
 		config, err := updatePoolInput.Input(r)
 		if err != nil {
 			return err

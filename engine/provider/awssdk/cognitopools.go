@@ -39,7 +39,7 @@ var readPoolGroup = readBy(cognitoClient, (*cognito.Client).GetGroup, provider.B
 // and an empty ARN is invalid.
 func updatePoolGroup(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 	_, err := provider.Invoke(ctx, r, cognitoClient, (*cognito.Client).UpdateGroup, updatePoolGroupInput)
-	if err != nil || r.Notice == nil || !d.Removed("Precedence") && !d.Removed("RoleArn") {
+	if err != nil || r.Notice == nil || (!d.Removed("Precedence") && !d.Removed("RoleArn")) {
 		return provider.Updated{}, err
 	}
 	live, err := readPoolGroup(ctx, r)

@@ -71,7 +71,7 @@ func indexChangeApplied(t *types.TableDescription, step *dynamodb.UpdateTableInp
 		})
 	}
 	return slices.ContainsFunc(step.GlobalSecondaryIndexUpdates, func(u types.GlobalSecondaryIndexUpdate) bool {
-		return u.Create != nil && has(u.Create.IndexName) || u.Delete != nil && !has(u.Delete.IndexName)
+		return (u.Create != nil && has(u.Create.IndexName)) || (u.Delete != nil && !has(u.Delete.IndexName))
 	})
 }
 

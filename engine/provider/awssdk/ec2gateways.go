@@ -195,7 +195,7 @@ func readAttachment(ctx context.Context, r *provider.Request) (*value.Object, er
 	if isVPN(gateway) {
 		state, _, err := vpnAttachment(ctx, r, r.PhysicalID)
 		switch {
-		case provider.HasCode(err, attachmentGone...) || err == nil && state != "attached" && state != "attaching":
+		case provider.HasCode(err, attachmentGone...) || (err == nil && state != "attached" && state != "attaching"):
 			return nil, provider.ErrNotFound
 		case err != nil:
 			return nil, err
@@ -298,7 +298,7 @@ func readNAT(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	var allocations, addresses []string
 	for i, a := range g.NatGatewayAddresses {
 		switch {
-		case aws.ToBool(a.IsPrimary) || a.IsPrimary == nil && i == 0:
+		case aws.ToBool(a.IsPrimary) || (a.IsPrimary == nil && i == 0):
 			set(props, "AllocationId", a.AllocationId)
 			set(props, "PrivateIpAddress", a.PrivateIp)
 		case a.AllocationId != nil:

@@ -98,7 +98,7 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 		return nil
 	case r.Previous == nil:
 		old = allowAllEgress()
-	case len(wanted) == 0 && r.Rollback || len(old) == 0 || len(wanted) > 0 && r.Unsure:
+	case (len(wanted) == 0 && r.Rollback) || len(old) == 0 || (len(wanted) > 0 && r.Unsure):
 		live, err := readEgressRules(ctx, r, r.PhysicalID)
 		if err != nil {
 			return err

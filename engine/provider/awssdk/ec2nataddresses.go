@@ -191,7 +191,7 @@ func awaitNATAddresses(ctx context.Context, r *provider.Request, reported []type
 					// An address requested with SecondaryPrivateIpAddressCount may have no IP yet,
 					// so it cannot be matched. In that case, wait until all of the gateway's
 					// addresses have succeeded.
-					if id(a) == id(changing) || id(changing) == "" && (state == "absent" || state == "succeeded") {
+					if id(a) == id(changing) || (id(changing) == "" && (state == "absent" || state == "succeeded")) {
 						state, detail = string(a.Status), aws.ToString(a.FailureMessage)
 					}
 				}

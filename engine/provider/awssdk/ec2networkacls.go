@@ -150,7 +150,7 @@ func networkACLAssociation() provider.Resource {
 		Known: idAs("AssociationId"),
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			acl, now, err := aclAssociation(ctx, r, ec2Filter("association.subnet-id", text(r.Properties, "SubnetId")))
-			if err == provider.ErrNotFound || err == nil && aws.ToString(acl.NetworkAclId) != text(r.Properties, "NetworkAclId") {
+			if err == provider.ErrNotFound || (err == nil && aws.ToString(acl.NetworkAclId) != text(r.Properties, "NetworkAclId")) {
 				return "", nil
 			} else if err != nil {
 				return "", err

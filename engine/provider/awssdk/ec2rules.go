@@ -180,7 +180,7 @@ func (d direction) inlineRules(props *value.Object, live []any) []any {
 // nor a standalone rule in any stack declares them. It returns no egress rules for a group that
 // declares none, because such a group may have the default allow-all rule.
 func (d direction) undeclaredRules(r *provider.Request, g *types.SecurityGroup) ([]any, error) {
-	if r.Recorded == nil || r.Properties.Len() == 0 || d.outbound && len(r.Properties.List(d.property)) == 0 {
+	if r.Recorded == nil || r.Properties.Len() == 0 || (d.outbound && len(r.Properties.List(d.property)) == 0) {
 		return nil, nil
 	}
 	left := d.rules(d.permissions(g))

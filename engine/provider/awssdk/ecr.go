@@ -115,7 +115,7 @@ func repository() provider.Resource {
 			// One call sets both ImageTagMutability and its exclusion filters. Dropping
 			// ImageTagMutability from the template may leave it unchanged in AWS. If the filters
 			// were dropped with it, skip the call, so that the repository keeps both.
-			if d.Changed("ImageTagMutability") || mutabilityInput.Changed(d) && slices.ContainsFunc(d.New.Keys(), mutabilityInput.Takes) {
+			if d.Changed("ImageTagMutability") || (mutabilityInput.Changed(d) && slices.ContainsFunc(d.New.Keys(), mutabilityInput.Takes)) {
 				if _, err := provider.Invoke(ctx, r, ecrClient, (*ecr.Client).PutImageTagMutability, mutabilityInput); err != nil {
 					return provider.Updated{}, err
 				}

@@ -172,7 +172,7 @@ func deregisterTask(ctx context.Context, r *provider.Request) error {
 		return err
 	}
 	out, readErr := c.DescribeTaskDefinition(ctx, &ecs.DescribeTaskDefinitionInput{TaskDefinition: &r.PhysicalID})
-	if provider.HasCode(readErr, "ClientException") || readErr == nil && out.TaskDefinition.Status != types.TaskDefinitionStatusActive {
+	if provider.HasCode(readErr, "ClientException") || (readErr == nil && out.TaskDefinition.Status != types.TaskDefinitionStatusActive) {
 		return errors.Join(provider.ErrNotFound, err)
 	}
 	return err

@@ -84,7 +84,7 @@ func capacityAssociations() provider.Resource {
 			// The declared values are allowed, because an earlier attempt of this create may have
 			// set them.
 			if len(difference(now.CapacityProviders, wanted.CapacityProviders)) > 0 ||
-				len(now.DefaultCapacityProviderStrategy) > 0 && !reflect.DeepEqual(now.DefaultCapacityProviderStrategy, wanted.DefaultCapacityProviderStrategy) {
+				(len(now.DefaultCapacityProviderStrategy) > 0 && !reflect.DeepEqual(now.DefaultCapacityProviderStrategy, wanted.DefaultCapacityProviderStrategy)) {
 				return provider.Created{}, fmt.Errorf("cluster %s already has capacity providers that this stack does not manage; remove them first, or import %s", named.PhysicalID, r.LogicalID)
 			}
 			if err := put(ctx, &named, putAssociationsInput); err != nil {

@@ -83,7 +83,7 @@ func (found *rolloutDiagnosis) addEvents(newestFirst []types.ServiceEvent, d *ty
 		// ECS reports a persistent problem only once. An old event therefore still counts if it is
 		// the newest one and tasks are missing.
 		if problem {
-			found.failing = found.failing || recentFailure(event.CreatedAt) || i == 0 && d.RunningCount < d.DesiredCount
+			found.failing = found.failing || recentFailure(event.CreatedAt) || (i == 0 && d.RunningCount < d.DesiredCount)
 			return
 		}
 	}

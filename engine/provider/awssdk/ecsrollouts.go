@@ -151,5 +151,5 @@ func followedDeployment(s *types.Service, started *types.Deployment) *types.Depl
 func isProgressing(s *types.Service, d *types.Deployment) bool {
 	hooks := s.DeploymentConfiguration != nil && len(s.DeploymentConfiguration.LifecycleHooks) > 0
 	draining := len(s.Events) > 0 && strings.Contains(aws.ToString(s.Events[0].Message), "draining connections")
-	return d.RunningCount > 0 || d.PendingCount == 0 && (hooks || draining)
+	return d.RunningCount > 0 || (d.PendingCount == 0 && (hooks || draining))
 }

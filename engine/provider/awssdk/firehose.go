@@ -76,7 +76,7 @@ func destinationDefaults() provider.Clear {
 func usesLargeBuffer(to *value.Object) bool {
 	conversion := to.Object("DataFormatConversionConfiguration")
 	return !to.Has("BufferingHints") &&
-		(conversion != nil && text(conversion, "Enabled") != "false" || isTrue(to.Object("DynamicPartitioningConfiguration"), "Enabled"))
+		((conversion != nil && text(conversion, "Enabled") != "false") || isTrue(to.Object("DynamicPartitioningConfiguration"), "Enabled"))
 }
 
 func describeDelivery(ctx context.Context, r *provider.Request, name string) (*types.DeliveryStreamDescription, error) {

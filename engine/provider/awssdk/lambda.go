@@ -212,7 +212,7 @@ func snapStart(s *types.SnapStartResponse) *value.Object {
 func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 	// A runtime change also updates inline code, because the file names in its zip archive depend
 	// on the runtime.
-	code := d.Changed("Code", "Architectures") || d.Changed("Runtime") && r.Properties.Object("Code").Has("ZipFile")
+	code := d.Changed("Code", "Architectures") || (d.Changed("Runtime") && r.Properties.Object("Code").Has("ZipFile"))
 	var out provider.Updated
 	if _, err := inlineCode(r); code && err != nil { // reject invalid inline code before changing the runtime
 		return out, err

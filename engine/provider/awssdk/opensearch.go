@@ -31,7 +31,7 @@ func searchDomainUpdates() provider.Resource {
 				// UpdateDomainConfig keeps any setting that the request omits, so it cannot apply a
 				// removal. Within ClusterConfig and EBSOptions, keeping a removed setting is
 				// harmless.
-				if d.Removed(name) || hasRemovedSetting(d.Old.Object(name), d.New.Object(name)) && name != "ClusterConfig" && name != "EBSOptions" {
+				if d.Removed(name) || (hasRemovedSetting(d.Old.Object(name), d.New.Object(name)) && name != "ClusterConfig" && name != "EBSOptions") {
 					return provider.Updated{}, errors.ErrUnsupported
 				}
 			}

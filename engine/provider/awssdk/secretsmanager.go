@@ -96,14 +96,14 @@ func secret() provider.Resource {
 		// version. A secret without a value has no version, so also check the ownership tag.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			out, err := secretsClient(r.Session).DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: aws.String(text(r.Properties, "Name"))})
-			if provider.HasCode(err, secretGone...) || err == nil && out.DeletedDate != nil {
+			if provider.HasCode(err, secretGone...) || (err == nil && out.DeletedDate != nil) {
 				return "", nil
 			} else if err != nil {
 				return "", err
 			}
 			_, ours := out.VersionIdsToStages[r.Token]
 			for _, tag := range out.Tags {
-				ours = ours || r.OwnerTag != "" && aws.ToString(tag.Key) == provider.OwnerTagKey && aws.ToString(tag.Value) == r.OwnerTag
+				ours = ours || (r.OwnerTag != "" && aws.ToString(tag.Key) == provider.OwnerTagKey && aws.ToString(tag.Value) == r.OwnerTag)
 			}
 			switch {
 			case ours:

@@ -225,7 +225,7 @@ const defaultPolicyID = "__default_policy_ID"
 // isDefaultTopicPolicy reports whether a policy is empty or the one that SNS gives a new topic. It
 // counts statements too, because AddPermission and the console keep the default policy's ID.
 func isDefaultTopicPolicy(policy string) bool {
-	return policy == "" || strings.Contains(policy, defaultPolicyID) && strings.Count(policy, `"Effect"`) <= 1
+	return policy == "" || (strings.Contains(policy, defaultPolicyID) && strings.Count(policy, `"Effect"`) <= 1)
 }
 
 // defaultTopicPolicy returns the policy of a new topic, which grants access to its own account.

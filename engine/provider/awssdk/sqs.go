@@ -254,7 +254,7 @@ func queuePolicy() provider.Resource {
 		}),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			attributes, err := queueAttributesOf(ctx, r, r.PhysicalID)
-			if provider.HasCode(err, queueGone...) || err == nil && attributes["Policy"] == "" {
+			if provider.HasCode(err, queueGone...) || (err == nil && attributes["Policy"] == "") {
 				return nil, provider.ErrNotFound
 			} else if err != nil {
 				return nil, err

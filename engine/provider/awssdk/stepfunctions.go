@@ -109,7 +109,7 @@ func updateMachine(ctx context.Context, r *provider.Request, d provider.Diff) (p
 func lookupMachine(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 	id := arn(r, "states", "stateMachine:"+r.Name)
 	out, err := sfnClient(r.Session).DescribeStateMachine(ctx, &sfn.DescribeStateMachineInput{StateMachineArn: &id})
-	if provider.HasCode(err, "StateMachineDoesNotExist") || err == nil && out.Status == types.StateMachineStatusDeleting {
+	if provider.HasCode(err, "StateMachineDoesNotExist") || (err == nil && out.Status == types.StateMachineStatusDeleting) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err

@@ -27,7 +27,7 @@ func retrying[T any](ctx context.Context, r *provider.Request, operation func(co
 			return out, err
 		}
 		class := retry.Classifier{Caller: r.Session.CallerARN()}.Of(&smithy.GenericAPIError{Message: failed.Reason})
-		if class != retry.Propagation && class != retry.Throttle || provider.Sleep(ctx, r.Draining, retries.Delay(attempt)) != nil {
+		if (class != retry.Propagation && class != retry.Throttle) || provider.Sleep(ctx, r.Draining, retries.Delay(attempt)) != nil {
 			return out, err
 		}
 	}

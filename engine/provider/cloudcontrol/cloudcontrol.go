@@ -118,7 +118,7 @@ func (p *Provider) create(ctx context.Context, r *provider.Request, want *value.
 // Sweep deletes the resource left by a failed create, so that a retry can succeed. It keeps a
 // resource whose ownership is uncertain.
 func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedError) {
-	if f.Left() == "" || p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier) {
+	if f.Left() == "" || (p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier)) {
 		return
 	}
 	// If this run's create failed because tagging was denied, it is retried without the ownership

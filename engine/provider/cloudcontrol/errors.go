@@ -84,7 +84,7 @@ func (e *FailedError) HandlerErrorCode() string { return string(e.Code) }
 // a create or update that did not stabilize, unless AWS may only be replaying an earlier run's
 // failure.
 func (e *FailedError) Terminal() bool {
-	return e.Remnant != "" || e.retained || e.Code == types.HandlerErrorCodeNotStabilized && e.Operation != types.OperationDelete && !e.replayed
+	return e.Remnant != "" || e.retained || (e.Code == types.HandlerErrorCodeNotStabilized && e.Operation != types.OperationDelete && !e.replayed)
 }
 
 // An OpenError reports that a wait was abandoned while the operation was in progress. Err is

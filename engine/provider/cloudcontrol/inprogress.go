@@ -119,7 +119,7 @@ func (p *Provider) FailedSince(ctx context.Context, r *provider.Request, sent ti
 			return false, nil
 		}
 		made := failure(r, &e).Left()
-		if made == "" && requestFailed || p.Recorded != nil && p.Recorded(r.Stack, r.Type, made) {
+		if (made == "" && requestFailed) || (p.Recorded != nil && p.Recorded(r.Stack, r.Type, made)) {
 			continue
 		}
 		owner, err := retryNotFound(ctx, r, func() (string, error) { return p.Owner(ctx, r, made) })

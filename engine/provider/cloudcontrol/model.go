@@ -61,7 +61,7 @@ func supportsOwnerTag(typ *schema.Type) bool {
 	}
 	shape := typ.Properties[typ.TagProperty]
 	if shape != nil && shape.Items != nil {
-		return len(shape.Items.Properties) == 0 || shape.Items.Properties["Key"] != nil && shape.Items.Properties["Value"] != nil
+		return len(shape.Items.Properties) == 0 || (shape.Items.Properties["Key"] != nil && shape.Items.Properties["Value"] != nil)
 	}
 	return shape == nil || len(shape.Properties) == 0
 }

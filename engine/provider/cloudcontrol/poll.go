@@ -180,7 +180,7 @@ func (p *Provider) poll(ctx context.Context, r *provider.Request, event *types.P
 			if err := provider.Sleep(ctx, r.Draining, min(wait, left)); err != nil {
 				return nil, p.openError(r, event, clientToken, err)
 			}
-		} else if ending || n > 1 && closed(r.Draining) {
+		} else if ending || (n > 1 && closed(r.Draining)) {
 			return nil, p.openError(r, event, clientToken, provider.ErrDraining)
 		}
 		next, err := client(r).GetResourceRequestStatus(ctx, &cloudcontrol.GetResourceRequestStatusInput{RequestToken: token})

@@ -47,7 +47,7 @@ func (u *update) alreadyApplied(path []string, live, previous, want any) bool {
 		return true
 	case live == nil:
 		return false
-	case is != nil && (was != nil && wanted != nil || was.Len() > 0 && want == nil):
+	case is != nil && ((was != nil && wanted != nil) || (was.Len() > 0 && want == nil)):
 		return !slices.ContainsFunc(namesIn(was, wanted), func(name string) bool {
 			return !u.alreadyApplied(below(path, name), is.Value(name), was.Value(name), wanted.Value(name))
 		})
@@ -87,7 +87,7 @@ func (u *update) matchesDeclared(path []string, live, declared any) bool {
 // withWriteOnly returns the live value with its write-only properties, which a read omits, filled
 // in from previous.
 func (u *update) withWriteOnly(path []string, live, previous any) any {
-	if !u.diff.hasWriteOnly(path, previous) || live == nil && !u.diff.writeOnly(path) {
+	if !u.diff.hasWriteOnly(path, previous) || (live == nil && !u.diff.writeOnly(path)) {
 		return live
 	}
 	if !bothObjects(live, previous) {

@@ -17,7 +17,7 @@ func withReservedTags(declared, live any) any {
 	reserved, wanted := provider.TagMap(live), provider.TagMap(declared)
 	maps.DeleteFunc(reserved, func(key, _ string) bool {
 		_, isDeclared := wanted[key]
-		return isDeclared || key != provider.OwnerTagKey && !strings.HasPrefix(key, "aws:")
+		return isDeclared || (key != provider.OwnerTagKey && !strings.HasPrefix(key, "aws:"))
 	})
 	if len(reserved) == 0 {
 		return nil

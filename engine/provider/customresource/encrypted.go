@@ -53,7 +53,7 @@ func (b Bucket) readEncrypted(ctx context.Context, key string) ([]byte, error) {
 	}
 	upload := marker.Metadata[uploadField]
 	list, err := b.Client.ListParts(ctx, &s3.ListPartsInput{Bucket: &b.Name, Key: &key, UploadId: &upload})
-	if provider.HasCode(err, "NoSuchUpload") || err == nil && len(list.Parts) == 0 {
+	if provider.HasCode(err, "NoSuchUpload") || (err == nil && len(list.Parts) == 0) {
 		return nil, ErrNoResponse
 	} else if err != nil {
 		return nil, err

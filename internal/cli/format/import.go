@@ -30,7 +30,7 @@ func ImportedText(i *engine.Imported, planned bool) string {
 	var b strings.Builder
 	n := i.Count(engine.ImportDone)
 	done := "imported"
-	if planned || !i.Saved && n > 0 {
+	if planned || (!i.Saved && n > 0) {
 		done = "would be imported"
 	}
 	fmt.Fprintf(&b, "%s: %d %s", RefText(i.Ref), n, done)

@@ -20,7 +20,7 @@ func (m *Models) Validate(signingName, action string, r *http.Request, body *wir
 	services, err := m.load(signingName)
 	for _, s := range services {
 		op, labels := s.route(action, r)
-		if op == nil || op.Input.Shape == "" || s.Metadata.Protocol == "query" && body.Value("Version") != s.Metadata.APIVersion {
+		if op == nil || op.Input.Shape == "" || (s.Metadata.Protocol == "query" && body.Value("Version") != s.Metadata.APIVersion) {
 			continue
 		}
 		v := &validator{service: s, request: r, labels: labels}

@@ -81,7 +81,7 @@ func (r *Registry) check(typeName string, model map[string]any) string {
 func (c *constraint) readOnly(at string, v any) bool {
 	members, _ := v.(map[string]any)
 	writable := func(name string) bool { return !c.readOnly(at+"/"+name, members[name]) }
-	return slices.Contains(c.ReadOnlyProperties, "/properties"+at[1:]) || len(members) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(members)), writable)
+	return slices.Contains(c.ReadOnlyProperties, "/properties"+at[1:]) || (len(members) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(members)), writable))
 }
 
 func (c *constraint) violations(root *constraint, at string, v any) (all []string) {

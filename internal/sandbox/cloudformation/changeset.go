@@ -85,7 +85,7 @@ func (c call) createUpdateSet() (any, error) {
 func (c call) set() (*changeSet, error) {
 	name := c.form.Get("ChangeSetName")
 	for _, set := range c.sets {
-		if set.id == name || set.name == name && set.execution == "" && set.stack == c.find(c.region, c.form.Get("StackName")) {
+		if set.id == name || (set.name == name && set.execution == "" && set.stack == c.find(c.region, c.form.Get("StackName"))) {
 			return set, nil
 		}
 	}

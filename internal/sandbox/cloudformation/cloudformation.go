@@ -171,7 +171,7 @@ func (s *Server) change(region, name string, change func(*Stack)) {
 
 func (s *Server) find(region, name string) *Stack {
 	for _, k := range slices.Backward(s.stacks) {
-		if k.Region == region && (k.ID == name || k.Name == name && k.Status != "DELETE_COMPLETE") {
+		if k.Region == region && (k.ID == name || (k.Name == name && k.Status != "DELETE_COMPLETE")) {
 			return k
 		}
 	}
@@ -200,7 +200,7 @@ func (s *Server) Answer(ctx context.Context, region string, form url.Values) (ou
 	name := form.Get("StackName")
 	action := form.Get("Action")
 	if answer := answers[action]; answer != nil && (name == "" || s.knows(region, name) || s.o.Upstream == nil || form.Get("ChangeSetType") == "IMPORT" || action == "DeleteChangeSet") {
-		if form.Get("ChangeSetType") == "CREATE" || action == "GetTemplate" && form.Get("ChangeSetName") != "" {
+		if form.Get("ChangeSetType") == "CREATE" || (action == "GetTemplate" && form.Get("ChangeSetName") != "") {
 			// The engine uses CREATE change sets and their templates to expand macros. Leave those
 			// calls to the upstream emulator.
 			return nil, false, nil

@@ -72,7 +72,7 @@ func (c call) describeStacks() (any, error) {
 		Stacks []stackView `xml:"Stacks>member"`
 	}{}
 	for _, k := range c.stacks {
-		if k.Region != c.region || name == "" && k.Status == "DELETE_COMPLETE" || name != "" && k != c.find(c.region, name) {
+		if k.Region != c.region || (name == "" && k.Status == "DELETE_COMPLETE") || (name != "" && k != c.find(c.region, name)) {
 			continue
 		}
 		v := c.view(k)

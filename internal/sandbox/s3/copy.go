@@ -19,7 +19,7 @@ func (s *Server) source(c *call) (*version, error) {
 	if b == nil {
 		return nil, fail(http.StatusNotFound, "NoSuchBucket", "The specified bucket does not exist").with("BucketName", name)
 	}
-	if want := c.r.Header.Get("x-amz-source-expected-bucket-owner"); b.owner != s.account || want != "" && want != b.owner {
+	if want := c.r.Header.Get("x-amz-source-expected-bucket-owner"); b.owner != s.account || (want != "" && want != b.owner) {
 		return nil, accessDenied
 	}
 	q, err := url.ParseQuery(query)

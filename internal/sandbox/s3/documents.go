@@ -154,7 +154,7 @@ func (d document) check(c *call, b *bucket) error {
 		return err
 	case "versioning":
 		var in struct{ Status string }
-		if err := xml.Unmarshal(c.body, &in); err != nil || in.Status != "Enabled" && in.Status != "Suspended" {
+		if err := xml.Unmarshal(c.body, &in); err != nil || (in.Status != "Enabled" && in.Status != "Suspended") {
 			return malformedXML
 		}
 		if b.objectLock && in.Status == "Suspended" {

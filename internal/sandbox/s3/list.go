@@ -205,7 +205,7 @@ func (s *Server) listVersions(c *call, b *bucket) error {
 	lastKey, lastVersion := "", ""
 keys:
 	for _, key := range slices.Sorted(maps.Keys(b.objects)) {
-		if !strings.HasPrefix(key, p.prefix) || key < afterKey || key == afterKey && afterVersion == "" {
+		if !strings.HasPrefix(key, p.prefix) || key < afterKey || (key == afterKey && afterVersion == "") {
 			continue
 		}
 		skipping := key == afterKey

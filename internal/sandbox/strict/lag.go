@@ -105,7 +105,7 @@ func (l *Layer) startLags(c Call, response []byte) {
 			next.region = ""
 		}
 		l.lags = append(slices.DeleteFunc(l.lags, func(a *activeLag) bool {
-			return a.ended() || a.lag == row && a.region == next.region && a.resource == next.resource
+			return a.ended() || (a.lag == row && a.region == next.region && a.resource == next.resource)
 		}), next)
 	}
 }

@@ -65,7 +65,7 @@ func (a *App) identifies(member, text string) bool {
 		return ofTheApp(m[1])
 	}
 	isName := text != "" && !strings.HasPrefix(text, "arn:") && !strings.Contains(text, "{{resolve:")
-	return ec2ID.MatchString(text) || isName && namesAnother.MatchString(member)
+	return ec2ID.MatchString(text) || (isName && namesAnother.MatchString(member))
 }
 
 // constants calls visit for each constant in v. It follows the schema, and so stays out of free-form
@@ -171,7 +171,7 @@ func (r resource) logging() []Obstacle {
 	default:
 		return nil
 	}
-	leaves("", r.Properties, func(member, text string) { logs = logs || member == "LoggingLevel" && text != "OFF" })
+	leaves("", r.Properties, func(member, text string) { logs = logs || (member == "LoggingLevel" && text != "OFF") })
 	if !logs {
 		return nil
 	}

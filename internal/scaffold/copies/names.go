@@ -80,7 +80,7 @@ func (a *App) collision(r resource) []Obstacle {
 	o := Obstacle{Kind: Name, Path: r.path, Detail: r.describe(key[i]), Repeats: a.repeats(name, r.path)}
 	// AWS WAF sends logs only to destinations whose names have this prefix.
 	needsPrefix := strings.HasPrefix(name, "aws-waf-logs-")
-	if shape, known := schema.Lookup(r.Type); needsPrefix || known && slices.Contains(shape.Required, key[i]) {
+	if shape, known := schema.Lookup(r.Type); needsPrefix || (known && slices.Contains(shape.Required, key[i])) {
 		o.Detail += " (required)"
 	}
 	return []Obstacle{o}

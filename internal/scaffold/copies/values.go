@@ -91,11 +91,11 @@ func (a *App) derivesFromPath(s *scope, text string) bool {
 	fold := func(text string) string { return punctuation.Replace(strings.ToLower(text)) }
 	hasHash := func(text string) bool { return pathHash.MatchString(number.ReplaceAllString(text, "")) }
 	// A hash in lowercase can also be a fixed random suffix, so it needs the stack's name beside it.
-	hashed := hasHash(text) || hasHash(strings.ToUpper(text)) && strings.Contains(fold(text), fold(s.stack.Name))
+	hashed := hasHash(text) || (hasHash(strings.ToUpper(text)) && strings.Contains(fold(text), fold(s.stack.Name)))
 	if a.Stage == "" {
 		return hashed || strings.Contains(text, s.stack.Name) || strings.Contains(text, s.stack.DisplayName)
 	}
-	return strings.Contains(fold(text), fold(a.Stage)) || hashed && !a.original.contains(text)
+	return strings.Contains(fold(text), fold(a.Stage)) || (hashed && !a.original.contains(text))
 }
 
 func (a *App) contains(text string) (found bool) {

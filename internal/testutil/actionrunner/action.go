@@ -52,7 +52,7 @@ func ReadAction(path string) (*Action, error) {
 // findDisallowedExpression returns the path of the first disallowed expression, or "". The runner
 // allows them in input defaults, runs.args and runs.env.
 func findDisallowedExpression(n *yaml.Node, path string) string {
-	allowed := strings.HasPrefix(path, "inputs.") && strings.HasSuffix(path, ".default") || strings.HasPrefix(path, "runs.args") || strings.HasPrefix(path, "runs.env")
+	allowed := (strings.HasPrefix(path, "inputs.") && strings.HasSuffix(path, ".default")) || strings.HasPrefix(path, "runs.args") || strings.HasPrefix(path, "runs.env")
 	if n.Kind == yaml.ScalarNode && strings.Contains(n.Value, "${{") && !allowed {
 		return path
 	}

@@ -54,7 +54,7 @@ func (r Roles) matches(s statement, account string, claims Claims) bool {
 			claim := claims[strings.TrimPrefix(key, "token.actions.githubusercontent.com:")]
 			if !slices.ContainsFunc(r.evaluate(&node, account), func(want string) bool {
 				like := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), `\*`, ".*") + "$")
-				return operator == "StringEquals" && claim == want || operator == "StringLike" && like.MatchString(claim)
+				return (operator == "StringEquals" && claim == want) || (operator == "StringLike" && like.MatchString(claim))
 			}) {
 				return false
 			}

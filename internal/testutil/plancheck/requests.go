@@ -41,7 +41,7 @@ func (e *evidence) unplannedWrites(id string) (found []unplanned) {
 	var listed []string
 	for _, c := range e.planned(id) {
 		// A take-back becomes a create if the resource has gone since the plan.
-		mayCreate := c.Action == plan.MayReplace || c.Action == plan.Update && !e.before.Has(id)
+		mayCreate := c.Action == plan.MayReplace || (c.Action == plan.Update && !e.before.Has(id))
 		switch {
 		case c.Action == plan.Create, c.Action == plan.Replace, c.Action == plan.Delete:
 			return nil
@@ -93,7 +93,7 @@ func (e *evidence) propertiesSent(id, typ string, c *Call) (names []string) {
 	}
 	identifiers := strings.Split(e.physicalIDBefore(id), "|")
 	for _, name := range declared.Keys() {
-		identifies := t.Replaces(name) != schema.InPlace || c.Input.Has(name) && slices.Contains(identifiers, c.Input.String(name))
+		identifies := t.Replaces(name) != schema.InPlace || (c.Input.Has(name) && slices.Contains(identifiers, c.Input.String(name)))
 		if !identifies && hasMember(c.Input, name) {
 			names = append(names, name)
 		}

@@ -69,7 +69,7 @@ func savedEverything(calls []*Call) bool {
 func (d *Deploy) rolledBackStacks(t *traffic) (stacks []*rolledBackStack) {
 	removed := map[string]bool{}
 	for _, c := range d.Calls {
-		if c.Operation == "PutObject" || c.Operation == "DeleteObject" && !c.Input.Has("VersionId") {
+		if c.Operation == "PutObject" || (c.Operation == "DeleteObject" && !c.Input.Has("VersionId")) {
 			removed[c.Account+"/"+c.Input.String("Key")] = c.Operation == "DeleteObject"
 		}
 	}

@@ -192,7 +192,7 @@ func (g *testbed) stage(ctx context.Context, c runSpec) (dir string, undo func()
 		g.aws.CloudControl.SetDelay(time.Hour)
 	}
 	var models map[string]object
-	if c.command == "deploy" && !c.fails || c.command == "drift" {
+	if (c.command == "deploy" && !c.fails) || c.command == "drift" {
 		if models, err = declaredModels(dir); err != nil {
 			return "", nil, err
 		}

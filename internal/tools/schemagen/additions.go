@@ -60,7 +60,7 @@ func additions(old, t *schemafile.Type) []string {
 		walk(was.Values, is.Values, path+"*/")
 		for name, member := range is.Properties {
 			lacked := len(was.Properties) > 0 && was.Properties[name] == nil
-			if lacked || slices.Contains(was.Recent, name) && !slices.Contains(is.Recent, name) {
+			if lacked || (slices.Contains(was.Recent, name) && !slices.Contains(is.Recent, name)) {
 				paths = append(paths, path+name)
 			}
 			walk(was.Properties[name], member, path+name+"/")

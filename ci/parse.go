@@ -335,7 +335,7 @@ func (i Input) set(field reflect.Value, entry string) error {
 		}
 	case field.Kind() == reflect.Int:
 		n, err := strconv.Atoi(entry)
-		if err != nil || n < 0 || (i.Positive && n == 0) || (len(i.Allowed) > 0 && !slices.Contains(i.Allowed, entry)) {
+		if err != nil || !i.allowsNumber(n, entry) {
 			return errType
 		}
 		field.SetInt(int64(n))
@@ -349,6 +349,14 @@ func (i Input) set(field reflect.Value, entry string) error {
 		field.SetString(entry)
 	}
 	return nil
+}
+
+// allowsNumber reports whether n, which was written as entry, is within the input's range and choices.
+func (i Input) allowsNumber(n int, entry string) bool {
+	if n < 0 || (i.Positive && n == 0) {
+		return false
+	}
+	return len(i.Allowed) == 0 || slices.Contains(i.Allowed, entry)
 }
 
 // Choice returns the phrase that introduces the input's allowed values: "one of" or "one or more

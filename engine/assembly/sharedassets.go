@@ -21,7 +21,12 @@ func (a *Assembly) AssetsOf(s *Stack) *AssetManifest {
 	m := s.Assets
 	for _, other := range a.Stacks {
 		from := other.Assets
-		if from == nil || from == s.Assets || (m != nil && m.Dir != from.Dir) || differ(other.Region, s.Region) || differ(other.AccountID, s.AccountID) {
+		if from == nil || from == s.Assets {
+			continue
+		}
+		otherDirectory := m != nil && m.Dir != from.Dir
+		otherEnvironment := differ(other.Region, s.Region) || differ(other.AccountID, s.AccountID)
+		if otherDirectory || otherEnvironment {
 			continue
 		}
 		next := AssetManifest{File: from.File, Dir: from.Dir, Root: from.Root}

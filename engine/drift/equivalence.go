@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
@@ -58,7 +59,10 @@ func equalScalars(a, b any) bool {
 	}
 	s, ok1 := value.Text(a)
 	t, ok2 := value.Text(b)
-	return ok1 && ok2 && (s == t || equalNumbers(a, b) || equalBooleans(a, b) || equalIPv6CIDRs(s, t))
+	if !ok1 || !ok2 {
+		return false
+	}
+	return s == t || equalNumbers(a, b) || equalBooleans(a, b) || equalIPv6CIDRs(s, t)
 }
 
 // equalNumbers compares a number with a string. Two strings are never compared as numbers, because
@@ -78,7 +82,7 @@ func equalBooleans(a, b any) bool {
 	}
 	on, ok1 := a.(bool)
 	text, ok2 := b.(string)
-	return ok1 && ok2 && ((on && strings.EqualFold(text, "true")) || (!on && strings.EqualFold(text, "false")))
+	return ok1 && ok2 && strings.EqualFold(text, strconv.FormatBool(on))
 }
 
 func equalIPv6CIDRs(s, t string) bool {

@@ -54,9 +54,13 @@ func (c *comparer) normalized(shape *schema.Property, at place, declared, actual
 	if want == "" || is == "" {
 		return false
 	}
-	return arnOf(want, is) || arnOf(is, want) || canonicalText(want) == canonicalText(is) ||
-		(at.named(caseless...) && sameHost(want, is)) ||
-		(at.named("Version") && (inReleaseSeries(want, is) || inReleaseSeries(is, want)))
+	if arnOf(want, is) || arnOf(is, want) || canonicalText(want) == canonicalText(is) {
+		return true
+	}
+	if at.named(caseless...) && sameHost(want, is) {
+		return true
+	}
+	return at.named("Version") && (inReleaseSeries(want, is) || inReleaseSeries(is, want))
 }
 
 // sameAPIResource reports whether arn is what API Gateway expands execute-api:/path to.

@@ -12,8 +12,9 @@ import (
 // package understands them.
 func Describes(c *plan.Change, p plan.PropertyChange) bool {
 	hidden := p.Secret || p.NoEcho
-	outdated := p.Propagated || p.Carried || p.Stale || p.Uncertain || p.Unread || p.Inputs != ""
-	if hidden || outdated || !p.HasNew {
+	indirect := p.Propagated || p.Carried || p.Inputs != ""
+	inDoubt := p.Stale || p.Uncertain || p.Unread
+	if hidden || indirect || inDoubt || !p.HasNew {
 		return false
 	}
 	switch isIdentity := slices.Contains([]string{"AWS::IAM::Role", "AWS::IAM::User", "AWS::IAM::Group"}, c.Type); {

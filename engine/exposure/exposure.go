@@ -224,8 +224,9 @@ func roleAndAuthChanges(stack *plan.Plan, c *plan.Change) (out []Rule) {
 		if c.Type == "AWS::IAM::InstanceProfile" && p.Path == "Roles" {
 			p.Path, to, known = "Role", texts(p.New), true
 		}
+		hidden, indirect := p.Secret || p.NoEcho, p.Propagated || p.Carried
 		switch {
-		case c.Action == plan.Create || p.Secret || p.NoEcho || p.Propagated || p.Carried || c.KeepsValue(p):
+		case c.Action == plan.Create || hidden || indirect || c.KeepsValue(p):
 		case slices.Contains(roles, p.Path) && known:
 			out = append(out, Rule{Change: c, Added: true, Kind: Permission, Who: "${" + c.LogicalID + "}"}.with(Policy, to))
 		case p.Path == "AuthorizationType" && p.HasOld && p.Old != "NONE" && (!p.HasNew || mayBe(p.New, "NONE")):

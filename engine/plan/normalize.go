@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -35,13 +37,13 @@ var normalizers = map[string]func(*value.Object) *value.Object{"AWS::S3::Bucket"
 // filter, so state includes it.
 func normalizeBucket(properties *value.Object) *value.Object {
 	rules := properties.Object("LifecycleConfiguration").List("Rules")
+	filters := []string{"Filter", "Prefix", "TagFilters", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}
 	changed := false
 	out := make([]any, len(rules))
 	for i, v := range rules {
 		out[i] = v
 		rule, ok := v.(*value.Object)
-		if !ok || Intrinsic(rule) || rule.Has("Filter") || rule.Has("Prefix") || rule.Has("TagFilters") ||
-			rule.Has("ObjectSizeGreaterThan") || rule.Has("ObjectSizeLessThan") {
+		if !ok || Intrinsic(rule) || slices.ContainsFunc(filters, rule.Has) {
 			continue
 		}
 		rule = rule.Clone()

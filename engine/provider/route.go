@@ -191,7 +191,7 @@ func (r *Router) route(w Want, newer []string) (Decision, error) {
 	case onCloud && catalog.Of(w.Type).CloudControl == catalog.Broken:
 		d.Notices = append(d.Notices, fmt.Sprintf("%s (%s) returns to the SDK: Cloud Control cannot address it", w.LogicalID, w.Type))
 		return d.returning(driver, r.cloud), nil
-	case onCloud && catalog.Of(w.Type).CloudControl == catalog.Inferior && len(unhandled) == 0 && w.Mutating && !r.PinCloudControl && !w.ViaCloudControl:
+	case onCloud && len(unhandled) == 0 && r.prefersSDK(w):
 		d.Notices = append(d.Notices, fmt.Sprintf("%s (%s) returns to the SDK, which handles every property it uses", w.LogicalID, w.Type))
 		return d.returning(driver, r.cloud), nil
 	case onCloud:
@@ -211,6 +211,12 @@ func (r *Router) route(w Want, newer []string) (Decision, error) {
 		return r.toCloud(w, d, unhandled, typ)
 	}
 	return d.bySDK(driver), nil
+}
+
+// prefersSDK reports whether a change may move a resource from Cloud Control to a better SDK provider.
+func (r *Router) prefersSDK(w Want) bool {
+	pinned := r.PinCloudControl || w.ViaCloudControl
+	return catalog.Of(w.Type).CloudControl == catalog.Inferior && w.Mutating && !pinned
 }
 
 // snapshotWarning says what becomes of a type's final snapshot. Cloud Control cannot pass a policy to a

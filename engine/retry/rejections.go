@@ -122,8 +122,8 @@ func (c Call) waitFor(err error) *wait {
 			continue
 		}
 		for _, r := range rejections {
-			if (r.service == "" || r.service == c.Service) && (r.operation == "" || r.operation == c.Operation) &&
-				strings.HasPrefix(l.code, r.code) && strings.Contains(l.message, r.message) {
+			sameCall := (r.service == "" || r.service == c.Service) && (r.operation == "" || r.operation == c.Operation)
+			if sameCall && strings.HasPrefix(l.code, r.code) && strings.Contains(l.message, r.message) {
 				return r.wait
 			}
 		}

@@ -237,7 +237,9 @@ func (l *Ledger) matchesOwnerTag(h Holder) bool {
 func (l *Ledger) provesOwnership(h Holder) (proved, own bool) {
 	before := l.earlierRuns.Load()
 	for id, e := range before.sent {
-		if e.Type() == h.Type && ((e.ByName() && e.Token == h.Name) || (Subject(id) == h.LogicalID && e.Called != "" && e.Called == h.Name)) {
+		tokenIsName := e.ByName() && e.Token == h.Name
+		recordedName := Subject(id) == h.LogicalID && e.Called != "" && e.Called == h.Name
+		if e.Type() == h.Type && (tokenIsName || recordedName) {
 			hasOtherTag := h.OwnerTag != "" && h.OwnerTag != e.OwnerTag(before.nonce, id)
 			if !hasOtherTag && e.matchesCreationTime(h.Created, before.abandonedAt) {
 				return true, true

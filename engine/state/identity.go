@@ -11,8 +11,10 @@ import (
 // Is reports whether r and o describe the same physical resource. It returns false if either is
 // nil.
 func (r *Resource) Is(o *Resource) bool {
-	return r != nil && o != nil && r.ResourceType == o.ResourceType &&
-		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Sent(), o.Sent()) == "" && !r.isDifferentIngressRule(o)
+	if r == nil || o == nil || r.ResourceType != o.ResourceType {
+		return false
+	}
+	return SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Sent(), o.Sent()) == "" && !r.isDifferentIngressRule(o)
 }
 
 // Sent returns the resource's properties or, if an unfinished create has stored none yet, the

@@ -192,7 +192,8 @@ func (d *ledgerDoc) settle(s Settlement, wasInState func(string, Entry) bool, no
 			return false
 		}
 		removedFromState := !d.addedByThisRun[id] && row == nil && wasInState(id, e)
-		return e.done(row) || removedFromState || (named && fate == FateOver) || (d.addedByThisRun[id] && fate == FateNothing)
+		ended := (named && fate == FateOver) || (d.addedByThisRun[id] && fate == FateNothing)
+		return e.done(row) || removedFromState || ended
 	})
 	for id, e := range d.sent {
 		if d.addedByThisRun[id] && s.Fates[id] == FateUnknown && e.FailedAt == 0 && !e.done(s.Record.Row(id)) {

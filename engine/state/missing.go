@@ -52,7 +52,9 @@ func (e *MissingError) Remedy() string {
 func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*MissingError, error) {
 	nested := k.Top() != k.Name
 	recorded := slices.ContainsFunc(d.Entries, func(e Deployment) bool { return e.Outcome == DeploymentSucceeded || e.Outcome == DeploymentPartial })
-	if p.Record || p.Handover || (p.Retained && !recorded) || (!nested && len(p.Histories) == 0) {
+	accountedFor := p.Record || p.Handover || (p.Retained && !recorded)
+	noHistory := !nested && len(p.Histories) == 0
+	if accountedFor || noHistory {
 		return nil, nil
 	}
 	var last RunSummary

@@ -291,7 +291,9 @@ func (g *Registry) ReleaseUnused(ctx context.Context) error {
 	wg.Go(func() { pending, errs[2] = g.stack.ReadPending(ctx) })
 	wg.Go(func() { ledger, _, errs[3] = g.stack.readLedger(ctx) })
 	wg.Wait()
-	if record != nil || journal.owns() || (pending != nil && !pending.empty()) || (ledger != nil && len(ledger.sent) > 0) {
+	hasPending := pending != nil && !pending.empty()
+	hasCreates := ledger != nil && len(ledger.sent) > 0
+	if record != nil || journal.owns() || hasPending || hasCreates {
 		return nil
 	}
 	if err := cmp.Or(errs[:]...); is[*MalformedError](err) || is[*VersionError](err) {

@@ -53,7 +53,11 @@ func (s *step) comment(run *result.Run) (done bool) {
 // commentsAfterMerge reports whether the run posts its result on the merged pull requests that it
 // deploys. That applies to a deploy in a workflow that is not itself running for a pull request.
 func (s *step) commentsAfterMerge() bool {
-	return s.in.Command == ci.Deploy && !s.in.DryRun && s.in.EarlierCommit == "" && s.hasCommit() && s.scope() == "" && s.githubClient().Token != ""
+	deploysThisCommit := s.in.Command == ci.Deploy && !s.in.DryRun && s.in.EarlierCommit == ""
+	if !deploysThisCommit || !s.hasCommit() {
+		return false
+	}
+	return s.scope() == "" && s.githubClient().Token != ""
 }
 
 // commentsOnRefusal reports whether an error that stops a deploy before any stack starts should be

@@ -74,7 +74,11 @@ func (s *step) warnIgnored(setting, value string) {
 // ignored because cdk-compat is off.
 func (s *step) warnOfSkippedApproval(run *result.Run) {
 	in := s.in
-	if in.CDKCompat || s.explicit("require-approval") || in.Yes || in.DryRun || in.ApprovedPlan != "" || in.RequireReviewedPlan {
+	if in.CDKCompat || s.explicit("require-approval") || in.DryRun {
+		return
+	}
+	decidedOtherwise := in.Yes || in.ApprovedPlan != "" || in.RequireReviewedPlan
+	if decidedOtherwise {
 		return
 	}
 	mode := ci.ApprovalMode(s.project.RequireApproval)

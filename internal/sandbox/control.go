@@ -90,10 +90,9 @@ func (s *Sandbox) controlAwait(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	defer context.AfterFunc(s.life, cancel)()
 	found, err := s.Await(ctx, n, func(req Request) bool {
-		return (q.Get("service") == "" || q.Get("service") == req.Service) &&
-			(q.Get("action") == "" || q.Get("action") == req.Action) &&
-			(q.Get("mentions") == "" || strings.Contains(req.Resource, q.Get("mentions"))) &&
-			(q.Get("state") == "" || q.Get("state") == string(req.State))
+		allows := func(filter, text string) bool { return q.Get(filter) == "" || q.Get(filter) == text }
+		sameCall := allows("service", req.Service) && allows("action", req.Action)
+		return sameCall && strings.Contains(req.Resource, q.Get("mentions")) && allows("state", string(req.State))
 	})
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -63,8 +63,11 @@ type fault struct {
 }
 
 func (f *fault) matches(c *call) bool {
-	return (f.Service == "" || f.Service == c.Service) && (f.Action == "" || f.Action == c.Action) &&
-		(f.Mentions == "" || c.mentions(f.Mentions)) && !(f.Changing && readOnlyAction.MatchString(c.Action))
+	sameCall := (f.Service == "" || f.Service == c.Service) && (f.Action == "" || f.Action == c.Action)
+	if !sameCall || (f.Mentions != "" && !c.mentions(f.Mentions)) {
+		return false
+	}
+	return !f.Changing || !readOnlyAction.MatchString(c.Action)
 }
 
 var readOnlyAction = regexp.MustCompile(`^(Get|List|Describe|Head)`)
@@ -175,7 +178,8 @@ func (s *Sandbox) faultFor(c *call) *fault {
 		}
 		f.seen++
 		first := max(f.Nth, 1)
-		if selected == nil && f.seen >= first && (f.Count == 0 || f.seen < first+f.Count) && (f.limiter == nil || !f.limiter.Allow()) {
+		due := f.seen >= first && (f.Count == 0 || f.seen < first+f.Count)
+		if selected == nil && due && (f.limiter == nil || !f.limiter.Allow()) {
 			selected = f
 		}
 	}

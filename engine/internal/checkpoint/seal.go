@@ -82,7 +82,8 @@ func (p *Pending) prepareSeal() (s pendingChanges, needed bool) {
 		file.KeepVersions(!p.stack.Presence().Pending && !p.dirty && len(v.Failed()) == 0 &&
 			!slices.ContainsFunc(p.writtenAhead, func(op *Operation) bool { return op.entry.ChangeType != state.OpUpdate }))
 	}
-	return s, obsolete || p.dirty || !s.Empty() || len(s.suspended)+len(s.saved) > 0 || (p.Loaded() && len(v.Inherited()) > 0)
+	hasChanges := p.dirty || !s.Empty() || len(s.suspended)+len(s.saved) > 0
+	return s, obsolete || hasChanges || (p.Loaded() && len(v.Inherited()) > 0)
 }
 
 func (s pendingChanges) removeEnded(doc *state.Pending) {

@@ -61,7 +61,9 @@ func IdentifierKey(typ string, identifier []string, properties *value.Object) Ke
 	kind := typ[strings.LastIndex(typ, ":")+1:]
 	own := slices.IndexFunc(identifier, func(part string) bool {
 		stem, named := strings.CutSuffix(part, "Name")
-		return (named && (strings.HasSuffix(kind, stem) || strings.HasSuffix(stem, kind))) || part == kind || part == kind+"Identifier" || part == kind+"Id"
+		namesKind := named && (strings.HasSuffix(kind, stem) || strings.HasSuffix(stem, kind))
+		identifiesKind := part == kind || part == kind+"Identifier" || part == kind+"Id"
+		return namesKind || identifiesKind
 	})
 	if own < 0 || slices.ContainsFunc(identifier, func(part string) bool { return !properties.Has(part) }) {
 		return Key{}

@@ -141,6 +141,11 @@ func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wa
 func mayBeEquivalent(live, declared any) bool {
 	a, isText := live.(string)
 	b, _ := value.Text(declared)
-	return isText && (value.IsNumber(a) != value.IsNumber(b) || strings.EqualFold(a, b) || (value.IsNumber(b) && strings.HasPrefix(a, b+".")) ||
-		strings.HasPrefix(a, "arn:") != strings.HasPrefix(b, "arn:") || strings.Contains(b, "alias/"))
+	if !isText {
+		return false
+	}
+	nameForNumber := value.IsNumber(a) != value.IsNumber(b)
+	fullVersion := value.IsNumber(b) && strings.HasPrefix(a, b+".")
+	arnForName := strings.HasPrefix(a, "arn:") != strings.HasPrefix(b, "arn:") || strings.Contains(b, "alias/")
+	return nameForNumber || fullVersion || arnForName || strings.EqualFold(a, b)
 }

@@ -95,8 +95,11 @@ func (l *Loop) Run(ctx context.Context, goal Goal) error {
 // HasUnfinishedWork reports whether earlier runs left work that does not appear as a change in the
 // plan, such as a replaced resource to delete or a resource to wait for.
 func (l *Loop) HasUnfinishedWork() bool {
-	return len(l.inv.Inherited()) > 0 || l.inv.AnyStabilizing() || len(l.repairer.Damaged()) > 0 ||
-		len(l.prover.Desired().Revisit) > 0 || (l.stack.Parent == nil && l.repairer.FamilyDamaged())
+	if len(l.inv.Inherited()) > 0 || l.inv.AnyStabilizing() {
+		return true
+	}
+	damagedOrRevisited := len(l.repairer.Damaged()) > 0 || len(l.prover.Desired().Revisit) > 0
+	return damagedOrRevisited || (l.stack.Parent == nil && l.repairer.FamilyDamaged())
 }
 
 // task returns a task that counts against the concurrency limit of the type's service.

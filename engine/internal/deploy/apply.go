@@ -107,9 +107,8 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	reordered := d.updateDependencies(changed)
 	cp.Inventory.Apply(FinalReferences(d.plan.Evaluator()), inventory.CleanupHeld{For: d.hold.stored()}, inventory.DeletedForgotten{})
 	reread := d.recordValuesRead(!d.keepsOldInstances())
-	dirty := reread || reordered || changed || d.initial() || d.plan.Readopted() || outputsDiffer(old, cp.Inventory.Header()) ||
-		!slices.Equal(d.before.Record.OutputReads, cp.Inventory.Header().OutputReads) || // old already has this run's OutputReads, so use d.before
-		d.before.Record.TerminationProtection != s.target.Protected || d.before.Record.Deleted() != nil
+	rowsChanged := reordered || changed || d.plan.Readopted()
+	dirty := reread || rowsChanged || d.initial() || d.headerChanged(old)
 
 	var err error
 	if dirty {
@@ -145,6 +144,17 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	)
 	s.report.Edit(func(res *result.Stack) { res.Outputs = nil })
 	return d.fail(ctx, err)
+}
+
+// headerChanged reports whether the stack's own attributes differ from the stored ones. old is the header
+// before the outputs were resolved.
+func (d *deployer) headerChanged(old *state.Record) bool {
+	now, stored := d.stack.checkpoint.Inventory.Header(), d.before.Record
+	// old already has this run's OutputReads, so they are compared with the stored ones.
+	if outputsDiffer(old, now) || !slices.Equal(stored.OutputReads, now.OutputReads) {
+		return true
+	}
+	return stored.TerminationProtection != d.stack.target.Protected || stored.Deleted() != nil
 }
 
 // updateDependencies copies each resource's dependencies from the template to state, where they

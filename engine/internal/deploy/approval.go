@@ -149,8 +149,9 @@ func unapprovedActions(now, approved *plan.Plan) (all []string) {
 		if approved != nil {
 			before = approved.Change(c.LogicalID)
 		}
-		if (destroys(c.Action) && (before == nil || (!destroys(before.Action) && !before.Untold))) ||
-			(c.Action == plan.Create && before != nil && before.Action != plan.Create) {
+		kept := before == nil || (!destroys(before.Action) && !before.Untold)
+		recreates := c.Action == plan.Create && before != nil && before.Action != plan.Create
+		if (destroys(c.Action) && kept) || recreates {
 			all = append(all, fmt.Sprintf("%s (%s) of %s: %s", c.LogicalID, c.Type, now.Stack, c.Action))
 		}
 	}

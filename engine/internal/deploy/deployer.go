@@ -196,7 +196,7 @@ func (d *deployer) planUnderLock(ctx context.Context) (err error) {
 		if d.job.cleanupOnly() {
 			keepOnlyDeletes(d.plan.Plan)
 		}
-		if d.plan.ChangesResources() || d.plan.Readopted() || d.initial() || d.resumes() || (provisional && d.before.Early) {
+		if d.hasWork() || (provisional && d.before.Early) {
 			err = d.confirm(ctx, provisional)
 		}
 		if err == nil {
@@ -209,6 +209,12 @@ func (d *deployer) planUnderLock(ctx context.Context) (err error) {
 			return err
 		}
 	}
+}
+
+// hasWork reports whether the deploy changes resources or the list of retained ones, is the first,
+// or continues an earlier run.
+func (d *deployer) hasWork() bool {
+	return d.plan.ChangesResources() || d.plan.Readopted() || d.initial() || d.resumes()
 }
 
 // resumes reports whether earlier runs may have left work that the plan does not list, such as a

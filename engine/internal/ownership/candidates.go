@@ -226,9 +226,12 @@ func (f *Finder) ownsParent(req *provider.Request, property string) bool {
 	}
 	for stack := f.stack; stack != nil; stack = stack.Parent {
 		for _, row := range stack.Inventory.All() {
-			if restype.Service(row.ResourceType) == restype.Service(req.Type) &&
-				(row.PhysicalID == id || row.Attributes.String("Arn") == id || strings.HasSuffix(row.PhysicalID, "/"+id)) &&
-				!row.Properties.Has("Body") && !row.Properties.Has("BodyS3Location") {
+			if restype.Service(row.ResourceType) != restype.Service(req.Type) {
+				continue
+			}
+			isParent := row.PhysicalID == id || row.Attributes.String("Arn") == id || strings.HasSuffix(row.PhysicalID, "/"+id)
+			hasDefinition := row.Properties.Has("Body") || row.Properties.Has("BodyS3Location")
+			if isParent && !hasDefinition {
 				return true
 			}
 		}

@@ -43,11 +43,13 @@ func (p *Prover) NoteRetained(logicalID string, row *state.Resource) {
 	store := byToken && plan.RemovalNeedsConsent(row.ResourceType)
 	named := p.hasExclusiveName(p.nameOrIdentifier(logicalID, row.ResourceType, row.Properties), row.ResourceType, row.ProvisionedBy)
 	_, onForeignHost := p.foreignHost(row.ResourceType, row.Properties)
+	adoptable := generated || named || !byToken
+	occupiesSlot := onForeignHost || catalog.Of(row.ResourceType).Slot.Defined()
 	p.Stack.Inventory.Apply(inventory.Released{
 		LogicalID: logicalID,
 		Row:       row,
 		ByToken:   byToken,
-		Listed:    row.PhysicalID != "" && (generated || named || !byToken || store || onForeignHost || catalog.Of(row.ResourceType).Slot.Defined()),
+		Listed:    row.PhysicalID != "" && (adoptable || store || occupiesSlot),
 	})
 }
 

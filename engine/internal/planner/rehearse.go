@@ -53,7 +53,10 @@ func (p *Plan) rehearse() {
 }
 
 func (p *Plan) rehearseOne(h *provider.Rehearsal, c *plan.Change, row *state.Resource) {
-	if c.Action == plan.NoChange || c.Gone() || c.MetadataOnly() || c.Refused != "" || c.Restores != "" || plan.Intrinsic(c.Desired) {
+	if c.Action == plan.NoChange || c.Gone() || c.MetadataOnly() {
+		return // no properties are sent
+	}
+	if c.Refused != "" || c.Restores != "" || plan.Intrinsic(c.Desired) {
 		return
 	}
 	switch err := p.rehearseChange(h, c, row); {
@@ -98,9 +101,15 @@ func (p *Plan) rehearseChange(h *provider.Rehearsal, c *plan.Change, row *state.
 // certainUpdate reports whether the deploy is certain to send an update for c, with the properties
 // in state as the previous values.
 func (p *Plan) certainUpdate(c *plan.Change, row *state.Resource) bool {
-	return c.Action != plan.Replace && row != nil && row.Begun == nil && p.Uncertain[c.LogicalID] == nil && !p.RevertsInPlace(c) &&
-		slices.ContainsFunc(c.Properties, func(property plan.PropertyChange) bool { return !Provisional(property) }) &&
-		!slices.ContainsFunc(c.Properties, func(property plan.PropertyChange) bool { return Provisional(property) && property.MayReplace })
+	if c.Action == plan.Replace || row == nil {
+		return false
+	}
+	if row.Begun != nil || p.Uncertain[c.LogicalID] != nil || p.RevertsInPlace(c) {
+		return false // the previous values may not be those in state
+	}
+	certain := func(property plan.PropertyChange) bool { return !Provisional(property) }
+	mayForceReplacement := func(property plan.PropertyChange) bool { return Provisional(property) && property.MayReplace }
+	return slices.ContainsFunc(c.Properties, certain) && !slices.ContainsFunc(c.Properties, mayForceReplacement)
 }
 
 // errorFromKnownValues calls try with the wanted properties, and returns its error only if the

@@ -270,8 +270,11 @@ func (p *Plan) reusesName(c *plan.Change, name plan.Name, old *state.Resource) b
 func deposedDependencyAdvice(stack *checkpoint.Stack, logicalID string, row *state.Resource) string {
 	for _, in := range stack.Inventory.Inherited() {
 		current := stack.AsRead().Row(in.LogicalID)
-		if current != nil && in.Reason == state.LeftReplaced && !in.Undone && in.Status != inventory.DeleteUnknown &&
-			slices.Contains(row.Dependencies, in.LogicalID) && refmatch.Mentions(row.Properties, in.Row) {
+		intactOriginal := in.IsOriginal() && in.Status != inventory.DeleteUnknown
+		if current == nil || !intactOriginal {
+			continue
+		}
+		if slices.Contains(row.Dependencies, in.LogicalID) && refmatch.Mentions(row.Properties, in.Row) {
 			return fmt.Sprintf("%s still uses %s, which an earlier run replaced and the next successful deploy will delete. To keep "+
 				"it, roll back: `%s`. If there is no rollback journal, %s\nTo continue instead: ",
 				logicalID, in.PhysicalID, stack.Report.RollbackCommand(), state.ImportAdvice(stack.Target.Name, in.LogicalID, in.PhysicalID, current.PhysicalID))

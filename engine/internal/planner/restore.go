@@ -34,9 +34,14 @@ func (p *Plan) Restorable(c *plan.Change, properties *value.Object) []inventory.
 // may be outdated. It also excludes attachments and custom resources, because their create takes
 // over an existing resource anyway.
 func (p *Plan) canRestore(c *plan.Change, in inventory.Instance) bool {
-	return in.LogicalID == c.LogicalID && in.IsOriginal() && c.Recreate == "" && in.Row.ResourceType == c.Type &&
-		p.prover.CanHost(in.Row) && !restype.CapturesContent(c.Type) && !p.stack.Inventory.InUse(in.LogicalID, in.Row) &&
-		(mayReplace(c) || p.revertAvoidsReplacement(c, in))
+	isPredecessor := in.LogicalID == c.LogicalID && in.IsOriginal() && in.Row.ResourceType == c.Type
+	if !isPredecessor || c.Recreate != "" {
+		return false
+	}
+	if !p.prover.CanHost(in.Row) || restype.CapturesContent(c.Type) || p.stack.Inventory.InUse(in.LogicalID, in.Row) {
+		return false
+	}
+	return mayReplace(c) || p.revertAvoidsReplacement(c, in)
 }
 
 // RevertsInPlace reports whether c should try to put a previously replaced data store back into
@@ -117,8 +122,19 @@ func (p *Plan) severalDeposed(logicalID string) bool {
 func (p *Plan) dependsOnNew(logicalID string) bool {
 	return (p.parent != nil && p.parent.dependsOnNew(p.target.ParentLogicalID)) || slices.ContainsFunc(p.Dependencies[logicalID], func(id string) bool {
 		c := p.Plan.Change(id)
-		return c != nil && (c.Action == plan.Create || (mayReplace(c) && (c.Restores == "" || p.severalDeposed(id) || p.restoreMayFail(id))))
+		if c == nil {
+			return false
+		}
+		if c.Action == plan.Create {
+			return true
+		}
+		return mayReplace(c) && !p.surelyRestores(c)
 	})
+}
+
+// surelyRestores reports whether c puts a replaced resource back into use, and cannot create a new one instead.
+func (p *Plan) surelyRestores(c *plan.Change) bool {
+	return c.Restores != "" && !p.severalDeposed(c.LogicalID) && !p.restoreMayFail(c.LogicalID)
 }
 
 // planRestores notes in p.input each replaced resource that the deploy is expected to put back into

@@ -107,8 +107,11 @@ var externalInput = regexp.MustCompile(`"Fn::(If|FindInMap|ImportValue|GetStackO
 func (p *Plan) SecretsUnchanged(ctx context.Context, c *plan.Change) bool {
 	row := p.stack.Inventory.Row(c.LogicalID)
 	direct := func(property plan.PropertyChange) bool { return !propagated(property) }
-	if row == nil || staterow.SecretOrigins(row) == "" || c.ChildChanged || c.Recreate != "" ||
-		len(c.Attributes) > 0 || len(c.Properties) == 0 || slices.ContainsFunc(c.Properties, direct) {
+	if row == nil || staterow.SecretOrigins(row) == "" {
+		return false
+	}
+	changesItself := c.ChildChanged || c.Recreate != "" || len(c.Attributes) > 0
+	if changesItself || len(c.Properties) == 0 || slices.ContainsFunc(c.Properties, direct) {
 		return false
 	}
 	resolved, err := p.Scope.ResolvedProperties(withMasks(ctx, masksOnly), c.LogicalID)

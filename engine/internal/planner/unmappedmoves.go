@@ -66,7 +66,10 @@ func (p *Plan) findCreateWithSameName(row *state.Resource, earlier []plan.Locati
 			return false
 		}
 		adopts := !name.Generated && staterow.IsUpsert(p.cloud.Router(), row)
-		return name.Value != "" && !name.Shared && !adopts && name.Value == state.NameIn(typ, row.PhysicalID) &&
+		if name.Value == "" || name.Shared || adopts {
+			return false
+		}
+		return name.Value == state.NameIn(typ, row.PhysicalID) &&
 			state.Apart(typ, properties, row.Sent()) == "" && staterow.SameScope(typ, properties, row.Sent())
 	}
 	for _, owner := range p.Tree() {

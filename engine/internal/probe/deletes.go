@@ -32,7 +32,11 @@ func Protection(typ string, properties *value.Object) string {
 		}
 	}
 	v, off := properties.Value(entry.Protection.Property), entry.Protection.Off
-	if v == nil || entry.InCluster(properties) || hasSecret(v) || (off == "false" && !isTrue(v)) || plan.Equal(nil, v, off.Value()) {
+	if v == nil || entry.InCluster(properties) || hasSecret(v) {
+		return ""
+	}
+	turnedOff := (off == "false" && !isTrue(v)) || plan.Equal(nil, v, off.Value())
+	if turnedOff {
 		return ""
 	}
 	return entry.Protection.Property

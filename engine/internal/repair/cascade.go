@@ -74,7 +74,11 @@ func (r *Repairer) Cascade(ctx context.Context, logicalID, typ string) error {
 	for i := 0; i < len(ids); i++ {
 		for _, id := range dependents(r.stack.AsRead(), ids[i]) {
 			row, c := r.inventory.Row(id), r.planned(id)
-			if read[id] || row == nil || c == nil || (!c.Gone() && !r.prover.Desired().Waits.Reaches(id, logicalID)) || !r.MayCascade(row, deleted[ids[i]].ResourceType) {
+			if read[id] || row == nil || c == nil {
+				continue
+			}
+			mayBeDeploying := !c.Gone() && !r.prover.Desired().Waits.Reaches(id, logicalID)
+			if mayBeDeploying || !r.MayCascade(row, deleted[ids[i]].ResourceType) {
 				continue
 			}
 			read[id] = true

@@ -28,6 +28,12 @@ func UnfindableReason(typ string) string {
 // result of a create was never saved, such a resource is found by the properties that were sent.
 func FoundByProperties(driver *provider.Driver) bool {
 	res := driver.Resource()
-	return res.KnownBy != nil || (!res.Tags.AtCreate && res.Lookup == nil && res.Holder == nil &&
-		(res.Find != nil || (ResendReason(res.Type) != "" && res.Candidates == nil)))
+	if res.KnownBy != nil {
+		return true
+	}
+	hasTagOrName := res.Tags.AtCreate || res.Lookup != nil || res.Holder != nil
+	if hasTagOrName {
+		return false
+	}
+	return res.Find != nil || (ResendReason(res.Type) != "" && res.Candidates == nil)
 }

@@ -115,9 +115,13 @@ func (g *goal) unblocks(undone *state.Operation, a *attempt) bool {
 		// Undoing a replacement is retried in two cases. Either the undo never started because
 		// another resource had to be rolled back first, and that has now happened. Or AWS rejected
 		// the undo, and a dependency's ID has since changed.
-		return (errors.Is(a.err, errNeeded) && g.stillNeeded(op.LogicalID) == nil) ||
-			(errors.Is(a.err, errNotRestored) && g.checkDependencies(op.Previous) == nil) ||
-			(slices.Contains(op.Previous.Dependencies, undone.LogicalID) && g.restored.rebase(op) != op && !provider.Ambiguous(a.err))
+		if errors.Is(a.err, errNeeded) && g.stillNeeded(op.LogicalID) == nil {
+			return true
+		}
+		if errors.Is(a.err, errNotRestored) && g.checkDependencies(op.Previous) == nil {
+			return true
+		}
+		return slices.Contains(op.Previous.Dependencies, undone.LogicalID) && g.restored.rebase(op) != op && !provider.Ambiguous(a.err)
 	default:
 		return slices.Contains(g.inv.WithDependencies(op.Previous.Dependencies), undone.LogicalID)
 	}

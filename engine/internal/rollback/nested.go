@@ -110,8 +110,10 @@ func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bo
 		return false, err
 	}
 	mayHaveAdopted := func(op *state.Operation) bool { return op.Existing != nil || op.ResourceType == restype.NestedStack }
-	if segment := journal.Segment(g.scope.runID); segment != nil && segment.InitialDeploy && !retains && !g.stack.Journal.Live() &&
-		g.scope.within(id).orphan == nil && !slices.ContainsFunc(segment.Operations, mayHaveAdopted) {
+	segment := journal.Segment(g.scope.runID)
+	createdAll := segment != nil && segment.InitialDeploy && !slices.ContainsFunc(segment.Operations, mayHaveAdopted)
+	keepsSome := retains || g.scope.within(id).orphan != nil
+	if createdAll && !keepsSome && !g.stack.Journal.Live() {
 		return true, nil
 	}
 	if _, err := g.undoNested(ctx, g.owner.nested(id)); err != nil {

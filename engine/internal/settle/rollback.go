@@ -99,8 +99,12 @@ func (u *Unconfirmed) CreatedBy(completed []*state.Operation) map[string]*state.
 	for _, op := range completed {
 		// A custom resource's update also creates a resource if its handler returns a new ID.
 		replaced := staterow.Replaced(op) || (restype.IsCustom(op.ResourceType) && op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID)
-		if row := u.stack.Inventory.Row(op.LogicalID); row != nil && row.PhysicalID == op.PhysicalID &&
-			((op.ChangeType == state.OpCreate && deletes(inventory.CurrentOf(op.LogicalID, row))) || (replaced && deletes(inventory.DeposeUndone(op.LogicalID, row)))) {
+		row := u.stack.Inventory.Row(op.LogicalID)
+		if row == nil || row.PhysicalID != op.PhysicalID {
+			continue
+		}
+		undoesCreate := op.ChangeType == state.OpCreate && deletes(inventory.CurrentOf(op.LogicalID, row))
+		if undoesCreate || (replaced && deletes(inventory.DeposeUndone(op.LogicalID, row))) {
 			rows[op.LogicalID] = row
 		}
 	}

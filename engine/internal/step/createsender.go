@@ -69,8 +69,12 @@ func (s createSender) send(ctx context.Context, effects SideEffects) (created pr
 func (s createSender) leftNothing(err error) bool {
 	c := s.step.Change
 	driver := s.x.router.Driver(c.Type)
-	return driver != nil && driver.Resource().PutOn != nil && s.step.ProvisionedBy() == state.BySDK && s.step.Replaces == nil &&
-		!run.Cancelled(err) && !provider.Ambiguous(err) && !s.x.inventory.HasEarlierCreate(c.LogicalID)
+	isAttachment := driver != nil && driver.Resource().PutOn != nil && s.step.ProvisionedBy() == state.BySDK
+	if !isAttachment || s.step.Replaces != nil {
+		return false
+	}
+	rejected := !run.Cancelled(err) && !provider.Ambiguous(err)
+	return rejected && !s.x.inventory.HasEarlierCreate(c.LogicalID)
 }
 
 // resend repeats an earlier run's Cloud Control create with the same token, which returns the

@@ -191,14 +191,19 @@ func (s Delete) request(ctx context.Context, x *Executor, effects SideEffects, p
 func (s Delete) awaitIdle(ctx context.Context, x *Executor, req *provider.Request) error {
 	id, row := s.LogicalID, s.Row
 	driver := x.router.Driver(row.ResourceType)
-	mayBeBusy := ((row.Begun != nil || row.Unready) && x.stack.AsRead().Row(id).Is(row)) || req.FinalSnapshot != "" ||
-		x.inventory.WasRecovered(id) || x.inventory.WasConfirmed(id, row) || x.inventory.Stabilizing(id) != nil || x.inventory.InDoubt(id) != nil
+	leftUnfinished := (row.Begun != nil || row.Unready) && x.stack.AsRead().Row(id).Is(row)
+	mayBeBusy := leftUnfinished || req.FinalSnapshot != "" || x.hadPendingOperation(id, row)
 	if driver == nil || row.ProvisionedBy == state.ByCloudControl || !mayBeBusy {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, x.cloud.Timeout(row.ResourceType))
 	defer cancel()
 	return driver.AwaitIdle(ctx, req)
+}
+
+// hadPendingOperation reports whether an operation on the resource was left without a confirmed result.
+func (x *Executor) hadPendingOperation(id string, row *state.Resource) bool {
+	return x.inventory.WasRecovered(id) || x.inventory.WasConfirmed(id, row) || x.inventory.Stabilizing(id) != nil || x.inventory.InDoubt(id) != nil
 }
 
 func (s Delete) retryPolicy() retry.Policy {

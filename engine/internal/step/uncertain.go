@@ -69,8 +69,11 @@ func (s Update) onlyReapplies() bool {
 // user discards the pending operation.
 func (s Update) explainReapplied(x *Executor, err error) error {
 	id := s.Change.LogicalID
-	if !s.onlyReapplies() || x.inventory.InDoubt(id) == nil || s.Change.Type == restype.NestedStack ||
-		provider.Ambiguous(err) || provider.AccessDenied(err) || run.Cancelled(err) || run.Remedy(err) != "" {
+	if !s.onlyReapplies() || x.inventory.InDoubt(id) == nil || s.Change.Type == restype.NestedStack {
+		return err
+	}
+	rejectsValues := !provider.Ambiguous(err) && !provider.AccessDenied(err) && !run.Cancelled(err)
+	if !rejectsValues || run.Remedy(err) != "" {
 		return err
 	}
 	return &run.RemedyError{Err: err, Next: "this update only restores " + strings.Join(s.Uncertain, ", ") +

@@ -130,8 +130,11 @@ func (x *Executor) plannedUpdates() (ops []state.OpenOperation) {
 	provisional := func(p plan.PropertyChange) bool { return p.Propagated || p.Carried || p.Stale || p.Secret || p.NoEcho }
 	for _, c := range x.prover.Desired().Plan.Changes {
 		row := staterow.Sent(x.router, x.inventory.Row(c.LogicalID))
-		if c.Action != plan.Update || c.MetadataOnly() || tracksItself(c.Type) || row == nil ||
-			plan.Unresolved(c.Desired) || slices.ContainsFunc(c.Properties, provisional) {
+		sendsUpdate := c.Action == plan.Update && !c.MetadataOnly() && row != nil
+		if !sendsUpdate || tracksItself(c.Type) {
+			continue
+		}
+		if plan.Unresolved(c.Desired) || slices.ContainsFunc(c.Properties, provisional) {
 			continue
 		}
 		op := Update{Definition: x.Define(c, template.Resolved{Stored: x.cloud.Redact(c.Desired)}), Row: row}.pendingUpdate(nil)

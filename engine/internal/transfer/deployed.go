@@ -90,7 +90,10 @@ func (i *importer) useDeployedTemplate(live *cloudformation.Live) error {
 				missing = append(missing, p.Name)
 			}
 		}
-		if text, has := value.Text(p.Default); ok && has && !p.NoEcho && v != cloudformation.Lossy(text) && v != text && i.opt.DryRun && i.opt.OmittedParameters != app.UsePreviousValues {
+		text, hasDefault := value.Text(p.Default)
+		differs := ok && hasDefault && v != cloudformation.Lossy(text) && v != text
+		revertsToDefault := !p.NoEcho && i.opt.OmittedParameters != app.UsePreviousValues
+		if differs && revertsToDefault && i.opt.DryRun {
 			i.stack.Report.Warn("parameter %s differs from its Default in CloudFormation; pass it in parameters on later deploys to keep that value, or set "+advice.CDKDefaults, p.Name)
 		}
 		if stored, had := live.Stored[p.Name]; had && !p.NoEcho {

@@ -67,7 +67,11 @@ func primaryIdentifier(req *provider.Request, driver *provider.Driver) map[strin
 		id = stackname.Hyphenated(req.Stack.Name) + "-" + req.LogicalID
 	}
 	parts := strings.SplitN(id, "|", len(typ.PrimaryIdentifier))
-	if len(parts) != len(typ.PrimaryIdentifier) || (driver != nil && len(parts) == 1 && id == req.PhysicalID && strings.Contains(id, "|") && !typ.Settable(typ.PrimaryIdentifier[0])) {
+	if len(parts) != len(typ.PrimaryIdentifier) {
+		return nil
+	}
+	composite := len(parts) == 1 && id == req.PhysicalID && strings.Contains(id, "|")
+	if driver != nil && composite && !typ.Settable(typ.PrimaryIdentifier[0]) {
 		return nil // the SDK provider's composite ID is not a CloudFormation identifier
 	}
 	identifier := map[string]string{}

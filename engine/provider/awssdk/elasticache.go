@@ -209,7 +209,9 @@ var cacheAvailable = &provider.Waiter{
 			return "", "", err
 		}
 		state = aws.ToString(c.CacheClusterStatus)
-		if p := c.PendingModifiedValues; state == "available" && r.Previous != nil && p != nil && (p.CacheNodeType != nil || p.EngineVersion != nil || p.NumCacheNodes != nil) {
+		p := c.PendingModifiedValues
+		pending := p != nil && (p.CacheNodeType != nil || p.EngineVersion != nil || p.NumCacheNodes != nil)
+		if state == "available" && r.Previous != nil && pending {
 			state = "applying changes"
 		}
 		return state, "", nil

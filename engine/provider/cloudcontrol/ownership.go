@@ -99,10 +99,15 @@ func (p *Provider) Remains(ctx context.Context, r *provider.Request, identifier,
 	switch first := !strings.Contains(p.attempts.token(token), "-"); {
 	case provider.HasCode(err, "UnsupportedActionException"):
 		return true, nil
-	case err == nil && owner == "" && first && r.OwnerTag != "" && supportsOwnerTag(typ) && !slices.Contains(typ.WriteOnly, typ.TagProperty):
+	case err == nil && owner == "" && first && showsOwnerTag(r, typ):
 		return false, fmt.Errorf("it created %s, but the resource with that ID now lacks the ownership tag", identifier)
 	}
 	return err == nil && (owner == "" || owner == r.OwnerTag), err
+}
+
+// showsOwnerTag reports whether a read returns the ownership tag that the create of r sent.
+func showsOwnerTag(r *provider.Request, typ *schema.Type) bool {
+	return r.OwnerTag != "" && supportsOwnerTag(typ) && !slices.Contains(typ.WriteOnly, typ.TagProperty)
 }
 
 // retryNotFound retries a read for a few seconds while it returns ErrNotFound, because a new

@@ -199,7 +199,9 @@ func (s *Server) Answer(ctx context.Context, region string, form url.Values) (ou
 	call := call{s, ctx, region, form}
 	name := form.Get("StackName")
 	action := form.Get("Action")
-	if answer := answers[action]; answer != nil && (name == "" || s.knows(region, name) || s.o.Upstream == nil || form.Get("ChangeSetType") == "IMPORT" || action == "DeleteChangeSet") {
+	local := name == "" || s.knows(region, name) || s.o.Upstream == nil
+	alwaysLocal := form.Get("ChangeSetType") == "IMPORT" || action == "DeleteChangeSet"
+	if answer := answers[action]; answer != nil && (local || alwaysLocal) {
 		if form.Get("ChangeSetType") == "CREATE" || (action == "GetTemplate" && form.Get("ChangeSetName") != "") {
 			// The engine uses CREATE change sets and their templates to expand macros. Leave those
 			// calls to the upstream emulator.

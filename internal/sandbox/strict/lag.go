@@ -75,8 +75,10 @@ func (a *activeLag) ended() bool { return a.remaining == 0 || time.Since(a.start
 
 func (a *activeLag) affects(c Call) bool {
 	mentions := func(text string) bool { return containsName(text, a.resource) }
-	return !a.ended() && (a.region == "" || a.region == c.Region) &&
-		(a.resource == "" || mentions(c.Resource) || c.Body.ContainsFunc(mentions))
+	if a.ended() || (a.region != "" && a.region != c.Region) {
+		return false
+	}
+	return a.resource == "" || mentions(c.Resource) || c.Body.ContainsFunc(mentions)
 }
 
 // containsName reports whether name occurs in text other than inside a longer name.

@@ -72,7 +72,10 @@ func needed(log []sandbox.Request) []sandbox.Request {
 
 // isPoll reports whether a request polls a resource's status.
 func isPoll(r sandbox.Request) bool {
-	return r.Resource != "" && r.Action != "GetResource" && !change(r) && !isNameLookup(r) && r.Service != "s3" && r.Service != "sts"
+	if r.Resource == "" || r.Service == "s3" || r.Service == "sts" {
+		return false
+	}
+	return r.Action != "GetResource" && !change(r) && !isNameLookup(r)
 }
 
 // withoutPartial keeps only the last write of the state and the history, because the number of

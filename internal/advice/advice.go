@@ -97,3 +97,18 @@ func Without(remedy, step string) (rest string, found bool) {
 	}
 	return remedy, false
 }
+
+// Imported returns the logical IDs of the resources that the commands in a remedy import. It reads only
+// the arguments of delimited commands, whose syntax is fixed, so the prose around them may change.
+func Imported(remedy string) (logicalIDs []string) {
+	for _, part := range Split(remedy) {
+		if part.Kind == Prose || !strings.HasPrefix(part.Text, Command("import")+" ") {
+			continue
+		}
+		for _, mapping := range strings.Split(part.Text, " --resource ")[1:] {
+			id, _, _ := strings.Cut(strings.TrimPrefix(mapping, "'"), "=")
+			logicalIDs = append(logicalIDs, id)
+		}
+	}
+	return logicalIDs
+}

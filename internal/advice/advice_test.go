@@ -44,6 +44,15 @@ func TestCommandThatNeedsASecretIsOnlyDescribed(t *testing.T) {
 	}
 }
 
+func TestImportedReadsOnlyImportCommands(t *testing.T) {
+	remedy := "set Stage=prod, or import it:\n  " + advice.Command("import", "Shop", "--resource", "Orders=orders") +
+		"\nor run " + advice.Code(advice.Command("import", "Shop", "--resource", "Route=rtb-1|0.0.0.0/0", "--force")) +
+		", or " + advice.Code(advice.Command("state orphan", "Shop", "--resource", "Jobs"))
+	if got, want := advice.Imported(remedy), []string{"Orders", "Route"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func wantCompleted(t *testing.T, in advice.Inputs, cases map[string]string) {
 	t.Helper()
 	for text, want := range cases {

@@ -148,9 +148,8 @@ func (l *Loop) destroyRemedy(f result.Failure) string {
 	} else {
 		remedy = advice.Then(remedy, "destroy again")
 	}
-	orphan := l.prover.OrphanAdvice(f.LogicalID)
-	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") && !strings.Contains(remedy, orphan) {
-		remedy += "; or " + orphan
+	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") && !l.report.AdvisesOrphan(f) {
+		remedy += "; or " + l.prover.OrphanAdvice(f.LogicalID)
 	}
 	return remedy
 }

@@ -191,6 +191,7 @@ func (d *deployer) rollBackEarlierRuns(ctx context.Context) {
 	if err := again.rollback.Command(ctx, rollback.Options{LockWait: r.Options.LockWait}); err != nil {
 		again.report.Skipped("", "", "", "the changes of earlier runs were not rolled back: "+err.Error(), cmp.Or(run.Remedy(err), "run `"+s.report.RollbackCommand()+"`"))
 	}
+	s.rollback.TakeAdvice(again.rollback)
 	done := again.report.Result()
 	s.report.Edit(func(res *result.Stack) {
 		run.AddWarnings(res, done)

@@ -118,6 +118,7 @@ func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack
 	again := newDeployer(&j, &t, nil)
 	err := again.stack.timed(func() error { return again.deploy(ctx, func() {}) })
 
+	s.rollback.TakeAdvice(again.stack.rollback)
 	done := again.stack.report.Result()
 	for _, in := range d.hold.deletes {
 		stays := slices.ContainsFunc(again.hold.deletes, func(other *converge.Leaving) bool { return other.Key == in.Key })

@@ -3,7 +3,6 @@ package deploy
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/app"
@@ -161,8 +160,9 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 func (s *stack) adviseRefactorBeforeImport(failures []result.Failure) {
 	const note = "if you choose the import below, first save the planned moves with"
 	for i, f := range failures {
-		importsAtDestination := slices.ContainsFunc(s.session.selected.Moves(s.target), func(m plan.Move) bool { return strings.Contains(f.Remedy, m.To.LogicalID+"=") })
-		if importsAtDestination && s.session.run.Options.DryRun && !strings.Contains(f.Remedy, note) {
+		imported := advice.Imported(f.Remedy)
+		importsAtDestination := slices.ContainsFunc(s.session.selected.Moves(s.target), func(m plan.Move) bool { return slices.Contains(imported, m.To.LogicalID) })
+		if importsAtDestination && s.session.run.Options.DryRun && s.refactorAdvised.Add(i) {
 			failures[i].Remedy = note + " " + advice.Code(advice.Command("refactor", s.target.AdvisedSelection(s.session.run.Options.Router)...)) + "\n" + f.Remedy
 		}
 	}

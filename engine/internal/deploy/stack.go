@@ -39,6 +39,8 @@ type stack struct {
 	settler    *settle.Settler
 	loop       *converge.Loop
 	rollback   *rollback.Stack
+
+	refactorAdvised run.Set[int] // the failures, by index, whose remedy begins with a refactor
 }
 
 // newStack wires the components of a stack. It sends no request.

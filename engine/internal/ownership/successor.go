@@ -91,8 +91,9 @@ func (p *Prover) SinceDelete(ctx context.Context, logicalID string, row *state.R
 	_, sameness, err := p.Successor(ctx, p.Cloud.Request(logicalID, row.ResourceType), row, time.UnixMilli(row.DeleteSent))
 	if err == nil && sameness == authorship.Unsure {
 		err = &run.RemedyError{
-			Next: "check its owner and delete it manually if it belongs to this stack; otherwise " + p.OrphanAdvice(logicalID),
-			Err:  fmt.Errorf("%s: %s", row.PhysicalID, TagMissing),
+			Next:    "check its owner and delete it manually if it belongs to this stack; otherwise " + p.OrphanAdvice(logicalID),
+			Err:     fmt.Errorf("%s: %s", row.PhysicalID, TagMissing),
+			Orphans: logicalID,
 		}
 	}
 	return sameness, err

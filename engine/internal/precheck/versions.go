@@ -2,14 +2,12 @@ package precheck
 
 import (
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/planner"
+	"github.com/org/cdkd-action/engine/internal/refmatch"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // checkVersions finds published Lambda versions that keep using a resource which the run deletes.
@@ -41,13 +39,5 @@ func stopsUsing(setting plan.PropertyChange, c *plan.Change) bool {
 	if setting.Path == "Code" || setting.Path == "Layers" {
 		return false
 	}
-	id := c.PhysicalID
-	if strings.HasPrefix(id, "https://") { // a queue URL, which ends with the queue's name
-		id = path.Base(id)
-	}
-	count := func(v any) int {
-		text := value.JSON(v)
-		return strings.Count(text, `"`+id+`"`) + strings.Count(text, ":"+id+`"`) + strings.Count(text, "/"+id+`"`)
-	}
-	return count(setting.Old) > count(setting.New)
+	return refmatch.LosesReference(setting.Old, setting.New, c.PhysicalID)
 }

@@ -2,6 +2,7 @@ package refmatch
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -52,6 +53,21 @@ func GainsReference(from, to *value.Object, gone *state.Resource, depends bool, 
 	// An alias refers to a version only by its number, which is too short to search for.
 	version := gone.Attributes.String("Version")
 	return depends && !alive[gone.PhysicalID] && version != "" && to.String("FunctionVersion") == version
+}
+
+// LosesReference reports whether a changed value has fewer texts that are a physical ID, or an ARN or URL
+// that ends with it. It predicts a failure from a plan, which has no attributes or dependencies for
+// [CertainlyUses] to go by.
+func LosesReference(from, to any, physicalID string) bool {
+	id := physicalID
+	if strings.HasPrefix(id, "https://") { // a queue URL, which ends with the queue's name
+		id = path.Base(id)
+	}
+	count := func(v any) int {
+		text := value.JSON(v)
+		return strings.Count(text, `"`+id+`"`) + strings.Count(text, ":"+id+`"`) + strings.Count(text, "/"+id+`"`)
+	}
+	return count(from) > count(to)
 }
 
 // HasDomain reports whether a domain starts with a resource's ID, as for a bucket or an API, or is the

@@ -41,6 +41,24 @@ var matchers = []struct {
 	{"domain", func(text string, used *state.Resource) bool { return HasDomain(used, text) }},
 }
 
+func TestLosesReferenceCountsWholeIDsAndTheEndsOfARNs(t *testing.T) {
+	const queue = "https://sqs.us-east-1.amazonaws.com/123456789012/jobs"
+	for _, tt := range []struct {
+		from, to []any
+		want     bool
+	}{
+		{[]any{queue}, nil, true},
+		{[]any{"arn:aws:sqs:us-east-1:123456789012:jobs"}, nil, true},
+		{[]any{"jobs", queue}, []any{"jobs"}, true},
+		{[]any{queue}, []any{"jobs"}, false},
+		{[]any{"old-jobs", "jobs/new"}, nil, false},
+	} {
+		if got := LosesReference(tt.from, tt.to, queue); got != tt.want {
+			t.Errorf("%q to %q: got %t", tt.from, tt.to, got)
+		}
+	}
+}
+
 func TestWhereTheMatchersDiffer(t *testing.T) {
 	const balancerARN = "arn:aws:elasticloadbalancing:us-east-1:123456789012:loadbalancer/app/web/50dc6c49"
 	var (

@@ -255,7 +255,7 @@ func (r *Repairer) restoreSharedResource(ctx context.Context, logicalID string, 
 	case errors.Is(err, run.ErrNoEcho) || run.Is[*provider.UnsupportedUpdateError](err):
 		reportOverwrite(r.report, logicalID, removed, c, err)
 	default:
-		return &run.RemedyError{Next: "fix the cause of the failure; or " + r.prover.OrphanAdvice(logicalID), Err: overwriteError(c, err)}
+		return &run.RemedyError{Next: "fix the cause of the failure; or " + r.prover.OrphanAdvice(logicalID), Err: overwriteError(c, err), Orphans: logicalID}
 	}
 	return nil
 }

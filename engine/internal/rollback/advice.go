@@ -2,8 +2,7 @@ package rollback
 
 import (
 	"fmt"
-	"slices"
-	"strings"
+	"maps"
 
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/result"
@@ -41,23 +40,49 @@ func (s *Stack) KeptAdvice(revertFailed bool) string {
 	return "deploy again to resume. To undo the changes and delete the new resources instead, " + s.invocations(revertFailed)
 }
 
+// A retryRemedy advises continuing the rollback, without the command that does so.
+type retryRemedy struct {
+	before, after string // the text around the command
+	revertFailed  bool   // the command needs that option
+}
+
+// adviseRetry returns the text of a remedy, and remembers its parts for [Stack.Conclude].
+func (s *Stack) adviseRetry(r retryRemedy) string {
+	remedy := r.before + s.retryAdvice(r.revertFailed) + r.after
+	s.family.mu.Lock()
+	defer s.family.mu.Unlock()
+	s.family.retries[remedy] = r
+	return remedy
+}
+
+// TakeAdvice lets [Stack.Conclude] cover the remedies of a further rollback of the same stack, which has ended.
+func (s *Stack) TakeAdvice(further *Stack) {
+	s.family.mu.Lock()
+	defer s.family.mu.Unlock()
+	maps.Copy(s.family.retries, further.family.retries)
+}
+
 // Conclude sets the next step of a top-level stack whose rollback can continue, and puts that one command
 // into each remedy that advises a rollback. err ended the work on the stack.
 func (s *Stack) Conclude(res *result.Stack, err error) {
-	plain, withFailed := s.retryAdvice(false), s.retryAdvice(true)
-	advises := func(text string) bool {
-		return slices.ContainsFunc(res.Unaddressed, func(u result.Unaddressed) bool { return strings.Contains(u.Remedy, text) })
+	s.family.mu.Lock()
+	defer s.family.mu.Unlock()
+	advised, revertFailed := false, false
+	for _, u := range res.Unaddressed {
+		r, isRetry := s.family.retries[u.Remedy]
+		advised, revertFailed = advised || isRetry, revertFailed || r.revertFailed
 	}
 	// The usual advice after a signal is for a deploy.
 	resumable := run.Is[*run.InterruptedError](err) && res.Remedy != "" && res.Remedy == run.Remedy(err)
 	stopped := resumable && s.family.requested
-	if !stopped && !advises(plain) && !advises(withFailed) {
+	if !stopped && !advised {
 		return
 	}
-	res.NextStep = s.retryAdvice(advises(withFailed))
-	unify := strings.NewReplacer(plain, res.NextStep, withFailed, res.NextStep)
+	res.NextStep = s.retryAdvice(revertFailed)
 	for i, u := range res.Unaddressed {
-		res.Unaddressed[i].Remedy = unify.Replace(u.Remedy)
+		if r, isRetry := s.family.retries[u.Remedy]; isRetry {
+			res.Unaddressed[i].Remedy = r.before + res.NextStep + r.after
+		}
 	}
 	if resumable {
 		res.Remedy = res.NextStep

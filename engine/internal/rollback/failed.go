@@ -186,7 +186,7 @@ func (g *goal) reportUnreverted(updates []*state.Operation) {
 	if updates != nil && !g.olderRunsFollow() && g.mayUseNewOutside() {
 		g.progress.failed++ // the parent's delete will fail, and both journals must keep the run
 	}
-	why := &run.SkipError{Reason: "the rollback ran without revert-failed", Next: g.owner.retryAdvice(true)}
+	why := &run.SkipError{Reason: "the rollback ran without revert-failed", Next: g.owner.adviseRetry(retryRemedy{revertFailed: true})}
 	if g.progress.failed == 0 {
 		why.Reason += " and removed it from the rollback journal"
 		why.Next = "deploy the intended version of the app to reapply its properties"

@@ -180,7 +180,7 @@ func (p *progress) report(op *state.Operation, err error) {
 	if s, ok := errors.AsType[*run.SkipError](err); ok && s.Restored {
 		summary = "partially rolled back"
 	}
-	p.record(op, err, summary, p.owner.retryAdvice(p.needsRevertFailed()))
+	p.record(op, err, summary, p.needsRevertFailed())
 }
 
 // needsRevertFailed reports whether a failed update in this stack or a parent has yet to be reverted.
@@ -194,10 +194,10 @@ func (p *progress) reportFailed(op *state.Operation, err error) {
 	if errors.Is(err, run.ErrNoEcho) {
 		p.owner.noteSecretHolder(op.LogicalID, true)
 	}
-	p.record(op, err, "changes from its failed "+strings.ToLower(op.ChangeType)+" were not reverted", p.owner.retryAdvice(true))
+	p.record(op, err, "changes from its failed "+strings.ToLower(op.ChangeType)+" were not reverted", true)
 }
 
-func (p *progress) record(op *state.Operation, err error, summary, retry string) {
+func (p *progress) record(op *state.Operation, err error, summary string, revertFailed bool) {
 	if err == nil {
 		return
 	}
@@ -223,13 +223,14 @@ func (p *progress) record(op *state.Operation, err error, summary, retry string)
 		p.owner.report.Emit(state.Event{EventType: eventType, Operation: op.ChangeType, LogicalID: op.LogicalID,
 			ResourceType: op.ResourceType, PhysicalID: op.PhysicalID, Reason: p.owner.stack.Run.Env.Mask(s.Reason)})
 	case stopped, errors.Is(err, errNeeded) && run.Remedy(err) == "": // nothing failed, so the user only needs to run the rollback again
-		remedy = retry
+		remedy = p.owner.adviseRetry(retryRemedy{revertFailed: revertFailed})
 	default:
-		remedy = advice.Then(remedy, retry)
+		again := retryRemedy{before: advice.Then(remedy, ""), revertFailed: revertFailed}
 		optionalWait := run.Is[*provider.SettleError](err) || run.Is[*run.TimeoutError](err)
 		if p.owner.family.requested && op.ResourceType == restype.ECSService && optionalWait {
-			remedy += ". To skip the wait, and delete the new resources even if tasks still use them, set `wait` to `default`"
+			again.after = ". To skip the wait, and delete the new resources even if tasks still use them, set `wait` to `default`"
 		}
+		remedy = p.owner.adviseRetry(again)
 	}
 	reason := err.Error()
 	if errors.Is(err, context.Canceled) && p.owner.inv.Row(op.LogicalID) != nil {

@@ -67,6 +67,8 @@ type family struct {
 	latest map[string]*progress
 	// counted holds, by path, how the rollback command has counted each resource that it undid.
 	counted map[string]plan.Action
+	// retries holds, by their text, the remedies that advise continuing the rollback.
+	retries map[string]retryRemedy
 }
 
 // hasRemoved reports whether the rollback deleted the resource at a path, alone or with its nested stack.
@@ -82,8 +84,9 @@ func New(host Host, parent *Stack) *Stack {
 	settler := host.Loop().Settler()
 	stack := settler.Stack()
 	s := &Stack{
-		host: host, parent: parent, family: &family{latest: map[string]*progress{}, counted: map[string]plan.Action{}, timeline: newTimeline()},
-		loop: host.Loop(), stack: stack, inv: stack.Inventory, report: stack.Report,
+		host: host, parent: parent,
+		family: &family{latest: map[string]*progress{}, counted: map[string]plan.Action{}, retries: map[string]retryRemedy{}, timeline: newTimeline()},
+		loop:   host.Loop(), stack: stack, inv: stack.Inventory, report: stack.Report,
 		cloud: settler.Cloud(), prover: settler.Prover(), settler: settler,
 	}
 	if parent != nil {

@@ -34,6 +34,9 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	if Stopped(err) {
 		failure.Stopped, failure.Remedy, failure.Page = true, "", ""
 	}
+	if e, ok := errors.AsType[*RemedyError](err); ok && e.Next == failure.Remedy && e.Orphans == c.LogicalID {
+		r.orphanAdvised.Add(failure)
+	}
 	// No ResourceFailed event has been emitted yet if the resource failed before its first request,
 	// so emit one.
 	if !refused && !r.logged.Has(c.LogicalID) {
@@ -54,6 +57,10 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	}
 	return err
 }
+
+// AdvisesOrphan reports whether the remedy of one of this stack's own failures advises removing the
+// resource from state.
+func (r *Reporter) AdvisesOrphan(f result.Failure) bool { return r.orphanAdvised.Has(f) }
 
 // Stopped reports whether an operation ended only because the run stopped retrying or waiting for it.
 func Stopped(err error) bool {

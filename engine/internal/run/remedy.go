@@ -57,6 +57,8 @@ func Remedy(err error) string {
 type RemedyError struct {
 	Next string
 	Err  error
+	// Orphans is the logical ID of the resource that Next advises removing from state, if any.
+	Orphans string
 }
 
 func (e *RemedyError) Error() string { return e.Err.Error() }

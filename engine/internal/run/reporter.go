@@ -30,6 +30,7 @@ type Reporter struct {
 	logged   Set[string] // the logical IDs that have had a ResourceFailed event
 
 	warnedOfExpiry atomic.Bool
+	orphanAdvised  Set[result.Failure]
 
 	mu           sync.Mutex
 	result       *result.Stack

@@ -3,6 +3,8 @@ package report
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -245,6 +247,34 @@ func TestExampleCommentsMatchGoldenFiles(t *testing.T) {
 		s.Plan.FromTemplates, s.Plan.AgainstCloudFormation = true, true
 	}
 	golden(t, "example-cloudformation.md", Markdown(run))
+}
+
+// Colors are chosen by a line's words, so rewording a heading must not lose its color.
+func TestHeadingsOfRenderedReportsHaveColors(t *testing.T) {
+	unchecked := diffRun()
+	unchecked.Stacks[0].Unchecked = []string{"quotas"}
+	rolledBack := &result.Run{Command: "rollback"}
+	rolledBack.Add(&result.Stack{Name: "Shop", Outcome: result.Success, Changed: true, Counts: result.Counts{Deleted: 1}})
+	texts := []string{Text(unchecked), Text(rolledBack)}
+	files, _ := filepath.Glob("testdata/*.txt") // other tests keep them equal to the renderer's output
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts = append(texts, string(text))
+	}
+	colored := Colored(strings.Join(texts, "\n"))
+	for _, start := range []string{
+		"Destructive changes:", "Deploy of ", "Likely to fail:", "Adopts an existing resource:", "Not checked:",
+		"Stack ", "Nested stack:", "Access changes:", "Already merged but not deployed:", "This would ", "No changes in ",
+		"Deployed ", "Destroyed ", "Rolled back ", "Next:", "warning:", "[requires replacement]", "[may require replacement]",
+		"See: ", "Not shown: ",
+	} {
+		if !regexp.MustCompile("\x1b\\[[1-9][0-9;]*m" + regexp.QuoteMeta(start)).MatchString(colored) {
+			t.Errorf("no report has %q in color", start)
+		}
+	}
 }
 
 func TestColorsChangeNoText(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -21,6 +22,13 @@ func TestOrphanCommandBecomesTheInputsOfAStep(t *testing.T) {
 		if got := strings.TrimPrefix(stepInputs(ci.StateOrphan, "cdkd-action state orphan "+arguments), "command: state orphan, "); got != want {
 			t.Errorf("%s: got %q, want %q", arguments, got, want)
 		}
+	}
+}
+
+func TestAdviceThatAlreadyHasAStepGetsNoSecondOne(t *testing.T) {
+	remedy := state.ImportAdvice("Shop", "Jobs", "jobs", "")
+	if got := withSteps(ci.Import, remedy); strings.Count(got, "in a workflow") != 1 {
+		t.Errorf("want one step:\n%s", got)
 	}
 }
 

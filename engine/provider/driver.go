@@ -128,19 +128,19 @@ func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Create
 		beside.Go(func() { attributes() })
 	}
 	waiting, stop := context.WithCancel(ctx)
-	settle := iosync.OnceValues(func() (string, error) { return d.res.Wait.settle(waiting, r, len(settled) > 0) })
+	stabilize := iosync.OnceValues(func() (string, error) { return d.res.Wait.stabilize(waiting, r, len(settled) > 0) })
 	var waiter routine.Group
 	defer waiter.Wait()
 	defer stop()
 	if d.res.Wait != nil && d.res.Wait.Beside {
-		waiter.Go(func() { settle() })
+		waiter.Go(func() { stabilize() })
 	}
 	err := applySatellites(ctx, r, now)
 	beside.Wait()
 	if err = cmp.Or(err, tagErr); err != nil {
 		return fail(err)
 	}
-	unsettled, err := settle()
+	unsettled, err := stabilize()
 	if errors.Is(err, ErrDraining) || (err != nil && ctx.Err() != nil) {
 		err = &SettlingError{Unput: propertiesOf(settled), Err: err}
 	}
@@ -177,7 +177,7 @@ func (d *Driver) postCreateUpdate(r *Request) []Satellite {
 		if _, err := d.res.Update(ctx, &rest, Compare(rest.Previous, rest.Properties)); err != nil {
 			return err
 		}
-		_, err := d.res.Wait.settle(ctx, r, false)
+		_, err := d.res.Wait.stabilize(ctx, r, false)
 		return err
 	}}}
 }
@@ -211,7 +211,7 @@ func (d *Driver) Settle(ctx context.Context, r *Request, unput []string) (Create
 	if err := applySatellites(ctx, r, now); err != nil {
 		return made, d.translateNotFound(r, err)
 	}
-	unsettled, err := d.res.Wait.settle(ctx, r, len(settled) > 0)
+	unsettled, err := d.res.Wait.stabilize(ctx, r, len(settled) > 0)
 	if err == nil {
 		err = applySatellites(ctx, r, settled)
 	}
@@ -354,10 +354,10 @@ func (d *Driver) prepare(r *Request) *Request {
 	return &c
 }
 
-// settle waits for the resource to stabilize, if the request's wait mode asks for that or a later
+// stabilize waits for the resource to stabilize, if the request's wait mode asks for that or a later
 // call depends on it (needed). If it skips the wait, it returns a command with which the user can
 // check the resource's status.
-func (w *Waiter) settle(ctx context.Context, r *Request, needed bool) (unsettled string, err error) {
+func (w *Waiter) stabilize(ctx context.Context, r *Request, needed bool) (unsettled string, err error) {
 	switch {
 	case w == nil:
 		return "", nil

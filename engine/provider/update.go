@@ -57,7 +57,7 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 			}
 			return Updated{}, err
 		}
-		if out.Unsettled, err = cmp.Or(out.Wait, d.res.Wait).settle(ctx, r, slices.ContainsFunc(changed, func(s Satellite) bool { return s.Settled })); err != nil {
+		if out.Unsettled, err = cmp.Or(out.Wait, d.res.Wait).stabilize(ctx, r, slices.ContainsFunc(changed, func(s Satellite) bool { return s.Settled })); err != nil {
 			return Updated{}, err
 		}
 	}

@@ -112,15 +112,15 @@ func suppliedSecrets(t *app.Target, v any) (parameters []string) {
 // cannot be compared.
 func propagatedSecrets(c *plan.Change, resolved template.Resolved) (properties []string) {
 	for _, p := range c.Properties {
-		if propagated(p) && slices.ContainsFunc(resolved.Masked, func(path secret.Path) bool { return path[0] == p.Path }) {
+		if indirect(p) && slices.ContainsFunc(resolved.Masked, func(path secret.Path) bool { return path[0] == p.Path }) {
 			properties = append(properties, p.Path)
 		}
 	}
 	return properties
 }
 
-// propagated reports whether a property changes only because another resource does.
-func propagated(p plan.PropertyChange) bool { return p.Carried || p.Propagated }
+// indirect reports whether a property changes only because another resource does.
+func indirect(p plan.PropertyChange) bool { return p.Carried || p.Propagated }
 
 func refersToSecrets(t *template.Template) bool {
 	text := value.JSON(t.Body)

@@ -38,7 +38,7 @@ type Plan struct {
 	input         plan.Input
 	compared      *state.Record // nil for a new stack
 	readopted     bool
-	reimported    map[string]bool       // logical IDs whose resource a rollback left, and which are in state again
+	readoptedIDs  map[string]bool       // logical IDs whose resource a rollback left, and which are in state again
 	reclaimed     map[string]bool       // logical IDs whose create reuses a retained resource
 	lastRetained  map[string]state.Kept // the data store last retained under each logical ID
 	refusals      map[string]error      // by logical ID

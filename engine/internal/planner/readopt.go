@@ -23,7 +23,7 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 		return nil
 	}
 	record := p.compared.Clone()
-	p.reimported = map[string]bool{}
+	p.readoptedIDs = map[string]bool{}
 	var others []state.Surveyed
 	var retained []state.Orphan
 	// Iterate over a copy, because record.Set removes entries from record.Orphans.
@@ -57,7 +57,7 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 		default:
 			p.notices = append(p.notices, what+" is re-imported")
 			record.Set(o.LogicalID, o.State)
-			p.reimported[o.LogicalID] = true
+			p.readoptedIDs[o.LogicalID] = true
 			p.Uncertain[o.LogicalID] = run.AppendUnique(p.Uncertain[o.LogicalID], principalPolicies(o.State)...)
 		}
 	}

@@ -304,7 +304,7 @@ func plannedProperties(router *provider.Router, c *plan.Change) *value.Object {
 	known := c.Desired.Clone()
 	keys := append(slices.Concat(restype.UniqueKeys(router, c.Type)...), declarableIdentifier(router, c)...)
 	for _, p := range c.Properties {
-		if propagated(p) && slices.Contains(keys, p.Path) {
+		if indirect(p) && slices.Contains(keys, p.Path) {
 			known.Delete(p.Path)
 		}
 	}

@@ -23,7 +23,7 @@ func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
 		case c.Gone() || !p.startsEmpty(c):
 		case c.Action == plan.Create, c.Action == plan.Replace:
 			creates = append(creates, c)
-		case retries, p.reimported[c.LogicalID]:
+		case retries, p.readoptedIDs[c.LogicalID]:
 			leftovers = append(leftovers, c)
 		}
 	}

@@ -106,7 +106,7 @@ var externalInput = regexp.MustCompile(`"Fn::(If|FindInMap|ImportValue|GetStackO
 // properties equal those in state, and that no secret was reissued (see [Evaluator.Origin]).
 func (p *Plan) SecretsUnchanged(ctx context.Context, c *plan.Change) bool {
 	row := p.stack.Inventory.Row(c.LogicalID)
-	direct := func(property plan.PropertyChange) bool { return !propagated(property) }
+	direct := func(property plan.PropertyChange) bool { return !indirect(property) }
 	if row == nil || staterow.SecretOrigins(row) == "" {
 		return false
 	}

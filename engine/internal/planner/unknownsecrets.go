@@ -29,7 +29,7 @@ func (p *Plan) checkUnknownSecrets(ctx context.Context, dryRun bool) {
 				}
 				reason := fmt.Sprintf("%s needs the secret attribute %s.%s, which is not in state", property, ref.LogicalID, ref.Attribute)
 				sent := c.Action == plan.Create || (!slices.Contains(r.Unresolved, property) &&
-					slices.ContainsFunc(c.Properties, func(changed plan.PropertyChange) bool { return !propagated(changed) }))
+					slices.ContainsFunc(c.Properties, func(changed plan.PropertyChange) bool { return !indirect(changed) }))
 				// The secret may still be produced again: the resource that provides it has not
 				// finished creating, or the real deploy may be given a NoEcho parameter that
 				// updates that resource.

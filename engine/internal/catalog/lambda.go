@@ -80,7 +80,7 @@ func init() {
 			},
 			Removals: Removals{
 				"Architectures":                     resetTo(`["x86_64"]`, Unverified),
-				"CapacityProviderConfig":            omitted(Unverified),
+				"CapacityProviderConfig":            rejected(Measured),
 				"CodeSigningConfigArn":              cleared(Unverified),
 				"DeadLetterConfig":                  clearWith(`{"TargetArn": ""}`, Unverified),
 				"Description":                       clearWith(`""`, Unverified),

@@ -217,6 +217,9 @@ func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (
 	if _, err := inlineCode(r); code && err != nil { // reject invalid inline code before changing the runtime
 		return out, err
 	}
+	if err := refuseLeavingProvider(ctx, r); err != nil {
+		return out, err
+	}
 	// Update the code signing configuration first, because Lambda validates the new code and layers
 	// against it.
 	if d.Changed("CodeSigningConfigArn") {

@@ -31,6 +31,22 @@ func publishesUpdates(properties *value.Object) bool {
 	return onCapacityProvider(properties) && text(properties, "PublishToLatestPublished") != "false"
 }
 
+// refuseLeavingProvider rejects an update that removes the capacity provider. Lambda would keep it, and
+// with it the published code. A rollback still restores whatever else it can.
+func refuseLeavingProvider(ctx context.Context, r *provider.Request) error {
+	leaves := onCapacityProvider(r.Previous) && !onCapacityProvider(r.Properties)
+	if !leaves || r.Rollback {
+		return nil
+	}
+	if r.Unsure { // an unfinished update may only have tried to add the provider
+		status, err := readFunctionStatus(ctx, r.Session, &r.PhysicalID, nil)
+		if err != nil || !status.onProvider {
+			return err
+		}
+	}
+	return &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"CapacityProviderConfig"}}
+}
+
 // publishAtCreate sets both fields, because PublishTo alone publishes nothing.
 func publishAtCreate(r *provider.Request, in *lambda.CreateFunctionInput) error {
 	if onCapacityProvider(r.Properties) {

@@ -62,10 +62,11 @@ type functionStatus struct {
 	state                     types.State
 	update                    types.LastUpdateStatus
 	stateReason, updateReason string
+	onProvider                bool // it runs on a capacity provider
 }
 
 func statusOf(c *types.FunctionConfiguration) functionStatus {
-	return functionStatus{c.State, c.LastUpdateStatus, aws.ToString(c.StateReason), aws.ToString(c.LastUpdateStatusReason)}
+	return functionStatus{c.State, c.LastUpdateStatus, aws.ToString(c.StateReason), aws.ToString(c.LastUpdateStatusReason), c.CapacityProviderConfig != nil}
 }
 
 func readFunctionStatus(ctx context.Context, s *provider.Session, name, qualifier *string) (functionStatus, error) {
@@ -86,7 +87,7 @@ func readFunctionStatus(ctx context.Context, s *provider.Session, name, qualifie
 		return functionStatus{}, err
 	}
 	return statusOf(&types.FunctionConfiguration{
-		State: out.State, StateReason: out.StateReason,
+		State: out.State, StateReason: out.StateReason, CapacityProviderConfig: out.CapacityProviderConfig,
 		LastUpdateStatus: out.LastUpdateStatus, LastUpdateStatusReason: out.LastUpdateStatusReason,
 	}), nil
 }

@@ -105,6 +105,8 @@ func TestFunctionOnACapacityProviderIsPublished(t *testing.T) {
 		publishTo = `"PublishTo":"LATEST_PUBLISHED"`
 		variable  = `"Environment": {"Variables": {"A": "1"}}`
 		off       = `"PublishToLatestPublished": false`
+		plain     = `{"Code": {"S3Key": "b"}, "Role": "r"}`
+		refused   = "cannot be updated in place: CapacityProviderConfig"
 	)
 	function := func(key string, more ...string) string {
 		return fmt.Sprintf(`{"Code": {"S3Key": %q}, %s}`, key, strings.Join(append(more, capacity), ", "))
@@ -157,6 +159,13 @@ func TestFunctionOnACapacityProviderIsPublished(t *testing.T) {
 			before: function("a"), after: function("b"), has: []string{"Lambda does not show it"},
 			responses: responses{"GetFunction": {updatedFunction, updatedFunction, "!ResourceNotFoundException", updatedFunction}},
 		},
+		"the provider is removed": {before: function("a"), after: plain, err: refused, lacks: []string{"UpdateFunction"}},
+		"the provider is removed after an unfinished update": {
+			before: function("a"), after: plain, unsure: true, err: refused, lacks: []string{"UpdateFunction"},
+			responses: responses{"GetFunction": {functionWith(`"State": "Active", "CapacityProviderConfig": {}`)}},
+		},
+		"an unfinished update did not add the provider": {before: function("a"), after: plain, unsure: true, responses: idle, has: []string{`"S3Key":"b"`}},
+		"a rollback removes the provider":               {before: function("a"), after: plain, rollback: true, responses: idle, has: []string{`"S3Key":"b"`}},
 		"the publication fails": {
 			before: function("a"), after: function("b"), err: "no capacity",
 			responses: responses{"GetFunction": {updatedFunction, updatedFunction, pending, failed}},

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/ecs"
 	"github.com/aws/aws-sdk-go-v2/service/ecs/types"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/org/cdkd-action/engine/provider"
 )
@@ -34,17 +36,42 @@ var problemEvent = regexp.MustCompile(`unable to|unhealthy|failed to (launch|reg
 // recent.
 func recentFailure(at *time.Time) bool { return at == nil || time.Since(*at) < 5*time.Minute }
 
+// priorFailures are those that a deployment had when a revert was sent. A revert can continue a
+// deployment, as after the circuit breaker's rollback, and they say nothing about its tasks now.
+type priorFailures struct {
+	until   time.Time
+	counted int32 // the deployment's FailedTasks
+}
+
+// failuresUntil returns the failures of d at the time of a response. It prefers AWS's clock, which also
+// dates the tasks.
+func failuresUntil(response middleware.Metadata, d *types.Deployment) priorFailures {
+	before := priorFailures{until: time.Now()}
+	if at, ok := awsmiddleware.GetServerTime(response); ok {
+		before.until = at
+	}
+	if d != nil {
+		before.counted = d.FailedTasks
+	}
+	return before
+}
+
+func (p priorFailures) include(task types.Task) bool {
+	return task.StoppedAt != nil && task.StoppedAt.Before(p.until)
+}
+
 // diagnoseRollout explains why an ECS deployment has not completed. It never fails, so that a role
 // without the read permissions can still deploy. It does not rely on FailedTasks alone, because ECS
 // resets that count as soon as one task runs.
-func diagnoseRollout(ctx context.Context, r *provider.Request, s *types.Service, d *types.Deployment) rolloutDiagnosis {
+func diagnoseRollout(ctx context.Context, r *provider.Request, s *types.Service, d *types.Deployment, before priorFailures) rolloutDiagnosis {
 	found := rolloutDiagnosis{failing: d.FailedTasks > 0 && d.RunningCount < d.DesiredCount}
 	found.addEvents(s.Events, d)
 	tasks, err := failedTasks(ctx, r, d)
 	if err != nil {
 		found.sentences = append(found.sentences, "Stopped tasks could not be read (ecs:ListTasks, ecs:DescribeTasks).")
 	}
-	found.failures = max(int(d.FailedTasks), len(tasks))
+	tasks = slices.DeleteFunc(tasks, before.include)
+	found.failures = max(int(d.FailedTasks-before.counted), len(tasks))
 	if len(tasks) == 0 {
 		return found
 	}

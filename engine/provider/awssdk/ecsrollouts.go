@@ -19,7 +19,7 @@ const progressing = "progressing"
 // serviceRollout returns a waiter for an ECS service to finish a deployment. started is the
 // deployment that an update began. If it is nil, the waiter follows the service's primary
 // deployment.
-func serviceRollout(started *types.Deployment) *provider.Waiter {
+func serviceRollout(started *types.Deployment, before priorFailures) *provider.Waiter {
 	// If the update began no deployment, the failures that the first read finds are older than the update.
 	continues, earlierFailures := started != nil && started.RolloutState == types.DeploymentRolloutStateCompleted, 0
 	return &provider.Waiter{
@@ -40,7 +40,7 @@ func serviceRollout(started *types.Deployment) *provider.Waiter {
 				return state, "", nil
 			}
 			d := followedDeployment(s, started)
-			found := diagnoseRollout(ctx, r, s, d)
+			found := diagnoseRollout(ctx, r, s, d, before)
 			if continues {
 				continues, earlierFailures = false, found.failures
 			}

@@ -91,7 +91,12 @@ func ecsService() provider.Resource {
 			if err != nil || out.Service == nil {
 				return provider.Updated{}, err
 			}
-			return provider.Updated{Wait: serviceRollout(primaryDeployment(out.Service))}, nil
+			started := primaryDeployment(out.Service)
+			var before priorFailures
+			if r.Rollback {
+				before = failuresUntil(out.ResultMetadata, started)
+			}
+			return provider.Updated{Wait: serviceRollout(started, before)}, nil
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ecsClient(r.Session).DeleteService(ctx, &ecs.DeleteServiceInput{Cluster: clusterOf(r), Service: serviceARN(r), Force: aws.Bool(true)})
@@ -118,7 +123,7 @@ func ecsService() provider.Resource {
 			}
 			return r.PhysicalID + "|" + aws.ToString(clusterOf(r))
 		},
-		Wait: serviceRollout(nil),
+		Wait: serviceRollout(nil, priorFailures{}),
 		// Wait for the tasks to stop, because draining tasks block the deletion of the cluster, the
 		// network and the target groups.
 		DeleteWait: &provider.Waiter{

@@ -54,6 +54,7 @@ type deployment struct {
 	UpdatedAt      int64  `json:"updatedAt"`
 
 	polls, stopped int
+	stoppedByUser  int // 40 minutes ago
 }
 
 // startFleet takes over the release's services, which run the task definition of version 0.
@@ -170,11 +171,15 @@ func (f *fleet) answer(call string, r *http.Request) *http.Response {
 		var tasks []string
 		for _, d := range s.deployments {
 			tasks = append(tasks, slices.Repeat([]string{strconv.Quote(d.ID)}, d.stopped)...)
+			tasks = append(tasks, slices.Repeat([]string{strconv.Quote("earlier " + d.ID)}, d.stoppedByUser)...)
 		}
 		fmt.Fprintf(w, `{"taskArns": [%s]}`, strings.Join(tasks, ","))
 	case "DescribeTasks":
 		for i, id := range in.Tasks {
 			in.Tasks[i] = fmt.Sprintf(`{"startedBy": %q, "stoppedReason": "Essential container in task exited"}`, id)
+			if id, earlier := strings.CutPrefix(id, "earlier "); earlier {
+				in.Tasks[i] = fmt.Sprintf(`{"startedBy": %q, "stoppedReason": "Task stopped by user", "stoppedAt": %d}`, id, time.Now().Add(-40*time.Minute).Unix())
+			}
 		}
 		fmt.Fprintf(w, `{"tasks": [%s]}`, strings.Join(in.Tasks, ","))
 	}

@@ -264,6 +264,19 @@ func TestFailuresFromBeforeTheRevertDoNotEndItsWait(t *testing.T) {
 	r.wantUnsent("Web Forced")
 }
 
+// The circuit breaker has returned to the old deployment, so the revert continues that one.
+func TestTasksThatAUserStoppedEarlierDoNotRestartAHealthyService(t *testing.T) {
+	r := startRelease(t, ecsService(""), nil)
+	f := r.startFleet()
+	f.breaker, f.starts = true, isOld
+	f.onPoll = func() { f.services["Web"].serving.stoppedByUser = 2 }
+	r.fail(1, engine.DeployOptions{NoRollback: true, Wait: provider.WaitRollouts})
+	f.services["Web"].serving.polls = 0
+	r.Want(r.rollback(engine.RollbackOptions{RevertFailed: true}), result.Success)
+	r.wantOrder("Web UpdateService", "Web RolledOut")
+	r.wantUnsent("Web Forced")
+}
+
 func TestModeThatDoesNotWaitSendsTheServiceOnce(t *testing.T) {
 	r := startRelease(t, ecsService("", policyOf("Role", swapsGrant)), nil)
 	f := r.startFleet()

@@ -254,6 +254,12 @@ func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err er
 	return l.refs, l.traces, err
 }
 
+// ListUntil is like List, but ends with the first stack for which last is true.
+func (s *Store) ListUntil(ctx context.Context, last func(Ref) bool) ([]Ref, error) {
+	l, err := s.listStacksUntil(ctx, last)
+	return l.refs, err
+}
+
 type stackListing struct {
 	refs   []Ref
 	traces []Trace
@@ -261,7 +267,11 @@ type stackListing struct {
 	locked map[Ref]bool
 }
 
-func (s *Store) listStacks(ctx context.Context) (_ stackListing, err error) {
+func (s *Store) listStacks(ctx context.Context) (stackListing, error) {
+	return s.listStacksUntil(ctx, func(Ref) bool { return false })
+}
+
+func (s *Store) listStacksUntil(ctx context.Context, last func(Ref) bool) (_ stackListing, err error) {
 	var (
 		refs   []Ref
 		traces []Trace
@@ -283,6 +293,7 @@ func (s *Store) listStacks(ctx context.Context) (_ stackListing, err error) {
 		case parts[2] == recordName:
 			add(Ref{parts[0], parts[1]})
 			etags[Ref{parts[0], parts[1]}] = etag
+			return !last(Ref{parts[0], parts[1]})
 		case parts[2] == lockName, parts[2] == journalName, parts[2] == pendingName, parts[2] == handoverName, parts[2] == ledgerName && size > longestEmptyLedger:
 			r := Ref{parts[0], parts[1]}
 			locked[r] = locked[r] || parts[2] == lockName

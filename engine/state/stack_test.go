@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -299,6 +300,21 @@ func TestListReturnsStacksFromAllS3Pages(t *testing.T) {
 		t.Errorf("%d stacks, want %d (%v)", len(got), n, err)
 	}
 	c.wantRequests(t, "ListObjectsV2", "ListObjectsV2")
+}
+
+func TestListUntilReadsNoPageAfterItsLastStack(t *testing.T) {
+	c, k := shop(t)
+	for i := range 1205 {
+		c.PutObject(bucket, fmt.Sprintf("cdkd/S%04d/eu-west-1/state.json", i), nil)
+	}
+	got, err := k.store.ListUntil(t.Context(), func(r Ref) bool { return r.Stack != "S0000" })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff([]Ref{{"S0000", "eu-west-1"}, {"S0001", "eu-west-1"}}, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+	c.wantRequests(t, "ListObjectsV2")
 }
 
 func TestMissingBucketAndWrongRegionAreReported(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Stacks are the top-level stacks of a command, in assembly order.
@@ -48,7 +49,8 @@ type AccountStacks struct {
 	moves     map[string]*move.Snapshot                  // set by LoadMoves, by region
 	storages  sync.Map                                   // the *state.AssetStorage of each region that PrefetchStorage read
 
-	// Listed returns the stacks that have state, as of its first successful call. It needs Store.
+	// Listed returns the stacks that have state, as of its first successful call, up to the first that is
+	// not one of Targets or nested in one. It needs Store.
 	Listed func(context.Context) ([]state.Ref, error)
 }
 
@@ -58,12 +60,16 @@ func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.
 		a := s.AccountOf(t)
 		if a == nil {
 			a = &AccountStacks{Env: env.In(t.Account), Unselected: unselected, inApp: slices.Concat(targets, unselected), all: s}
-			a.Listed = run.Once(func(ctx context.Context) ([]state.Ref, error) { return a.Store.List(ctx) })
+			a.Listed = run.Once(func(ctx context.Context) ([]state.Ref, error) { return a.Store.ListUntil(ctx, a.isOther) })
 			s.accounts = append(s.accounts, a)
 		}
 		a.Targets = append(a.Targets, t)
 	}
 	return s
+}
+
+func (a *AccountStacks) isOther(r state.Ref) bool {
+	return !slices.ContainsFunc(a.Targets, func(t *Target) bool { return t.Name == stackname.Top(r.Stack) && t.Region == r.Region })
 }
 
 // Targets returns the stacks of all accounts.

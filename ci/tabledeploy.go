@@ -83,7 +83,7 @@ var advancedSection = []Input{
 		Details:     "Slow types such as databases and custom resources get at least an hour. An entry such as `AWS::RDS::DBInstance=2h` sets the exact limit for one type."},
 	{Name: "concurrency", Field: func(in *Inputs) any { return &in.Concurrency }, Commands: slices.Concat(changing, []Name{Drift}), Positive: true,
 		Description: "Maximum number of parallel resource operations.",
-		Details:     "The default is 64 operations in total and 10 for each AWS service. Any value replaces both limits. For `drift`, it is 4 for each stack, and 4 stacks are checked at once unless you set this input. To limit parallel stacks, as the cdk CLI's `--concurrency` does, use `stack-concurrency`."},
+		Details:     "The default is 64 operations in total and 10 for each AWS service, plus 30 Lambda functions that only wait for their update to finish. Any value replaces these limits. For `drift`, it is 4 for each stack, and 4 stacks are checked at once unless you set this input. To limit parallel stacks, as the cdk CLI's `--concurrency` does, use `stack-concurrency`."},
 	{Name: "stack-concurrency", Field: func(in *Inputs) any { return &in.StackConcurrency }, Default: "4", Commands: slices.Concat(onApp, []Name{StateDestroy, Sweep}), Positive: true,
 		Description: "Maximum number of stacks processed in parallel.",
 		Details:     "In a deploy, it limits the stacks that change at once. [More may be planned](performance.md#many-functions-and-many-stacks) at the same time."},

@@ -15,6 +15,7 @@ type Share struct {
 	mu        sync.Mutex
 	running   int
 	calling   map[string]int // tasks in progress, by API
+	idle      map[string]int // those of them that have given back their slot, because they only wait
 	freed     chan struct{}  // closed and replaced whenever a waiting task may be able to start
 	throttled map[string]*reducedLimit
 	// queued holds the highest priority among the waiting tasks, by run and API. A task's priority
@@ -55,7 +56,10 @@ func (s *Share) Throttled(api string) {
 // NewShare returns a Share. limit is the maximum number of concurrent tasks in total, and perAPI is
 // the maximum for one API. 0 means no limit.
 func NewShare(limit, perAPI int) *Share {
-	return &Share{limit: limit, perAPI: perAPI, calling: map[string]int{}, throttled: map[string]*reducedLimit{}, queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{})}
+	return &Share{
+		limit: limit, perAPI: perAPI, calling: map[string]int{}, idle: map[string]int{}, throttled: map[string]*reducedLimit{},
+		queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{}),
+	}
 }
 
 // queue records the tasks that a run is waiting to start. When several runs wait for the same API,
@@ -88,7 +92,11 @@ func (s *Share) acquire(run *schedule, t Task) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if (s.limit > 0 && s.running >= s.limit) || (s.perAPI > 0 && s.calling[t.API] >= s.perAPI) {
+	if s.limit > 0 && s.running >= s.limit {
+		return false
+	}
+	givenBack := min(s.idle[t.API], idlePerSlot*s.perAPI)
+	if s.perAPI > 0 && s.calling[t.API]-givenBack >= s.perAPI {
 		return false
 	}
 	if n := s.throttled[t.API]; n != nil && s.calling[t.API] >= n.limit {
@@ -113,6 +121,22 @@ func (s *Share) release(t Task) {
 	defer s.mu.Unlock()
 	s.running--
 	s.calling[t.API]--
+	s.wake()
+}
+
+// idlePerSlot bounds how many slots an API's tasks can give back, so that they leave part of the total
+// limit to other APIs.
+const idlePerSlot = 3
+
+// addIdle changes the number of an API's tasks that have given back their slot. They still count toward
+// the total, and toward a limit that [Share.Throttled] has reduced.
+func (s *Share) addIdle(api string, n int) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.idle[api] += n
 	s.wake()
 }
 

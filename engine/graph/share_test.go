@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/org/cdkd-action/engine/internal/slot"
 )
 
 // Concurrency limits apply across all calls of Run that use the same Share. A task that runs other
@@ -130,4 +133,53 @@ func TestThrottlingReducesConcurrency(t *testing.T) {
 			t.Errorf("concurrency limit is %d, want 10", n)
 		}
 	})
+}
+
+func TestWaitingTasksGiveBackTheirSlotsUpToABound(t *testing.T) {
+	const lambda = "AWS::Lambda us-east-1"
+	for name, c := range map[string]struct {
+		api                 string
+		limit, perAPI, want int
+		throttled           bool
+	}{
+		"default limits":           {api: lambda, limit: 64, perAPI: 10, want: 40},
+		"the total still counts":   {api: lambda, limit: 25, perAPI: 10, want: 25},
+		"an explicit limit":        {api: lambda, limit: 4, want: 4},
+		"a limit after throttling": {api: lambda, limit: 64, perAPI: 10, throttled: true, want: 1},
+		"another service's slot":   {api: "AWS::IAM", limit: 64, perAPI: 10, want: 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				share := NewShare(c.limit, c.perAPI)
+				if c.throttled {
+					share.Throttled(c.api)
+				}
+				var started, resumed atomic.Int32
+				waited, finished := make(chan struct{}), make(chan struct{})
+				tasks := make([]Task, 70)
+				for i := range tasks {
+					tasks[i] = Task{ID: fmt.Sprint(i), API: c.api, Run: func(ctx context.Context) error {
+						started.Add(1)
+						resume := slot.GiveBack(ctx, "AWS::Lambda")
+						<-waited
+						resume()
+						resumed.Add(1)
+						<-finished
+						return nil
+					}}
+				}
+				go Run(t.Context(), tasks, nil, Options{Share: share})
+				synctest.Wait()
+				if got := int(started.Load()); got != c.want {
+					t.Errorf("%d tasks are in progress, want %d", got, c.want)
+				}
+				close(waited)
+				synctest.Wait()
+				if got := int(resumed.Load()); got != c.want {
+					t.Errorf("%d tasks continued after their wait, want %d", got, c.want)
+				}
+				close(finished)
+			})
+		})
+	}
 }

@@ -251,10 +251,14 @@ func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (
 		if err := call(); err != nil {
 			return out, err
 		}
-		if i < len(calls)-1 || publishes || r.Wait != provider.WaitNone {
-			if err := awaitFunction(ctx, r, functionUpdated); err != nil {
-				return out, err
-			}
+		var err error
+		if i < len(calls)-1 || publishes {
+			err = awaitFunction(ctx, r, functionUpdated)
+		} else if r.Wait != provider.WaitNone {
+			err = awaitLastUpdate(ctx, r)
+		}
+		if err != nil {
+			return out, err
 		}
 	}
 	return out, publishUpdate(ctx, r, code)

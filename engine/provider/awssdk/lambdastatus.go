@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"golang.org/x/time/rate"
 
+	"github.com/org/cdkd-action/engine/internal/slot"
 	"github.com/org/cdkd-action/engine/provider"
 )
 
@@ -47,6 +48,15 @@ func awaitUpdateTurn(ctx context.Context, r *provider.Request) error {
 		return err
 	}
 	return nil
+}
+
+// awaitLastUpdate lets another Lambda operation start during a function's last wait. Earlier waits keep
+// their slot, so that few functions run old code with new settings, and their second updates do not
+// compete for the quota.
+func awaitLastUpdate(ctx context.Context, r *provider.Request) error {
+	resume := slot.GiveBack(ctx, "AWS::Lambda")
+	defer resume()
+	return awaitFunction(ctx, r, functionUpdated)
 }
 
 // A statusSource records, for the rest of a run, that GetFunction cannot be used in a session.

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -12,11 +14,21 @@ import (
 
 // functions is an app of independent stacks, each with a role and functions that use it. Every
 // function has its own code, and each revision changes all of it.
-type functions struct{ stacks, each, revision int }
+type functions struct {
+	stacks, each, revision int
+
+	aliases  bool // each function has a version of its code, and an alias for that version
+	settings bool // each revision also changes a variable
+}
 
 func (functions) stack() string { return "Preview-1-*" }
 
-func (functions) upstream() sandbox.Upstream { return sandbox.Kumo }
+func (f functions) upstream() sandbox.Upstream {
+	if f.aliases { // kumo has no versions
+		return sandbox.Moto
+	}
+	return sandbox.Kumo
+}
 
 func (f functions) write(dir string) error {
 	files := map[string]string{}
@@ -30,7 +42,14 @@ func (f functions) write(dir string) error {
 			code := fmt.Sprintf("exports.handler = async () => '%s, revision %d';", name, f.revision)
 			hash := hashOf([]byte(code))
 			files["asset."+hash+"/index.js"] = code
-			resources = append(resources, fmt.Sprintf(namedFunction, j, name, assetBucket, hash))
+			variables := ""
+			if f.settings {
+				variables = fmt.Sprintf(`, "Environment": {"Variables": {"REVISION": "%d"}}`, f.revision)
+			}
+			resources = append(resources, fmt.Sprintf(namedFunction, j, name, assetBucket, hash, variables))
+			if f.aliases {
+				resources = append(resources, fmt.Sprintf(versionAndAlias, j, f.revision))
+			}
 			assets = append(assets, fmt.Sprintf(fileAsset, assetBucket, hash))
 		}
 		files[stack+".template.json"] = `{"Resources": {` + strings.Join(resources, ",") + `}}`
@@ -46,7 +65,11 @@ const (
 		"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}}`
 	// The function has a fixed name, so that the cdk CLI finds the one that cdkd-action created.
 	namedFunction = `"Function%d": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": %q,
-		"Code": {"S3Bucket": %q, "S3Key": "%s.zip"}, "Handler": "index.handler", "Runtime": "nodejs22.x", "Role": {"Fn::GetAtt": ["Role", "Arn"]}}}`
+		"Code": {"S3Bucket": %q, "S3Key": "%s.zip"}, "Handler": "index.handler", "Runtime": "nodejs22.x", "Role": {"Fn::GetAtt": ["Role", "Arn"]}%s}}`
+	// As with the CDK's currentVersion, new code changes the version's logical ID.
+	versionAndAlias = `"Version%[1]dRevision%[2]d": {"Type": "AWS::Lambda::Version", "Properties": {"FunctionName": {"Ref": "Function%[1]d"}}},
+		"Alias%[1]d": {"Type": "AWS::Lambda::Alias", "Properties": {"Name": "live", "FunctionName": {"Ref": "Function%[1]d"},
+		"FunctionVersion": {"Fn::GetAtt": ["Version%[1]dRevision%[2]d", "Version"]}}}`
 )
 
 // previewedFunctions is [functions] as the preview of a pull request.
@@ -56,17 +79,45 @@ func (p previewedFunctions) pushes() int { return p.revision }
 
 func (previewedFunctions) supply(context.Context, *sandbox.Sandbox) error { return nil }
 
-// quotaDelay returns how long the last of n calls must wait for Lambda's shared quota.
-func quotaDelay(n int) time.Duration {
-	perSecond := requestsPerSecond["lambda"]
-	return time.Duration(max(n-perSecond, 0)) * time.Second / time.Duration(perSecond)
+// lambdaConditions are the assumptions about Lambda that a run can change.
+type lambdaConditions struct {
+	update    time.Duration // how long a function's update takes; 0 selects functionUpdate
+	quotaUsed float64       // the part of the shared quota that other callers use
 }
 
-// codePush returns a deploy of new code to 40 functions. Its bound is for the Lambda requests: the
-// last update waits for the quota and takes its time, and a poll must see the result.
-func codePush(name string, revision, concurrency int) runSpec {
-	app := functions{stacks: 1, each: 40, revision: revision}
-	return runSpec{name: name, command: "deploy", app: app, concurrency: concurrency, bound: quotaDelay(app.each) + functionUpdate + latency}
+func (c lambdaConditions) updateTime() time.Duration { return cmp.Or(c.update, functionUpdate) }
+
+// perSecond returns the part of the shared quota that is left for the run.
+func (c lambdaConditions) perSecond() float64 {
+	return float64(requestsPerSecond["lambda"]) * (1 - c.quotaUsed)
+}
+
+// burst returns one second's requests, rounded up.
+func (c lambdaConditions) burst() int { return int(math.Ceil(c.perSecond())) }
+
+// quotaDelay returns how long the last of n calls must wait for the shared quota.
+func (c lambdaConditions) quotaDelay(n int) time.Duration {
+	return time.Duration(float64(max(n-c.burst(), 0)) / c.perSecond() * float64(time.Second))
+}
+
+// codePush returns the runs that create 40 functions and then deploy new code to them. The bound is for
+// the Lambda requests: the last update waits for the quota and takes its time, and a poll must see the
+// result. With aliases, the quota is the limit, for each function's update, its new version, the change
+// of its alias and the deletion of its old version.
+func codePush(name string, app functions, lambda lambdaConditions) (setup, push runSpec) {
+	app.stacks, app.each = 1, 40
+	setup = runSpec{name: name + ", setup", command: "deploy", app: app, unlisted: true}
+	app.revision++
+	push = runSpec{name: name, command: "deploy", app: app, lambda: lambda}
+	switch {
+	case app.aliases:
+		push.bound = lambda.quotaDelay(4*app.each) + latency
+	case app.settings:
+		push.bound = lambda.quotaDelay(2*app.each) + lambda.updateTime() + latency
+	default:
+		push.bound = lambda.quotaDelay(app.each) + lambda.updateTime() + latency
+	}
+	return setup, push
 }
 
 // newStacks returns the first deploy of a preview with 20 stacks. Its bound is for the whole job:
@@ -75,24 +126,30 @@ func newStacks(name string, stackConcurrency, concurrency int) runSpec {
 	app := previewedFunctions{functions{stacks: 20, each: 1}}
 	return runSpec{
 		name: name, command: "deploy", app: app, stackConcurrency: stackConcurrency, concurrency: concurrency,
-		bound: iamPropagation + quotaDelay(app.stacks) + latency,
+		bound: iamPropagation + lambdaConditions{}.quotaDelay(app.stacks) + latency,
 	}
 }
 
 var (
-	fortyFunctions = runSpec{name: "40 functions, setup", command: "deploy", app: functions{stacks: 1, each: 40}, unlisted: true}
-	newCode        = codePush("40 functions, new code", 1, 0)
-	newCodeAtOnce  = codePush("40 functions, new code, `concurrency: 64`", 2, 64)
+	fortyFunctions, newCode       = codePush("40 functions, new code", functions{}, lambdaConditions{})
+	beforeSlow, slowUpdates       = codePush("40 functions, new code, six-second updates", functions{}, lambdaConditions{update: 6 * time.Second})
+	beforeAliases, newVersions    = codePush("40 functions with versions and aliases, new code", functions{aliases: true}, lambdaConditions{})
+	beforeSettings, newSettings   = codePush("40 functions, new settings and code", functions{settings: true}, lambdaConditions{})
+	beforeContention, littleQuota = codePush("40 functions, new code, others use 90% of the quota", functions{}, lambdaConditions{quotaUsed: 0.9})
 
 	twentyStacks = newStacks("20 new stacks with a function each, the preview workflow's inputs", 0, 0)
 	fourAtOnce   = newStacks("20 new stacks, `stack-concurrency: 4` (the default)", defaultStackConcurrency, 0)
 )
 
 func lambdaScenarios() [][]runSpec {
-	swapped := codePush("40 functions, new code, `cdk deploy --hotswap`", 3, 0)
+	_, swapped := codePush("40 functions, new code, `cdk deploy --hotswap`", functions{revision: 1}, lambdaConditions{})
 	swapped.command = hotswap
 	return [][]runSpec{
-		{fortyFunctions, newCode, newCodeAtOnce, swapped},
+		{fortyFunctions, newCode, swapped},
+		{beforeSlow, slowUpdates},
+		{beforeAliases, newVersions},
+		{beforeSettings, newSettings},
+		{beforeContention, littleQuota},
 		{twentyStacks},
 		{newStacks("20 new stacks, `stack-concurrency: 10`", 10, 0)},
 		{fourAtOnce},

@@ -71,11 +71,16 @@ func checkLambdaBudget(t *testing.T, c runSpec, s sample, took time.Duration) {
 
 func TestCodePushToManyFunctionsStaysWithinBudget(t *testing.T) {
 	tier.Require(t, tier.Integration)
-	g := virtualTestbed(t, fortyFunctions.app)
-	g.playVirtual(t, fortyFunctions, nil)
-	for _, c := range []runSpec{newCode, newCodeAtOnce} {
-		s := g.playVirtual(t, c, newAWSModel(1))
-		checkLambdaBudget(t, c, s, s.lambdaSpan())
+	for _, runs := range [][2]runSpec{
+		{fortyFunctions, newCode}, {beforeSlow, slowUpdates}, {beforeAliases, newVersions}, {beforeSettings, newSettings}, {beforeContention, littleQuota},
+	} {
+		setup, push := runs[0], runs[1]
+		t.Run(push.name, func(t *testing.T) {
+			g := virtualTestbed(t, setup.app)
+			g.playVirtual(t, setup, nil)
+			s := g.playVirtual(t, push, push.model())
+			checkLambdaBudget(t, push, s, s.lambdaSpan())
+		})
 	}
 }
 
@@ -114,7 +119,7 @@ func TestCancelledDeployOfManyFunctionsUnlocksInTimeAndARerunFinishes(t *testing
 	}{
 		"40 updates, during an update":            {newCode, nth(15, update), update},
 		"40 updates, during a poll":               {newCode, nth(75, "GetFunction"), update},
-		"40 updates at once, before the last":     {newCodeAtOnce, nth(15, update), update},
+		"40 updates, while all of them wait":      {slowUpdates, nth(400, "GetFunction"), update},
 		"20 stacks, while they are planned":       {fourAtOnce, nth(30, "DescribeStacks"), create},
 		"20 stacks, while finished stacks unlock": {fourAtOnce, isUnlock, create},
 		"20 stacks at once, during the creates":   {twentyStacks, nth(25, create), create},
@@ -125,7 +130,7 @@ func TestCancelledDeployOfManyFunctionsUnlocksInTimeAndARerunFinishes(t *testing
 				app = fortyFunctions.app.(functions)
 				g.playVirtual(t, fortyFunctions, nil)
 			}
-			cancelled, before, after := c.run, newAWSModel(1), newAWSModel(1)
+			cancelled, before, after := c.run, c.run.model(), c.run.model()
 			cancelled.interrupt = c.interrupt
 			if s := g.playVirtual(t, cancelled, before); s.wall > signals.SealTarget {
 				t.Errorf("the run ended %s after the signal, want at most %s", s.wall, signals.SealTarget)

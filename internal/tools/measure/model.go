@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -58,7 +59,10 @@ const throttling = "ThrottlingException"
 
 // An awsModel simulates AWS's provisioning times, IAM propagation and rate limits for one run.
 type awsModel struct {
-	scale float64 // multiplies every duration
+	scale  float64       // multiplies every duration
+	update time.Duration // of a function
+	// failFirstUpdate makes the first update of a function's code end as Failed.
+	failFirstUpdate bool
 
 	mu       sync.Mutex
 	accepted []sandbox.Request // the successful calls; End is when each took effect
@@ -68,7 +72,7 @@ type awsModel struct {
 }
 
 func newAWSModel(scale float64) *awsModel {
-	m := &awsModel{scale: scale, limiters: map[string]*rate.Limiter{}, due: map[string]time.Time{}, updated: map[string]time.Time{}}
+	m := &awsModel{scale: scale, update: functionUpdate, limiters: map[string]*rate.Limiter{}, due: map[string]time.Time{}, updated: map[string]time.Time{}}
 	for key, n := range requestsPerSecond {
 		m.limiters[key] = rate.NewLimiter(rate.Limit(n), n)
 	}
@@ -86,6 +90,16 @@ func (m *awsModel) recent(create, text string, d time.Duration) bool {
 		}
 	}
 	return false
+}
+
+// hasFailedUpdate reports whether a function's last update is the one that failFirstUpdate selects.
+func (m *awsModel) hasFailedUpdate(function string) bool {
+	if !m.failFirstUpdate {
+		return false
+	}
+	updates := accepted(m.accepted, "UpdateFunctionCode")
+	isOwn := func(r sandbox.Request) bool { return r.Resource == function }
+	return slices.IndexFunc(updates, isOwn) == 0 && !slices.ContainsFunc(updates[1:], isOwn)
 }
 
 // Reject returns the error that AWS gives for a call, if any.
@@ -129,10 +143,13 @@ func (m *awsModel) Observe(call sandbox.Request, response []byte) []byte {
 		}
 	}
 	if call.Action == "UpdateFunctionCode" || call.Action == "UpdateFunctionConfiguration" {
-		m.updated[call.Resource] = call.End.Add(m.scaled(functionUpdate))
+		m.updated[call.Resource] = call.End.Add(m.scaled(m.update))
 	}
 	if call.Service == "lambda" && call.End.Before(m.updated[call.Resource]) {
 		return updateStatus.ReplaceAll(response, []byte("${1}InProgress"))
+	}
+	if call.Action == "GetFunction" && m.hasFailedUpdate(call.Resource) {
+		return updateStatus.ReplaceAll(response, []byte("${1}Failed"))
 	}
 	for _, p := range provisioning {
 		if (call.Action == p.create || call.Action == p.read) && m.recent(p.create, string(response), p.takes) {

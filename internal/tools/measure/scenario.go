@@ -7,6 +7,8 @@ import (
 	"os"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -50,7 +52,8 @@ type runSpec struct {
 	concurrency, stackConcurrency int
 	// bound, if set, makes the run meet the quotas and waits of [awsModel]. It is the least time
 	// that any tool needs under them.
-	bound time.Duration
+	bound  time.Duration
+	lambda lambdaConditions
 	// interrupt, if set, selects the request after which the process is signalled. The measurement
 	// runs from then until the lock is released.
 	interrupt func(sandbox.Request) bool
@@ -67,6 +70,13 @@ func (c runSpec) stacksAtOnce() int {
 }
 
 func (c runSpec) modeled() bool { return c.bound > 0 }
+
+// model returns an [awsModel] with the run's assumptions about Lambda.
+func (c runSpec) model() *awsModel {
+	m := newAWSModel(1)
+	m.update, m.limiters["lambda"] = c.lambda.updateTime(), rate.NewLimiter(rate.Limit(c.lambda.perSecond()), c.lambda.burst())
+	return m
+}
 
 var (
 	first       = runSpec{name: "first deploy", command: "deploy", app: wide}
@@ -148,7 +158,7 @@ func (g *testbed) play(ctx context.Context, c runSpec) (sample, error) {
 	}
 	defer undo()
 	if c.modeled() {
-		g.aws.SetTiming(newAWSModel(1))
+		g.aws.SetTiming(c.model())
 		defer g.aws.SetTiming(nil)
 	}
 	run := g.run

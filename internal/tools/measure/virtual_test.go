@@ -203,7 +203,7 @@ func (g *testbed) playVirtual(t *testing.T, c runSpec, model *awsModel, edits ..
 			e.CaptureBaselines(t.Context())
 		}
 		s = sample{wall: time.Since(start), log: network.log}
-		if c.rollsBack {
+		if c.rollsBack && !c.modeled() {
 			s = s.sinceFailure(start)
 		}
 	})

@@ -1,0 +1,31 @@
+// Package slot lets an operation give back its place under its service's concurrency limit while it only
+// waits. The place travels in the context, because the API of graph and provider is frozen.
+package slot
+
+import (
+	"context"
+	"strings"
+)
+
+// A Slot is a running task's place under the limit of one API.
+type Slot struct {
+	API string // the service, such as AWS::Lambda, then a space and the account and region
+	// AddIdle changes the number of the API's tasks that only wait. It never blocks.
+	AddIdle func(api string, n int)
+}
+
+type key struct{}
+
+// With returns a context that carries s.
+func With(ctx context.Context, s Slot) context.Context { return context.WithValue(ctx, key{}, s) }
+
+// GiveBack frees the slot of ctx until resume is called, which must be before the task ends. A task keeps
+// the slot of another service, as when a role's task repairs a function.
+func GiveBack(ctx context.Context, service string) (resume func()) {
+	s, _ := ctx.Value(key{}).(Slot)
+	if !strings.HasPrefix(s.API, service+" ") {
+		return func() {}
+	}
+	s.AddIdle(s.API, 1)
+	return func() { s.AddIdle(s.API, -1) }
+}

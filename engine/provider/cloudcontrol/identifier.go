@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // Identifier returns the Cloud Control primary identifier of a resource in state.
@@ -16,6 +17,7 @@ import (
 // ARN instead of a name. State keeps that format because other tools read it, and Identifier
 // converts it. A primary identifier is returned unchanged.
 func Identifier(r *provider.Request) string {
+	r = withoutSecretAttributes(r)
 	id := r.PhysicalID
 	if convert := conversions[r.Type]; convert != nil {
 		if converted := convert(id, r); converted != "" {
@@ -44,6 +46,20 @@ func Identifier(r *provider.Request) string {
 		return id
 	}
 	return compose(typ, id, r.Attributes, recorded)
+}
+
+// withoutSecretAttributes returns r without the attributes that state stores with a dynamic reference
+// or a mask. AWS would report that no resource has such an identifier.
+func withoutSecretAttributes(r *provider.Request) *provider.Request {
+	plain := *r
+	plain.Attributes = &value.Object{}
+	for name, v := range r.Attributes.All() {
+		stored, _ := v.(string)
+		if !strings.Contains(stored, "*") && !dynamicref.Contains(stored) {
+			plain.Attributes.Set(name, v)
+		}
+	}
+	return &plain
 }
 
 // compose builds a composite identifier, such as "RestApiId|ResourceId", from the attributes and

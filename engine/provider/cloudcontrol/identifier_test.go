@@ -26,6 +26,10 @@ func TestPhysicalIDsAreConvertedToPrimaryIdentifiers(t *testing.T) {
 		{"AWS::S3Vectors::VectorBucket", "b", `{}`, `{}`, "arn:aws:s3vectors:eu-west-1:1:bucket/b"},
 		{"AWS::EC2::VPCGatewayAttachment", "igw-1|vpc-1", `{}`, `{}`, "IGW|vpc-1"},
 		{"AWS::EC2::VPCGatewayAttachment", "IGW|vpc-1", `{}`, `{}`, "IGW|vpc-1"},
+		{"AWS::SNS::Topic", "arn:shop-admin", `{}`, `{"TopicArn":"arn:shop-{{resolve:secretsmanager:user}}"}`, "arn:shop-admin"},
+		{"AWS::ApiGateway::Resource", "abc", `{"RestApiId":"api"}`, `{"ResourceId":"{{resolve:secretsmanager:user}}"}`, "api|abc"},
+		{"AWS::Events::Rule", "admin", `{}`, `{"Arn":"arn:rule/{{resolve:secretsmanager:user}}"}`, "arn:aws:events:eu-west-1:1:rule/admin"},
+		{"AWS::Events::Rule", "admin", `{}`, `{"Arn":"***"}`, "arn:aws:events:eu-west-1:1:rule/admin"},
 		{"AWS::Brand::New", "x", `{}`, `{}`, "x"},
 	} {
 		r := &provider.Request{Type: c.typ, PhysicalID: c.id, Properties: object(t, c.props), Attributes: object(t, c.attributes),

@@ -151,6 +151,11 @@ func (s *Set) expression(text string) bool {
 			return true
 		}
 	}
+	for expression := range s.unsearched {
+		if strings.Contains(text, expression) {
+			return true
+		}
+	}
 	return false
 }
 

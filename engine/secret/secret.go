@@ -8,7 +8,8 @@
 //
 // Searching for plaintext is not enough, because a run knows only the secrets that it resolved
 // itself. A value is therefore also redacted, whatever it contains, if the template has a secret's
-// expression at the same path.
+// expression at the same path. The values true, false and null are redacted only in that way, because
+// they occur in all kinds of text.
 package secret
 
 import (
@@ -22,6 +23,7 @@ import (
 	"sync"
 
 	"github.com/org/cdkd-action/internal/dynamicref"
+	"github.com/org/cdkd-action/internal/secretsearch"
 )
 
 // Masked replaces a secret's plaintext.
@@ -36,8 +38,9 @@ const minSubstring = 4
 type Set struct {
 	announce func(plaintext string)
 
-	mu    sync.RWMutex
-	known map[string]origin
+	mu         sync.RWMutex
+	known      map[string]origin
+	unsearched map[string]bool // the dynamic references to secrets that are left out of known
 
 	// The following fields are built lazily from known, and rebuilt after it changes.
 	masks   *strings.Replacer
@@ -79,6 +82,10 @@ func (s *Set) AddDerived(plaintext string) {
 
 func (s *Set) add(plaintext string, o origin) {
 	if s == nil || plaintext == "" || plaintext == Masked {
+		return
+	}
+	if secretsearch.IsLiteral(plaintext) {
+		s.addUnsearched(o.expression)
 		return
 	}
 	s.mu.Lock()

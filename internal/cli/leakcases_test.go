@@ -124,6 +124,30 @@ func TestSecretsNeverReachOutput(t *testing.T) {
 	}
 }
 
+// A name that is built from a secret is stored as the resource's physical ID. It must not spread to
+// the resource's attributes, or from there to other resources and outputs.
+func TestNameBuiltFromSecretIsStoredOnlyAsPhysicalID(t *testing.T) {
+	t.Parallel()
+	w := newLeakWorld(t)
+	w.secretNames = true
+	w.write("app/Planted.template.json", `{
+		"Parameters": {"Pin": {"Type": "String", "NoEcho": true}},
+		"Resources": {
+			"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "alerts-{{resolve:secretsmanager:planted/whole}}"}},
+			"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::Sub": "jobs-${Pin}"}}},
+			"Subscription": {"Type": "AWS::SNS::Subscription", "Properties": {"Protocol": "sqs",
+				"TopicArn": {"Fn::GetAtt": ["Topic", "TopicArn"]}, "Endpoint": {"Fn::GetAtt": ["Queue", "Arn"]}}},
+			"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${Topic.TopicArn} ${Queue.Arn}"}}}},
+		"Outputs": {"Topic": {"Value": {"Fn::GetAtt": ["Topic", "TopicArn"]}}, "Queue": {"Value": {"Fn::GetAtt": ["Queue", "Arn"]}}}}`)
+	for _, command := range []string{"deploy", "diff", "scrub"} {
+		env := []string{"INPUT_COMMAND=" + command, "INPUT_APP=app", "INPUT_STACKS=Planted", "INPUT_VERBOSE=true", "INPUT_YES=true", "INPUT_PARAMETERS=Pin=" + planted["pin"]}
+		out, err := w.run("cdkd-action", nil, env, "action")
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", command, err, out)
+		}
+	}
+}
+
 // hold blocks a deploy at a request that contains secrets.
 func (w *leakWorld) hold() {
 	w.aws.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Mentions: "planted", Hold: true})

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -126,6 +127,9 @@ func (h secretScanner) in(text string) []string {
 	return slices.Sorted(slices.Values(all))
 }
 
+// storedName matches the members that identify a resource in the state bucket's objects.
+var storedName = regexp.MustCompile(`"physicalId": ?"[^"]*"`)
+
 // A leakWorld is a sandbox, a GitHub server and a workspace with planted secrets.
 type leakWorld struct {
 	t   *testing.T
@@ -137,6 +141,8 @@ type leakWorld struct {
 	// The first allows no secrets. The second allows one token that is written in the template, and
 	// the third allows the secrets in allowedInState.
 	people, machines, record secretScanner
+
+	secretNames bool // resources are named after secrets, which the state bucket cannot hide
 
 	kept map[string]string // values that the last step saved for its post step
 
@@ -330,7 +336,11 @@ func (w *leakWorld) run(program string, meanwhile func(*os.Process), env []strin
 	for _, p := range w.puts {
 		if p.Bucket == stateBucket {
 			p.Header.Del("X-Amz-Security-Token")
-			w.look("the object "+p.Key, fmt.Sprintf("%s %s %v", p.Key, p.Body, p.Header), w.record)
+			body := p.Body
+			if w.secretNames {
+				body = storedName.ReplaceAll(body, nil)
+			}
+			w.look("the object "+p.Key, fmt.Sprintf("%s %s %v", p.Key, body, p.Header), w.record)
 		}
 	}
 	return out.String(), err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/app"
@@ -18,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/secretsearch"
 )
 
 // ScrubOptions configure [Scrub], which removes plaintext secrets from the state bucket.
@@ -61,6 +63,7 @@ func Scrub(ctx context.Context, env *run.Env, opt ScrubOptions) ([]Scrubbed, err
 		p := sel.AccountOf(t)
 		all = append(all, newScrubbers(ctx, run.New(p.Env, p.Store, "", run.Options{}), t)...)
 	}
+	skipPublicSecrets(all)
 	var done []Scrubbed
 	for _, s := range all {
 		if env.Config.Window.Interrupted() {
@@ -80,11 +83,16 @@ type scrubber struct {
 	Scrubbed
 	stack    *checkpoint.Stack
 	client   *cloud.Client
-	secrets  *secret.Set
 	scope    *template.Scope              // nil if the stack never had state
 	resolved map[string]template.Resolved // resolved properties, by logical ID
 	written  map[string]*value.Object     // unresolved properties, by logical ID
 	outputs  map[string]template.Resolved // resolved outputs, by output name and by export name
+
+	allSecrets *secret.Set              // the run's secrets
+	secrets    *secret.Set              // those that are searched for everywhere
+	public     secretsearch.PublicNames // the names that contain the others
+	records    []*state.Record          // the stack's state, or its earlier versions if it was destroyed
+
 	// responses are the custom resource responses that a killed run left in the bucket and that
 	// contain secrets.
 	responses state.Answers
@@ -95,7 +103,7 @@ type scrubber struct {
 // the secrets that they refer to.
 func newScrubbers(ctx context.Context, r *run.Run, t *app.Target) (all []*scrubber) {
 	s := &scrubber{Scrubbed: Scrubbed{Ref: state.Ref{Stack: t.Name, Region: t.Region}}, resolved: map[string]template.Resolved{}, written: map[string]*value.Object{}}
-	s.stack, s.secrets = checkpoint.New(r, t, nil), r.Env.Config.Secrets
+	s.stack, s.allSecrets, s.secrets = checkpoint.New(r, t, nil), r.Env.Config.Secrets, r.Env.Config.Secrets
 	s.client = cloud.New(s.stack)
 	nested, err := s.resolveSecrets(ctx)
 	s.Err = err
@@ -115,11 +123,13 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 		// A destroyed stack has no state file, but its list of retained resources and old S3 object
 		// versions may still contain secrets.
 		retained, listErr := s.stack.Objects.RetainedResources(ctx)
-		if n, err := s.stack.Objects.EarlierVersions(ctx, func([]byte) bool { return true }); n+len(retained) == 0 {
+		n, err := s.readEarlierRecords(ctx)
+		if n+len(retained) == 0 {
 			return nil, errors.Join(listErr, err)
 		}
 		record = state.NewRecord(s.stack.Target.Name, s.stack.Target.Region)
 	}
+	s.records = append(s.records, record)
 	evaluator, scope, err := planner.Bind(ctx, s.client, planner.Options{}, record, template.Tolerant(func(err error) { s.stack.Report.Warn("%v", err) }))
 	if err != nil {
 		return nil, err
@@ -175,6 +185,20 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 		}
 	}
 	return nested, nil
+}
+
+// readEarlierRecords adds the earlier versions of the stack's state to s.records. It returns the number
+// of earlier versions of all the stack's files.
+func (s *scrubber) readEarlierRecords(ctx context.Context) (int, error) {
+	var mu sync.Mutex // versions are read concurrently
+	return s.stack.Objects.EarlierVersions(ctx, func(body []byte) bool {
+		if r, err := state.ParseRecord("", body); err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			s.records = append(s.records, r)
+		}
+		return true
+	})
 }
 
 // resolveStored looks up the secret behind each dynamic reference that is already in state. The

@@ -5,6 +5,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/checkpoint"
+	"github.com/org/cdkd-action/engine/internal/cloud"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
@@ -94,12 +99,17 @@ func TestScrubDetectsSecretsInOldS3ObjectVersions(t *testing.T) {
 	secrets.Add("hunter2-one", "{{resolve:secretsmanager:one}}")
 	secrets.AddNoEcho("name")
 	written, _ := value.ParseObject([]byte(`{"TableName":"by name"}`))
-	s := &scrubber{secrets: secrets, written: map[string]*value.Object{"R": written}}
+	r := run.New(run.NewEnv(run.Config{}, run.Catalog{Types: awssdk.Resources}), &state.Store{}, "id", run.Options{})
+	client := cloud.New(checkpoint.New(r, &app.Target{Name: "S", Region: "r"}, nil))
+	s := &scrubber{client: client, allSecrets: secrets, secrets: secrets, written: map[string]*value.Object{"R": written}}
 	for _, tt := range []struct {
 		name, body string
 		want       bool
 	}{
 		{"a physical id", `{"version":11,"stackName":"S","region":"r","resources":{"R":{"physicalId":"the-name","resourceType":"T","properties":{}}}}`, false},
+		{"an id in an attribute and an output", `{"version":11,"stackName":"S","region":"r","resources":{"Gone":{"physicalId":"the-name","resourceType":"T","properties":{},"attributes":{"Arn":"arn:the-name"}}},"outputs":{"O":"arn:the-name"}}`, false},
+		{"an id that may be built from the secret", `{"version":11,"stackName":"S","region":"r","resources":{"Gone":{"physicalId":"the-name","resourceType":"T","properties":{"P":"***"},"attributes":{"Arn":"arn:the-name"}}}}`, true},
+		{"an id in a journal's attribute", `{"journalVersion":1,"stackName":"S","region":"r","segments":[{"timestamp":1,"reason":"interrupted","initialDeploy":false,"operations":[{"logicalId":"Gone","resourceType":"T","changeType":"UPDATE","previousState":{"physicalId":"the-name","resourceType":"T","properties":{},"attributes":{"Arn":"arn:the-name"}}}]}]}`, false},
 		{"a literal in the template", `{"version":11,"stackName":"S","region":"r","resources":{"R":{"physicalId":"x","resourceType":"T","properties":{"TableName":"by name"}}}}`, false},
 		{"a property", `{"version":11,"stackName":"S","region":"r","resources":{"R":{"physicalId":"x","resourceType":"T","properties":{"P":"hunter2-one"}}}}`, true},
 		{"an output", `{"version":11,"stackName":"S","region":"r","resources":{},"outputs":{"O":"hunter2-one"}}`, true},

@@ -178,8 +178,12 @@ func (s *scrubber) isSecretResponse(body []byte) bool {
 // containsSecret reports whether body, an old version of a file in the state bucket, contains a
 // secret that scrubbing would report. Physical IDs do not count, because they are never scrubbed.
 func (s *scrubber) containsSecret(body []byte) bool {
-	version := &scrubber{secrets: s.secrets, resolved: s.resolved, written: s.written, outputs: s.outputs}
+	version := &scrubber{
+		client: s.client, allSecrets: s.allSecrets, secrets: s.secrets, public: s.public,
+		resolved: s.resolved, written: s.written, outputs: s.outputs,
+	}
 	if r, err := state.ParseRecord("", body); err == nil {
+		version.skip(s.publicNames(r)) // it may have resources that were deleted since
 		version.record(r)
 		return !version.Clean()
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/secret"
@@ -70,6 +71,7 @@ func (s *scrubber) pending(p *state.Pending) {
 // operations. It returns a cleaned copy of sent, the properties that were sent to AWS. The
 // resource's previous state entry, before, is cleaned in place.
 func (s *scrubber) operation(in, id string, sent *value.Object, before *state.Resource) *value.Object {
+	s.skip(s.publicNamesOf(id, before)) // the resource may no longer be in state
 	known := s.resolved[id]
 	sent = s.clean(in+id+" properties", sent, storedForm(sent, known.Clear, known.Stored), nil)
 	s.row(in+id+" before", before, known, nil)
@@ -98,7 +100,8 @@ func (s *scrubber) row(where string, row *state.Resource, known template.Resolve
 	}
 	row.Begun = s.clean(where+" metadata", row.Begun, storedForm(row.Begun, known.Clear, known.Stored), written)
 	row.Observed = s.clean(where+" observedProperties", row.Observed, storedForm(row.Observed, known.Clear, known.Stored), written)
-	row.Attributes = s.clean(where+" attributes", row.Attributes, s.masksForCopies(row.Attributes), nil)
+	redacted := cloud.RedactAttributes(s.allSecrets, s.public, row, row.Attributes)
+	row.Attributes = s.clean(where+" attributes", row.Attributes, staterow.Merge(s.masksForCopies(row.Attributes), redacted), nil)
 	for name, v := range row.Attributes.All() {
 		if staterow.Masked(v) {
 			row.NoEchoAttributes = run.AppendUnique(row.NoEchoAttributes, name)
@@ -116,7 +119,8 @@ func (s *scrubber) clean(where string, o *value.Object, source any, written *val
 	v, paths := s.secrets.Redact(o, source)
 	v = restoreLiterals(o, v, written)
 	for _, path := range paths {
-		if text, _ := staterow.At(o, path).(string); text != "" && staterow.Masked(staterow.At(v, path)) {
+		text, _ := staterow.At(o, path).(string)
+		if text != "" && staterow.Masked(staterow.At(v, path)) && !s.isSkipped(text) {
 			s.masked = append(s.masked, text)
 		}
 	}

@@ -72,7 +72,7 @@ func (r *resolver) resolveCreate(ctx context.Context, op state.OpenOperation, ro
 		o := superseded(op, id)
 		o.deposed.Row.OwnerTag = res.created.OwnerTag
 		if op.ProvisionedBy == state.ByCloudFormation {
-			o.deposed.Row.Attributes = r.cloud.Redact(res.created.Attributes)
+			o.deposed.Row.Attributes = r.cloud.RedactAttributes(o.deposed.Row, res.created.Attributes)
 		}
 		return o, nil
 	}
@@ -179,10 +179,10 @@ func superseded(op state.OpenOperation, physicalID string) outcome {
 func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Resource) outcome {
 	row := &state.Resource{
 		PhysicalID: res.created.PhysicalID, ResourceType: op.ResourceType, ProvisionedBy: op.ProvisionedBy,
-		Properties: cmp.Or(op.Properties, &value.Object{}), Attributes: r.cloud.Redact(res.created.Attributes),
-		Dependencies: op.Dependencies, OwnerTag: res.created.OwnerTag,
+		Properties: cmp.Or(op.Properties, &value.Object{}), Dependencies: op.Dependencies, OwnerTag: res.created.OwnerTag,
 		DeletionPolicy: op.DeletionPolicy, UpdateReplacePolicy: op.UpdateReplacePolicy,
 	}
+	row.Attributes = r.cloud.RedactAttributes(row, res.created.Attributes)
 	o := outcome{
 		text:     fmt.Sprintf("created %s, identified by %s", row.PhysicalID, res.proof),
 		response: handlerRequest(op),

@@ -77,7 +77,7 @@ func (r *resolver) completeUpdate(op state.OpenOperation, old *state.Resource, u
 		row.Dependencies = op.Dependencies
 	}
 	if updated.Attributes != nil {
-		row.Attributes = r.cloud.Redact(updated.Attributes)
+		row.Attributes = r.cloud.RedactAttributes(row, updated.Attributes)
 	}
 	row.NoEchoLeaves = staterow.MaskedLeaves(row.Properties, nil)
 	staterow.MaskAttributes(row, updated.NoEcho)

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/dynamicref"
+	"github.com/org/cdkd-action/internal/secretsearch"
 )
 
 // SecretReferences returns the dynamic references in text that may resolve to a secret.
@@ -26,6 +27,9 @@ func StandsForSecret(text string) bool {
 
 // HasSecret reports whether v contains a mask or a dynamic reference.
 func HasSecret(v any) bool { return containsString(v, StandsForSecret) }
+
+// HasLiteral reports whether a string in v contains true, false or null.
+func HasLiteral(v any) bool { return containsString(v, secretsearch.ContainsLiteral) }
 
 // Masked reports whether v contains the placeholder that replaces a secret in state.
 func Masked(v any) bool {

@@ -53,7 +53,7 @@ func (s Await) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 	})
 	if err == nil {
 		ready := row.Clone()
-		ready.Attributes, ready.Unready = staterow.Merge(x.cloud.Redact(stable.Attributes), row.Attributes), false
+		ready.Attributes, ready.Unready = staterow.Merge(x.cloud.RedactAttributes(row, stable.Attributes), row.Attributes), false
 		x.stack.Commit(inventory.Updated{LogicalID: id, Row: ready}, finished)
 		x.report.Unawaited(id, row.ResourceType, row.PhysicalID, stable.Unsettled)
 	}

@@ -53,7 +53,9 @@ func (s Reattach) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 	if out.Err != nil || out.PhysicalID == "" {
 		return out
 	}
-	id, attributes := s.Request.LogicalID, x.cloud.Redact(out.Attributes)
+	attached := s.Row.Clone()
+	attached.PhysicalID = out.PhysicalID
+	id, attributes := s.Request.LogicalID, x.cloud.RedactAttributes(attached, out.Attributes)
 	// Remove only Host from the list of detached targets, because other steps may be reattaching
 	// the resource to other targets concurrently.
 	x.stack.Commit(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) {

@@ -135,7 +135,7 @@ func (s Recreate) finish(ctx context.Context, x *Executor, current *state.Resour
 			x.deposeAfterCall(ctx, inventory.DeposeUndone(id, current))
 		}
 		row.DeleteSent, row.Stripped, row.Off = 0, false, nil
-		row.Attributes = x.cloud.Redact(out.Attributes)
+		row.Attributes = x.restoredAttributes(row, s.Request, out.Attributes)
 		staterow.MaskAttributes(row, out.NoEcho)
 		x.stack.Commit(inventory.Recreated{LogicalID: id, Row: row})
 		x.endStaleOperations(id, row.PhysicalID)

@@ -119,7 +119,7 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	}
 	restored := staterow.Previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID), row.OwnerTag)
 	if updated.Attributes != nil {
-		restored.Attributes = x.cloud.Redact(updated.Attributes)
+		restored.Attributes = x.restoredAttributes(restored, req, updated.Attributes)
 		staterow.MaskAttributes(restored, updated.NoEcho)
 	}
 	if restored.PhysicalID != row.PhysicalID { // a custom resource's handler returned a new ID
@@ -196,7 +196,7 @@ func (s RevertDrift) apply(ctx context.Context, x *Executor, _ SideEffects) Outc
 	x.succeeded(op, countUpdate)
 	if out.Attributes != nil {
 		next := row.Clone()
-		next.Attributes = x.cloud.Redact(out.Attributes)
+		next.Attributes = x.restoredAttributes(row, req, out.Attributes)
 		x.stack.Commit(inventory.Updated{LogicalID: req.LogicalID, Row: next})
 	}
 	return out

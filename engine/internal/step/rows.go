@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -19,8 +20,9 @@ import (
 // IncompleteRow returns the state entry of a resource that exists but whose create has not
 // finished.
 func (x *Executor) IncompleteRow(d Definition, created provider.Created) *state.Resource {
-	row := &state.Resource{PhysicalID: created.PhysicalID, OwnerTag: created.OwnerTag, Attributes: x.cloud.Redact(created.Attributes)}
+	row := &state.Resource{PhysicalID: created.PhysicalID, OwnerTag: created.OwnerTag}
 	d.describe(row)
+	row.Attributes = x.cloud.RedactAttributes(row, created.Attributes)
 	x.MarkIncomplete(row)
 	staterow.MaskAttributes(row, created.NoEcho)
 	return row
@@ -56,7 +58,8 @@ func (x *Executor) finalRow(d Definition, previous *state.Resource, created prov
 	for _, path := range masked {
 		row.NoEchoLeaves = append(row.NoEchoLeaves, RecordedPath(path))
 	}
-	row.Attributes = maskEchoes(x.cloud.Redact(withReferences(created.Attributes, d.Resolved)), d.Resolved)
+	attributes := x.cloud.RedactAttributes(row, withReferences(created.Attributes, d.Resolved))
+	row.Attributes = x.maskEchoes(row, attributes, d.Resolved)
 	keepStoredWords(row, previous)
 	staterow.MaskAttributes(row, created.NoEcho)
 
@@ -73,6 +76,12 @@ func (x *Executor) finalRow(d Definition, previous *state.Resource, created prov
 		x.inventory.Apply(inventory.Revealed{LogicalID: id, Row: plaintext})
 	}
 	return row
+}
+
+// restoredAttributes returns the attributes to store after req has sent the properties of row again.
+func (x *Executor) restoredAttributes(row *state.Resource, req *provider.Request, attributes *value.Object) *value.Object {
+	sent := template.Resolved{Clear: req.Properties, Stored: row.Properties}
+	return x.cloud.RedactAttributes(row, withReferences(attributes, sent))
 }
 
 // SetSecretOutputs supplies the plaintext of a nested stack's masked outputs to the step that is
@@ -108,18 +117,14 @@ func RecordedPath(path secret.Path) []any {
 // maskEchoes masks attributes that repeat a NoEcho value sent to the same resource, however short
 // the value is. Short values are not masked in other resources, where a match is probably a
 // coincidence.
-func maskEchoes(attributes *value.Object, resolved template.Resolved) *value.Object {
-	if attributes == nil {
-		return nil
-	}
+func (x *Executor) maskEchoes(row *state.Resource, attributes *value.Object, resolved template.Resolved) *value.Object {
 	sent := secret.NewSet(nil)
 	for _, path := range resolved.Masked {
 		if text, ok := staterow.At(resolved.Clear, path).(string); ok {
 			sent.Add(text, secret.Masked)
 		}
 	}
-	v, _ := sent.Redact(attributes, nil)
-	return v.(*value.Object)
+	return cloud.RedactAttributes(sent, x.cloud.PublicNames(row), row, attributes)
 }
 
 // MarkDetached returns the transitions that mark everything attached to host, such as a role's

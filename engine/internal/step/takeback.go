@@ -46,7 +46,7 @@ func (s TakeBack) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 	if err != nil {
 		return outcome(row.PhysicalID, err)
 	}
-	row.Attributes = staterow.Merge(x.cloud.Redact(attributes), row.Attributes)
+	row.Attributes = staterow.Merge(x.cloud.RedactAttributes(row, attributes), row.Attributes)
 	staterow.MaskAttributes(row, false)
 	x.stack.Commit(inventory.Recorded{LogicalID: id, Row: row})
 	// Save state first, because the next run discards the pending update of a resource that is not in

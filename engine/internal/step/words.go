@@ -14,12 +14,15 @@ import (
 )
 
 // withReferences gives each attribute that repeats the property of its name that property's dynamic
-// references. Searching for their values would miss ordinary words, such as a user name.
+// references. Searching for their values would miss ordinary words, such as a user name. It would also
+// miss a NoEcho value such as "true", so an attribute that repeats one gets the property's mask.
 func withReferences(attributes *value.Object, resolved template.Resolved) *value.Object {
 	clear, _ := resolved.Clear.(*value.Object)
 	stored, _ := resolved.Stored.(*value.Object)
 	for name, v := range attributes.All() {
-		if staterow.RefersToSecret(stored.String(name)) && value.Equal(v, clear.Value(name)) {
+		masksLiteral := staterow.Masked(stored.Value(name)) && staterow.HasLiteral(v)
+		mayBeMissed := staterow.RefersToSecret(stored.String(name)) || masksLiteral
+		if mayBeMissed && value.Equal(v, clear.Value(name)) {
 			attributes = attributes.Clone()
 			attributes.Set(name, stored.Value(name))
 		}

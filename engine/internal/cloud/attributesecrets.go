@@ -1,0 +1,80 @@
+package cloud
+
+import (
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/secret"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/secretsearch"
+)
+
+// A resource's name can contain a short secret by chance, as shop-admin-alerts contains "admin". An ARN
+// that was stored with the secret's reference would name another resource once the secret changes, and
+// a masked one could not be used at all. State has the name in plain text anyway.
+
+// RedactAttributes returns the attributes that AWS returned for row's resource, without the run's
+// secrets. See [RedactAttributes] for what row must hold.
+func (c *Client) RedactAttributes(row *state.Resource, attributes *value.Object) *value.Object {
+	return RedactAttributes(c.env.Config.Secrets, c.PublicNames(row), row, attributes)
+}
+
+// PublicNames returns the region and account of row's resource, and its physical ID unless that may
+// have been built from a secret.
+func (c *Client) PublicNames(row *state.Resource) secretsearch.PublicNames {
+	names := secretsearch.PublicNames{c.stack.Target.Region, c.Account()}
+	if c.idMayHoldSecret(row) {
+		return names
+	}
+	return append(names, row.PhysicalID)
+}
+
+func (c *Client) idMayHoldSecret(row *state.Resource) bool {
+	typ, properties := row.ResourceType, requestedProperties(row)
+	if restype.IsCustom(typ) { // its handler chooses the ID
+		return true
+	}
+	if _, known := c.router.Schema(typ); !known { // any property may be create-only
+		return staterow.HasSecret(properties)
+	}
+	name := properties.Value(restype.NameProperty(typ))
+	return staterow.HasSecret(name) || staterow.HasSecret(restype.FixedProperties(c.router, typ, properties))
+}
+
+// requestedProperties returns row's properties, including those of an unfinished create.
+func requestedProperties(row *state.Resource) *value.Object {
+	return staterow.Merge(row.Properties, row.Begun)
+}
+
+// RedactAttributes returns attributes with their secrets replaced, except for the secrets that are part
+// of public. row must have the resource's properties as state stores them, and the attributes that
+// state has stored so far, if any.
+func RedactAttributes(secrets *secret.Set, public secretsearch.PublicNames, row *state.Resource, attributes *value.Object) *value.Object {
+	if attributes == nil {
+		return nil
+	}
+	narrowed, properties := secretsearch.Narrow(secrets, public), requestedProperties(row)
+	out := &value.Object{}
+	for name, v := range attributes.All() {
+		property, stored := properties.Value(name), row.Attributes.Value(name)
+		redacted, _ := narrowed.Redact(v, nil)
+		switch {
+		case repeatsLiteral(row.ResourceType, v, property):
+			redacted, _ = secrets.Redact(v, property)
+		case staterow.HasSecret(property):
+			redacted, _ = secrets.Redact(v, nil)
+		case staterow.HasSecret(stored) && !value.Equal(redacted, stored):
+			// The attribute's readers were stored with its earlier form. They would take another form
+			// for a change, which could replace them.
+			redacted, _ = secrets.Redact(v, nil)
+		}
+		out.Set(name, redacted)
+	}
+	return out
+}
+
+// repeatsLiteral reports whether an attribute takes a secret such as "true", which no search finds,
+// from the property of its name. A custom resource's handler may return any value under that name.
+func repeatsLiteral(typ string, attribute, property any) bool {
+	return !restype.IsCustom(typ) && staterow.HasSecret(property) && staterow.HasLiteral(attribute)
+}

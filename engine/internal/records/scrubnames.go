@@ -1,0 +1,76 @@
+package records
+
+import (
+	"slices"
+
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/secretsearch"
+)
+
+// A deploy stores an attribute with a secret that is part of the resource's public names; see
+// [cloud.RedactAttributes]. From there it reaches the properties and outputs of any stack, so a scrub
+// searches none of them for that secret.
+
+// skipPublicSecrets narrows each scrubber's search by the public names of all the scrubbers' stacks.
+func skipPublicSecrets(scrubbers []*scrubber) {
+	var public secretsearch.PublicNames
+	for _, s := range scrubbers {
+		for _, r := range s.records {
+			public = append(public, s.publicNames(r)...)
+		}
+	}
+	slices.Sort(public)
+	public = slices.Compact(public)
+	for _, s := range scrubbers {
+		s.skip(public)
+	}
+}
+
+// skip stops the search for the secrets that are part of names.
+func (s *scrubber) skip(names secretsearch.PublicNames) {
+	s.public = slices.Concat(s.public, names)
+	s.secrets = secretsearch.Narrow(s.secrets, names)
+}
+
+// isSkipped reports whether plaintext counts as a secret only at its own position.
+func (s *scrubber) isSkipped(plaintext string) bool {
+	return secretsearch.IsLiteral(plaintext) || s.public.Contain(plaintext)
+}
+
+// publicNames returns the public names of the resources in r.
+func (s *scrubber) publicNames(r *state.Record) (names secretsearch.PublicNames) {
+	for id, row := range r.Resources {
+		names = append(names, s.publicNamesOf(id, row)...)
+	}
+	for _, o := range r.Orphans {
+		names = append(names, s.publicNamesOf(o.LogicalID, o.State)...)
+	}
+	return names
+}
+
+// publicNamesOf returns the public names of one resource. row may be nil.
+func (s *scrubber) publicNamesOf(logicalID string, row *state.Resource) secretsearch.PublicNames {
+	if row == nil {
+		return nil
+	}
+	return s.client.PublicNames(s.withoutPlaintext(logicalID, row))
+}
+
+// withoutPlaintext returns a copy of row whose properties show which of them hold a secret. Only the
+// template can tell that a property contains one by chance, and only if it still has that value.
+func (s *scrubber) withoutPlaintext(logicalID string, row *state.Resource) *state.Resource {
+	clear, _ := s.resolved[logicalID].Clear.(*value.Object)
+	stored, _ := s.resolved[logicalID].Stored.(*value.Object)
+	out := row.Clone()
+	out.Properties = &value.Object{}
+	for name, v := range row.Properties.All() {
+		if value.Equal(v, clear.Value(name)) {
+			v = stored.Value(name)
+		} else {
+			v, _ = s.allSecrets.Redact(v, nil)
+		}
+		out.Properties.Set(name, v)
+	}
+	return out
+}

@@ -1,0 +1,45 @@
+package secret
+
+import "github.com/org/cdkd-action/internal/secretsearch"
+
+func init() {
+	secretsearch.NarrowSet = func(set any, names secretsearch.PublicNames) any { return set.(*Set).narrow(names) }
+}
+
+// narrow implements [secretsearch.Narrow].
+func (s *Set) narrow(names secretsearch.PublicNames) *Set {
+	if s == nil {
+		return nil
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	narrowed := &Set{known: map[string]origin{}}
+	for expression := range s.unsearched {
+		narrowed.addUnsearched(expression)
+	}
+	for plaintext, o := range s.known {
+		if names.Contain(plaintext) {
+			narrowed.addUnsearched(o.expression)
+		} else {
+			narrowed.known[plaintext] = o
+		}
+	}
+	if len(narrowed.known) == len(s.known) {
+		return s // its replacers may already be built
+	}
+	return narrowed
+}
+
+// addUnsearched remembers that expression stands for a secret whose plaintext is not searched for. The
+// text of a {{resolve:ssm:…}} reference does not show whether its parameter is a SecureString.
+func (s *Set) addUnsearched(expression string) {
+	if expression == Masked {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.unsearched == nil {
+		s.unsearched = map[string]bool{}
+	}
+	s.unsearched[expression] = true
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/attribute"
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/naming"
+	"github.com/org/cdkd-action/engine/internal/readarn"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -138,6 +139,7 @@ func (c components) readByID(ctx context.Context, req *provider.Request, driver 
 	c.prover.Names.Set(req)
 	s := liveResource{id: own}
 	res := driver.Resource()
+	var arn string
 	switch {
 	case res.Read == nil && res.Lookup != nil:
 		req.Name, req.NameProperty = state.NameIn(req.Type, own), res.Name
@@ -152,12 +154,15 @@ func (c components) readByID(ctx context.Context, req *provider.Request, driver 
 		req.PhysicalID = s.id
 	case res.Read == nil && res.Attributes != nil:
 	default:
-		if s.properties, err = driver.Read(ctx, req); err != nil {
+		if s.properties, err = driver.Read(readarn.Into(ctx, &arn), req); err != nil {
 			return s, c.withID(req, err)
 		}
 	}
 	if s.attributes, err = driver.Existing(ctx, req); err != nil {
 		return s, c.withID(req, err)
+	}
+	if arn != "" {
+		s.attributes = staterow.Merge(value.NewObject("Arn", arn), s.attributes)
 	}
 	if s.properties == nil {
 		// The resource is known to exist, so a failed read is ignored. Drift detection then

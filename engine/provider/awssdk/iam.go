@@ -45,8 +45,8 @@ func iamPath(r *provider.Request) string {
 }
 
 // knownARN returns a function that computes the Arn attribute of a role, user, group or instance
-// profile. It prefers the ARN in state, which is correct even for a resource imported with a
-// different path.
+// profile. It prefers the ARN in state, because an import records the one that the type's Read
+// reports, whose path may differ from the declared one.
 func knownARN(kind string) func(*provider.Request) *value.Object {
 	return func(r *provider.Request) *value.Object {
 		if recorded, ok := r.Attributes.Get("Arn"); ok && !pathChanged(r) {

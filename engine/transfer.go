@@ -30,6 +30,7 @@ type ImportOutcome = transfer.ImportOutcome
 // The values of [ImportOutcome].
 const (
 	ImportDone        = transfer.ImportDone
+	AlreadyInState    = transfer.AlreadyInState
 	SkippedNoImpl     = transfer.SkippedNoImpl
 	SkippedNotFound   = transfer.SkippedNotFound
 	SkippedOutOfScope = transfer.SkippedOutOfScope
@@ -38,7 +39,8 @@ const (
 
 // ParseMapping parses the resource mapping for an import, a JSON object from logical IDs to
 // physical IDs. A value may also be an object of identifier properties, as the CDK CLI writes it;
-// these are joined into one composite ID.
+// these are joined into one composite ID in the order given. To have them ordered as the resource's
+// type requires, also pass the object in ImportOptions.Identifiers.
 func ParseMapping(body []byte) (map[string]string, error) { return transfer.ParseMapping(body) }
 
 // Import adds existing AWS resources to a stack's state. Each is read first and

@@ -25,7 +25,7 @@ const PermissionsCheck = "permissions --check"
 var (
 	planning  = []string{"deploy", "diff", "refactor"}
 	resolving = slices.Concat(planning, []string{"import", "export", "scrub"})
-	onApp     = slices.Concat(resolving, []string{"destroy", "orphan", PermissionsCheck})
+	onApp     = slices.Concat(resolving, []string{"destroy", "orphan", "publish-assets", PermissionsCheck})
 	onStacks  = slices.Concat(onApp, []string{"drift", "rollback", "events", "force-unlock", "state show", "state resources", "state orphan", "state destroy"})
 	onState   = slices.Concat(onStacks, []string{"state list", "bootstrap"})
 )

@@ -20,7 +20,7 @@ import (
 )
 
 func (s *step) importStack(ctx context.Context) error {
-	mapping, err := s.mapping()
+	mapping, identifiers, err := s.mapping()
 	if err != nil {
 		return s.refuse(err)
 	}
@@ -34,7 +34,7 @@ func (s *step) importStack(ctx context.Context) error {
 	}
 	opt := engine.ImportOptions{
 		Selection: sel, Parameters: s.in.Parameters, Router: router, NoMacros: !s.in.ExpandMacros,
-		Resources: mapping, Auto: s.in.Auto, Force: s.in.Force, DryRun: s.in.DryRun,
+		Resources: mapping, Identifiers: identifiers, Auto: s.in.Auto, Force: s.in.Force, DryRun: s.in.DryRun,
 		FromCloudFormation: s.in.FromCloudFormation, StackName: s.in.CFNStackName,
 		Found: s.recordMapping, Tagged: s.tagged(),
 	}
@@ -69,13 +69,14 @@ func (s *step) importStack(ctx context.Context) error {
 }
 
 // mapping combines all sources of the import's resource mapping. Direct inputs override the file.
-func (s *step) mapping() (map[string]string, error) {
-	mapping := map[string]string{}
+// See [engine.ImportOptions] for the results.
+func (s *step) mapping() (mapping map[string]string, identifiers map[string]map[string]string, _ error) {
+	mapping = map[string]string{}
 	body, source := []byte(s.in.ResourceMappingInline), "resource-mapping-inline"
 	if file := s.in.ResourceMapping; file != "" {
 		var err error
 		if body, err = os.ReadFile(s.path(file)); err != nil {
-			return nil, &engine.InputError{What: fmt.Sprintf("resource-mapping: %v", err), Next: "specify an existing file"}
+			return nil, nil, &engine.InputError{What: fmt.Sprintf("resource-mapping: %v", err), Next: "specify an existing file"}
 		}
 		source = file
 	}
@@ -87,23 +88,41 @@ func (s *step) mapping() (map[string]string, error) {
 		}
 		parsed, err := engine.ParseMapping(body)
 		if err == nil && len(parsed) == 0 {
-			return nil, &engine.InputError{What: source + ": the mapping is empty", Next: "add resources to the mapping, or omit it to import all resources that can be found"}
+			return nil, nil, &engine.InputError{What: source + ": the mapping is empty", Next: "add resources to the mapping, or omit it to import all resources that can be found"}
 		}
 		if err != nil {
-			return nil, &engine.InputError{What: fmt.Sprintf("%s: %v", source, err), Next: "pass a JSON object such as {\"Queue\": \"https://sqs.eu-west-1.amazonaws.com/111122223333/orders\"}"}
+			return nil, nil, &engine.InputError{What: fmt.Sprintf("%s: %v", source, err), Next: "pass a JSON object such as {\"Queue\": \"https://sqs.eu-west-1.amazonaws.com/111122223333/orders\"}"}
 		}
-		mapping = parsed
+		mapping, identifiers = parsed, namedParts(body)
 	}
 	named := map[string]bool{}
 	for _, entry := range s.in.Resources {
 		id, physical, _ := strings.Cut(entry, "=")
 		if named[id] {
-			return nil, &engine.InputError{What: fmt.Sprintf("resource: %s is specified more than once", id), Next: "specify one physical ID per logical ID"}
+			return nil, nil, &engine.InputError{What: fmt.Sprintf("resource: %s is specified more than once", id), Next: "specify one physical ID per logical ID"}
 		}
 		named[id] = true
 		mapping[id] = physical
+		delete(identifiers, id)
 	}
-	return mapping, nil
+	return mapping, identifiers, nil
+}
+
+// namedParts returns the entries of a valid mapping that are objects of identifier properties.
+func namedParts(mapping []byte) map[string]map[string]string {
+	entries, _ := value.ParseObject(bytes.TrimPrefix(mapping, []byte("\ufeff")))
+	all := map[string]map[string]string{}
+	for _, id := range entries.Keys() {
+		parts := entries.Object(id)
+		if parts == nil {
+			continue
+		}
+		all[id] = map[string]string{}
+		for _, name := range parts.Keys() {
+			all[id][name] = parts.String(name)
+		}
+	}
+	return all
 }
 
 // tagged returns the tag filter for finding resources, or nil.

@@ -40,6 +40,9 @@ type ImportOptions struct {
 	Resources map[string]string
 	Tagged    *Tagged
 	Auto      bool // also look for the template's other resources
+	// Identifiers has the parts of composite IDs in Resources, by logical ID and property name. If
+	// those names are the identifier of the resource's type, the parts are joined in its order.
+	Identifiers map[string]map[string]string
 
 	// FromCloudFormation migrates the CloudFormation stack StackName (default: the
 	// same name): it is imported as deployed, then deleted with its resources retained.
@@ -98,7 +101,7 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 		return nil, err
 	}
 	i.all = (len(opt.Resources) == 0 && opt.Tagged == nil) || opt.Auto
-	i.requested = maps.Clone(opt.Resources)
+	i.requested = orderedIDs(t.Template, opt)
 	if err := i.findTagged(ctx); err != nil {
 		return nil, err
 	}
@@ -118,9 +121,11 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 				t.Name, status, ownership.MigrationAdvice(t.Name))
 		}
 	}
-	if err := i.apply(ctx); err != nil || !i.out.Saved {
+	unlinked := slices.ContainsFunc(ancestors, func(a ancestor) bool { return !a.linked() })
+	if err := i.apply(ctx, unlinked); err != nil || !i.out.Saved {
 		return i.out, err
 	}
+	i.warnOfAssets(top.stack.Target)
 	for _, a := range slices.Backward(ancestors) {
 		if err := a.link(); err != nil {
 			return i.out, &run.RemedyError{Err: err, Next: "repeat the import with --force before you deploy (in a workflow, force: true)"}

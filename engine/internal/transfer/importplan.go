@@ -4,14 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/deploy"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
-	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -48,7 +45,9 @@ func (i *importer) plan(ctx context.Context) error {
 		}
 	}
 	for id := range i.requested {
-		i.next.Remove(id)
+		if i.keptRow(id) == nil {
+			i.next.Remove(id)
+		}
 	}
 	i.next.Drop("skippedOutputs")
 	for _, id := range i.next.LogicalIDs() {
@@ -58,6 +57,9 @@ func (i *importer) plan(ctx context.Context) error {
 		return err
 	}
 	if err := i.findAll(ctx); err != nil {
+		return err
+	}
+	if err := i.checkKept(); err != nil {
 		return err
 	}
 	for _, id := range i.before.Record.LogicalIDs() {
@@ -128,37 +130,6 @@ func (i *importer) lock(ctx context.Context) (err error) {
 	return i.stack.Handover.Confirm(ctx)
 }
 
-// checkOverwrite returns an error if the import would overwrite existing state and --force is not
-// set.
-func (i *importer) checkOverwrite() error {
-	if staterow.IsEmpty(i.before.Record) || i.opt.Force {
-		return nil
-	}
-	if i.all {
-		return &run.InputError{
-			What: fmt.Sprintf("stack %s in %s already has state", i.stack.Target.Name, i.stack.Target.Region),
-			Next: "import missing resources with --resource, or use --force to rebuild the state, which drops resources that are not found (in a workflow, set resource, or force: true)",
-			Page: guide.RecordedAlready,
-		}
-	}
-	var recorded []string
-	for _, id := range run.SortedKeys(i.requested) {
-		// An existing state entry is a conflict, with one exception: this run has just added the
-		// requested resource itself, while recovering an earlier run's interrupted create.
-		if row := i.before.Record.Row(id); row != nil && (i.opt.DryRun || row.Is(i.unsettled.Row(id)) || row.PhysicalID != i.requested[id]) {
-			recorded = append(recorded, fmt.Sprintf("%s as %s", id, row.PhysicalID))
-		}
-	}
-	if recorded == nil {
-		return nil
-	}
-	return &run.InputError{
-		What: fmt.Sprintf("stack %s in %s already manages: %s", i.stack.Target.Name, i.stack.Target.Region, strings.Join(recorded, ", ")),
-		Next: "omit them, or use --force (in a workflow, force: true) to overwrite their state entries; the previous resources remain in AWS",
-		Page: guide.RecordedAlready,
-	}
-}
-
 // readOutputs adds every output that can be resolved to the new state, so that other stacks can use
 // it.
 func (i *importer) readOutputs(ctx context.Context) error {
@@ -185,7 +156,8 @@ func (i *importer) refused() (all []ImportedResource) {
 	for _, r := range i.out.Resources {
 		_, named := i.requested[r.LogicalID]
 		nested := i.children[r.LogicalID] != nil // for a nested stack, list its resources instead
-		if r.Outcome != ImportDone && r.Outcome != SkippedOutOfScope && (named || (i.live != nil && !nested)) {
+		required := named || (i.live != nil && !nested)
+		if required && !r.inState() && r.Outcome != SkippedOutOfScope {
 			all = append(all, r)
 		}
 	}
@@ -201,8 +173,9 @@ func (i *importer) refused() (all []ImportedResource) {
 	return all
 }
 
-// apply saves the new state if the user confirms.
-func (i *importer) apply(ctx context.Context) error {
+// apply saves the new state if the user confirms. unlinked means that an [ancestor] lacks its entry
+// for a nested stack, so the import has something to save even if all resources are already in state.
+func (i *importer) apply(ctx context.Context, unlinked bool) error {
 	if i.opt.Found != nil {
 		if err := i.opt.Found(i.out); err != nil {
 			return err
@@ -211,11 +184,12 @@ func (i *importer) apply(ctx context.Context) error {
 	if refused := i.refused(); refused != nil {
 		return &ImportRefusedError{Stack: i.stack.Target.Name, Region: i.stack.Target.Region, Resources: refused, Next: "specify physical IDs that exist in the stack's account and region"}
 	}
-	if i.out.Count(ImportDone) == 0 {
+	imported := i.out.Count(ImportDone)
+	if imported == 0 && i.out.Count(AlreadyInState) == 0 {
 		i.stack.Report.Warn("no importable resources found; state is unchanged")
 		return nil
 	}
-	if i.opt.DryRun {
+	if i.opt.DryRun || (imported == 0 && !unlinked) {
 		return nil
 	}
 	if i.opt.Consent != nil && !i.opt.Consent(i.out) {

@@ -14,6 +14,7 @@ type ImportOutcome string
 // The outcomes of an import.
 const (
 	ImportDone        ImportOutcome = "imported"
+	AlreadyInState    ImportOutcome = "already-in-state"     // its state entry has the requested ID, and is kept
 	SkippedNoImpl     ImportOutcome = "skipped-no-impl"      // the type cannot be read from AWS
 	SkippedNotFound   ImportOutcome = "skipped-not-found"    // no matching resource exists
 	SkippedOutOfScope ImportOutcome = "skipped-out-of-scope" // not requested
@@ -47,18 +48,24 @@ type ImportedResource struct {
 	Reason          string // why it was skipped, failed or only partly resolved
 
 	// Differs lists the template's properties that have another value in AWS. Untold lists those
-	// that could not be compared because AWS does not return them.
+	// that could not be compared because AWS does not return them, with a write-only member of a
+	// property as a dotted path.
 	Differs, Untold []string
 	// Immutable lists those of Differs that no update can change. Undeclared lists the settings that
 	// expire or expose the resource's data, and that the template does not declare.
 	Immutable, Undeclared []string
 }
 
+// inState reports whether the stack's state has the resource once the import is saved.
+func (r ImportedResource) inState() bool {
+	return r.Outcome == ImportDone || r.Outcome == AlreadyInState
+}
+
 // Mapping returns the imported physical IDs by logical ID, excluding nested stacks.
 func (i *Imported) Mapping() map[string]string {
 	found := map[string]string{}
 	for _, r := range i.Resources {
-		if r.Outcome == ImportDone && r.Type != restype.NestedStack {
+		if r.inState() && r.Type != restype.NestedStack {
 			found[r.LogicalID] = r.PhysicalID
 		}
 	}

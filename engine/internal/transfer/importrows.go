@@ -76,6 +76,7 @@ func (i *importer) findAll(ctx context.Context) error {
 		if f, ok := i.found[r.LogicalID]; ok {
 			if f.Outcome == ImportDone {
 				i.describe(ctx, &f)
+				i.addWriteOnly(&f)
 			}
 			i.out.Resources = append(i.out.Resources, f)
 		}
@@ -117,6 +118,10 @@ func (i *importer) find(ctx context.Context, r *template.Resource) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, drifts.ReadTimeout)
 	defer cancel()
+	if row := i.keptRow(r.LogicalID); row != nil {
+		i.findKept(ctx, r, row)
+		return nil
+	}
 	row, reason, err := i.rowFor(ctx, r)
 	found := ImportedResource{LogicalID: r.LogicalID, Type: r.Type, PhysicalID: i.requested[r.LogicalID], Outcome: ImportDone, Reason: reason}
 	switch {

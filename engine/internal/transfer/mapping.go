@@ -4,8 +4,12 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -41,6 +45,30 @@ func ParseMapping(body []byte) (map[string]string, error) {
 		}
 	}
 	return mapping, nil
+}
+
+// orderedIDs returns opt.Resources, with the named parts of each composite ID in the order of its
+// type's primary identifier. t must have all the resources.
+func orderedIDs(t *template.Template, opt ImportOptions) map[string]string {
+	ids := maps.Clone(opt.Resources)
+	for logicalID := range ids {
+		named := opt.Identifiers[logicalID]
+		if len(named) < 2 {
+			continue
+		}
+		typ, ok := schema.Lookup(t.Resource(logicalID).Type)
+		if !ok || len(named) != len(typ.PrimaryIdentifier) {
+			continue
+		}
+		var parts []string
+		for _, name := range typ.PrimaryIdentifier {
+			parts = append(parts, named[name])
+		}
+		if !slices.Contains(parts, "") {
+			ids[logicalID] = strings.Join(parts, "|")
+		}
+	}
+	return ids
 }
 
 // duplicateKey returns the path of a key that occurs twice in a JSON object, or "".

@@ -74,19 +74,23 @@ func ImportStacks(ctx context.Context, env *run.Env, opt ImportOptions, consent 
 	if err := rehearseImports(ctx, all); err != nil || opt.DryRun {
 		return results, err
 	}
-	all = slices.DeleteFunc(all, func(m *migration) bool { return m.out.AlreadyThere })
-	for _, m := range all {
+	remaining := slices.DeleteFunc(slices.Clone(all), func(m *migration) bool { return m.out.AlreadyThere })
+	for _, m := range remaining {
 		if err := m.lock(ctx); err != nil {
 			return results, err
 		}
 	}
-	if len(all) > 0 && consent != nil && !consent(results) {
+	if len(remaining) > 0 && consent != nil && !consent(results) {
 		for _, out := range results {
 			out.Declined = true
 		}
 		return results, nil
 	}
-	return results, migrateAll(ctx, all)
+	if err := migrateAll(ctx, remaining); err != nil {
+		return results, err
+	}
+	warnOfMigratedAssets(ctx, all)
+	return results, nil
 }
 
 func selectMigrations(ctx context.Context, env *run.Env, opt ImportOptions) (all []*migration, _ error) {

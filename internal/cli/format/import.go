@@ -34,7 +34,7 @@ func ImportedText(i *engine.Imported, planned bool) string {
 		done = "would be imported"
 	}
 	fmt.Fprintf(&b, "%s: %d %s", RefText(i.Ref), n, done)
-	for _, o := range []engine.ImportOutcome{engine.SkippedNotFound, engine.SkippedNoImpl, engine.ImportFailed} {
+	for _, o := range []engine.ImportOutcome{engine.AlreadyInState, engine.SkippedNotFound, engine.SkippedNoImpl, engine.ImportFailed} {
 		if n := i.Count(o); n > 0 {
 			fmt.Fprintf(&b, ", %d %s", n, o)
 		}
@@ -82,7 +82,7 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, planned
 			fmt.Fprintf(b, "    not declared, and still in effect: %s\n", report.Line(strings.Join(r.Undeclared, ", ")))
 		}
 		if r.Untold != nil {
-			fmt.Fprintf(b, "    declared, but not set in or not returned by AWS: %s\n", report.Line(strings.Join(r.Untold, ", ")))
+			fmt.Fprintf(b, "    declared, but not set in or not returned by AWS: %s. AWS keeps its current values until an update sends yours\n", report.Line(strings.Join(r.Untold, ", ")))
 		}
 	}
 	dropped := "dropped"

@@ -36,10 +36,10 @@ type Command struct {
 var commands = []Command{
 	{Name: Deploy, MaxStacks: -1,
 		Description: "Deploy stacks. A failed deploy is rolled back.",
-		examples:    []string{"--all --behavior-version 4", "'Prod/*' --parameters Size=large -O outputs.json", "Api --app cdk.out --dry-run"}},
+		examples:    []string{"--all --behavior-version 4", "'Prod/**' --parameters Size=large -O outputs.json", "Api --app cdk.out --dry-run"}},
 	{Name: Diff, MaxStacks: -1,
 		Description: "Show the changes that a deploy would make.",
-		examples:    []string{"--behavior-version 4", "'Prod/*' --fail"}},
+		examples:    []string{"--behavior-version 4", "'Prod/**' --fail"}},
 	{Name: Check, MaxStacks: -1,
 		Description: "Check that the plan matches the pull request comment. Changes nothing. If the plans differ, the outcome is `plan-changed`.",
 		examples:    []string{"--all"}},
@@ -67,7 +67,7 @@ var commands = []Command{
 		}},
 	{Name: Destroy, MaxStacks: -1, Consent: "deletes the resources of the stacks",
 		Description:       "Delete stacks and their resources.",
-		examples:          []string{"'Dev/*' --dry-run", "Api --yes"},
+		examples:          []string{"'Dev/**' --dry-run", "Api --yes"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: Synth, Alias: "synthesize", MaxStacks: -1,
 		Description: "Synthesize and validate the app. Prints the template if one stack is selected, otherwise lists the stacks.",
@@ -114,7 +114,7 @@ var commands = []Command{
 		}},
 	{Name: Import, MaxStacks: -1, Consent: "adds resources to the stack's state",
 		Description:       "Import existing resources into a stack. The resources are not changed.",
-		examples:          []string{"Api --resource Uploads=my-bucket", "'Dev/*' --migrate-from-cloudformation --dry-run"},
+		examples:          []string{"Api --resource Uploads=my-bucket", "'Dev/**' --migrate-from-cloudformation --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
 		validate: func(in *Inputs) (string, string) {
 			if in.ResourceMapping != "" && in.ResourceMappingInline != "" {

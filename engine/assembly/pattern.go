@@ -20,7 +20,7 @@ func (a *Assembly) matchAll(patterns []string, byPath bool) ([]*Stack, error) {
 		case len(found) == 0 && strings.Contains(glob, " "):
 			unmatched = append(unmatched, fmt.Sprintf("%q (separate names with commas or newlines)", glob))
 		case len(found) == 0 && byPath && !strings.Contains(glob, "/") && len(a.match(glob, false)) > 0:
-			unmatched = append(unmatched, glob+" (patterns match construct paths such as Stage/*, not stack names)")
+			unmatched = append(unmatched, glob+" (patterns match construct paths such as Stage/**, not stack names)")
 		case len(found) == 0:
 			unmatched = append(unmatched, glob)
 		case negated:

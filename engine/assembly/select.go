@@ -75,7 +75,7 @@ func (a *Assembly) requested(sel Selection) ([]*Stack, error) {
 	case len(sel.Patterns) > 0 && !sel.All:
 		return a.matchAll(sel.Patterns, sel.ByPath)
 	case len(candidates) == 0:
-		return nil, a.selectionError("every stack is in a Stage: select stacks with a pattern such as 'Stage/*', or '**' for all")
+		return nil, a.selectionError("every stack is in a Stage: select stacks with a pattern such as 'Stage/**', or '**' for all")
 	case sel.All, len(candidates) == 1:
 		return candidates, nil
 	case sel.One:

@@ -22,17 +22,43 @@ var expiryProofs = map[string]func(edit) bool{
 
 // ExpiresNoSooner reports whether p edits a type's expiry rules, and known values prove that all data is
 // kept at least as long as before.
-func ExpiresNoSooner(typ string, p plan.PropertyChange) bool {
+func ExpiresNoSooner(c *plan.Change, p plan.PropertyChange) bool {
 	proof := expiryProofs[p.Path]
+	if startsVersioning(c) {
+		proof = edit.keepsCurrentObjects
+	}
 	isObject := func(e edit) bool {
 		_, ok := e.new.(*value.Object)
 		return ok || e.new == nil
 	}
-	if proof == nil || p.Path != catalog.Of(typ).Expiry || p.Unread {
+	if proof == nil || p.Path != catalog.Of(c.Type).Expiry || p.Unread {
 		return false
 	}
 	return every(editsOf(p), isObject) && every(editsOf(p), proof)
 }
+
+// startsVersioning reports whether c adds versioning to a bucket that, as far as its properties show, has
+// never had it. Such a bucket has no noncurrent versions.
+func startsVersioning(c *plan.Change) bool {
+	added, locked := false, mayLock(c.Desired.Value(objectLock))
+	for _, p := range c.Properties {
+		oldIsKnown := !p.Unread && !p.Uncertain
+		switch p.Path {
+		case catalog.Of(c.Type).Versioning:
+			isAdded := !p.HasOld && p.HasNew
+			added = isAdded && oldIsKnown && !unknown(p.New)
+		case objectLock:
+			locked = !oldIsKnown || mayLock(p.Old)
+		}
+	}
+	return added && !locked
+}
+
+// objectLock is the property that makes S3 turn on versioning by itself.
+const objectLock = "ObjectLockEnabled"
+
+// mayLock reports whether a value of [objectLock] may be true.
+func mayLock(v any) bool { return v != nil && !isText(v, "false") }
 
 func (e edit) keepsItems() bool {
 	if e.new == nil || isText(at(e.new, "Enabled"), "false") {
@@ -50,20 +76,30 @@ func (e edit) keepsRecords() bool {
 // keepsObjects requires an old rule for each expiration of a bucket. Transitions, unfinished uploads and
 // delete markers have no stored data.
 func (e edit) keepsObjects() bool {
+	return e.keepsCurrentObjects() && e.keepsNoncurrentVersions()
+}
+
+func (e edit) keepsCurrentObjects() bool {
+	days := func(rule any) any { return at(rule, "ExpirationInDays") }
+	date := func(rule any) any { return at(rule, "ExpirationDate") }
+	keepsDays := e.hadExpiration(days, func(old, new any) bool { return e.atLeast(days(old), days(new)) })
+	return keepsDays && e.hadExpiration(date, func(old, new any) bool { return e.notBefore(date(old), date(new)) })
+}
+
+func (e edit) keepsNoncurrentVersions() bool {
+	return e.hadExpiration(noncurrentDays, func(old, new any) bool {
+		return e.atLeast(noncurrentDays(old), noncurrentDays(new)) && e.atLeast(keptVersions(old), keptVersions(new))
+	})
+}
+
+// hadExpiration reports whether each new lifecycle rule with one kind of expiration has an old rule that
+// selected the same objects, and expired them no later.
+func (e edit) hadExpiration(expiration func(rule any) any, noLater func(old, new any) bool) bool {
 	return every(elements(at(e.new, "Rules")), func(rule any) bool {
-		if isText(at(rule, "Status"), "Disabled") {
+		if isText(at(rule, "Status"), "Disabled") || expiration(rule) == nil {
 			return true
 		}
-		earlier := slices.DeleteFunc(slices.Clone(elements(at(e.old, "Rules"))), func(old any) bool { return !e.selectsAllOf(old, rule) })
-		days, date := at(rule, "ExpirationInDays"), at(rule, "ExpirationDate")
-		covered := func(expiration any, by func(old any) bool) bool {
-			return expiration == nil || slices.ContainsFunc(earlier, by)
-		}
-		return covered(days, func(old any) bool { return e.atLeast(at(old, "ExpirationInDays"), days) }) &&
-			covered(date, func(old any) bool { return e.notBefore(at(old, "ExpirationDate"), date) }) &&
-			covered(noncurrentDays(rule), func(old any) bool {
-				return e.atLeast(noncurrentDays(old), noncurrentDays(rule)) && e.atLeast(keptVersions(old), keptVersions(rule))
-			})
+		return slices.ContainsFunc(elements(at(e.old, "Rules")), func(old any) bool { return e.selectsAllOf(old, rule) && noLater(old, rule) })
 	})
 }
 

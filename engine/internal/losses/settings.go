@@ -80,7 +80,7 @@ func propertyFindings(c *plan.Change) (all []Finding) {
 			repeats := slices.ContainsFunc(all, func(f Finding) bool { return f.Why == why }) // from an earlier branch
 			switch {
 			case why == "" || repeats || c.KeepsValue(p):
-			case k == expiresSooner && dataedit.ExpiresNoSooner(c.Type, whole):
+			case k == expiresSooner && dataedit.ExpiresNoSooner(c, whole):
 				add(expiryEdited, why)
 				add(expiryHarmless, p.Path+expiresNoSooner)
 			case k == storeUnguarded && !isStore(c):

@@ -1,7 +1,6 @@
 package permission
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
@@ -23,25 +22,9 @@ func (p *Policy) DependentOnDelete(typ string, properties *value.Object) {
 }
 
 func (p *Policy) allowMatching(onDelete bool, typ string, properties *value.Object) {
-	used := func(name string) bool { return has(properties, name) }
 	for _, d := range catalog.PermissionsOf(typ) {
-		if d.OnDelete == onDelete && (d.If == "" || slices.ContainsFunc(strings.Fields(d.If), used)) {
+		if d.OnDelete == onDelete && d.AppliesTo(properties) {
 			p.Allow("", strings.Fields(d.Actions), Anything)
 		}
 	}
-}
-
-// has reports whether v has a member with the given name at any depth.
-func has(v any, name string) bool {
-	switch v := v.(type) {
-	case []any:
-		return slices.ContainsFunc(v, func(m any) bool { return has(m, name) })
-	case *value.Object:
-		for key, m := range v.All() {
-			if key == name || has(m, name) {
-				return true
-			}
-		}
-	}
-	return false
 }

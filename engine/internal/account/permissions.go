@@ -62,7 +62,7 @@ func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptio
 	}
 	targets := stacks.Targets()
 	b := &policyBuilder{env: env, opt: opt, router: offlineRouter(env, opt.Router), buckets: map[string]string{},
-		withheld: map[string][]string{}, scopes: map[grant][]string{}}
+		withheld: map[string][]string{}, scopes: map[grant][]string{}, firstUse: map[string][]string{}, handlers: map[regionalType]handlerPermissions{}}
 	var credentialsErr error
 	if b.account, credentialsErr = env.Account(ctx); credentialsErr != nil {
 		b.account = permission.Anything
@@ -109,9 +109,8 @@ func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptio
 	}
 	err = out.simulate(ctx, env, region, slices.Concat(required, b.optional.Statements()))
 	var optional []string
-	if out.Missing, optional = splitMissing(out.Missing, required); optional != nil {
-		out.Notes = append(out.Notes, "some checks and diagnostics are skipped without "+strings.Join(optional, ", "))
-	}
+	out.Missing, optional = splitMissing(out.Missing, required)
+	out.Notes = append(out.Notes, b.explainOptional(optional)...)
 	return out, err
 }
 
@@ -126,7 +125,7 @@ type policyBuilder struct {
 
 	policy   permission.Policy
 	buckets  map[string]string // the region of each state and asset bucket, by name
-	optional permission.Policy // reads that a run skips if they are denied
+	optional permission.Policy // reads that a run skips if they are denied, and the actions of firstUse
 	// unchecked holds permissions that the stacks may never use. They are part of the policy, but the
 	// Check option does not test them.
 	unchecked      permission.Policy
@@ -138,6 +137,10 @@ type policyBuilder struct {
 	withheld map[string][]string
 	// scopes holds the specific ARNs on which each action in withheld may be allowed instead.
 	scopes map[grant][]string
+	// firstUse lists, by action, the types whose first create in an account may need it.
+	firstUse map[string][]string
+	// handlers holds the result of each DescribeType call, because AWS throttles that API.
+	handlers map[regionalType]handlerPermissions
 }
 
 func (b *policyBuilder) note(format string, args ...any) {

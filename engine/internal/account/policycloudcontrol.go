@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/permission"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
 )
 
@@ -78,52 +79,81 @@ func (b *policyBuilder) addCloudControlReads(ctx context.Context, region string,
 }
 
 func (b *policyBuilder) addHandlerActions(ctx context.Context, region string, types map[string]bool, operations []string, onError func(typ string, err error)) {
-	var wg routine.Group
 	names := run.SortedKeys(types)
-	actions, errs := make([][]string, len(names)), make([]error, len(names))
-	for i, name := range names {
-		wg.Go(func() { actions[i], errs[i] = handlerActions(ctx, b.env, region, name, operations) })
-	}
-	wg.Wait()
-	for i, name := range names {
-		if errs[i] != nil {
-			onError(name, errs[i])
+	b.fetchHandlers(ctx, region, names)
+	for _, name := range names {
+		actions, err := b.handlers[regionalType{region, name}].actions(operations)
+		if err != nil {
+			onError(name, err)
 			continue
 		}
 		if b.readOnly() {
-			actions[i] = b.withhold(name, actions[i])
+			actions = b.withhold(name, actions)
 		}
 		// Do not allow iam:PassRole on "*" here. addRoles allows it on the roles that the template
 		// passes.
-		b.policy.Allow("", slices.DeleteFunc(actions[i], func(a string) bool { return a == "iam:PassRole" }), permission.Anything)
+		b.policy.Allow("", slices.DeleteFunc(actions, func(a string) bool { return a == "iam:PassRole" }), permission.Anything)
 	}
 }
 
 var errNoHandlers = errors.New("it has no Cloud Control handlers")
 
-// handlerActions returns the actions that a type's registry schema lists for the operations.
-func handlerActions(ctx context.Context, env *run.Env, region, typ string, operations []string) (actions []string, err error) {
-	client := provider.Client(env.Session(region), cfn.NewFromConfig)
-	out, err := client.DescribeType(ctx, &cfn.DescribeTypeInput{Type: cfntypes.RegistryTypeResource, TypeName: &typ})
-	if err != nil {
-		return nil, fmt.Errorf("fetch its schema (cloudformation:DescribeType): %w", err)
-	}
-	if out.ProvisioningType == cfntypes.ProvisioningTypeNonProvisionable {
-		return nil, errNoHandlers
-	}
-	var document struct {
-		Handlers map[string]struct {
-			Permissions []string `json:"permissions"`
-		} `json:"handlers"`
-	}
-	if err := json.Unmarshal([]byte(aws.ToString(out.Schema)), &document); err != nil {
-		return nil, fmt.Errorf("read its schema: %w", err)
+type regionalType struct{ region, name string }
+
+// handlerPermissions has the actions that a type's registry schema lists for each operation, or the
+// reason why they are unknown.
+type handlerPermissions struct {
+	Handlers map[string]struct {
+		Permissions []string `json:"permissions"`
+	} `json:"handlers"`
+	err error
+}
+
+// actions returns the actions of the operations in a new slice.
+func (h handlerPermissions) actions(operations []string) (actions []string, err error) {
+	if h.err != nil {
+		return nil, h.err
 	}
 	for _, operation := range operations {
-		actions = append(actions, document.Handlers[operation].Permissions...)
+		actions = append(actions, h.Handlers[operation].Permissions...)
 	}
 	if len(actions) == 0 {
 		return nil, errors.New("its schema lists no permissions")
 	}
 	return actions, nil
+}
+
+// fetchHandlers adds to b.handlers the types that it lacks.
+func (b *policyBuilder) fetchHandlers(ctx context.Context, region string, types []string) {
+	var wg routine.Group
+	fetched := make([]handlerPermissions, len(types))
+	for i, name := range types {
+		var known bool
+		fetched[i], known = b.handlers[regionalType{region, name}]
+		if !known {
+			wg.Go(func() { fetched[i] = describeHandlers(ctx, b.env, region, name) })
+		}
+	}
+	wg.Wait()
+	for i, name := range types {
+		b.handlers[regionalType{region, name}] = fetched[i]
+	}
+}
+
+func describeHandlers(ctx context.Context, env *run.Env, region, typ string) (h handlerPermissions) {
+	client := provider.Client(env.Session(region), cfn.NewFromConfig)
+	out, err := retry.Read(ctx, retry.Task{Name: typ}, func(ctx context.Context) (*cfn.DescribeTypeOutput, error) {
+		return client.DescribeType(ctx, &cfn.DescribeTypeInput{Type: cfntypes.RegistryTypeResource, TypeName: &typ})
+	})
+	if err != nil {
+		return handlerPermissions{err: fmt.Errorf("fetch its schema (cloudformation:DescribeType): %w", err)}
+	}
+	if out.ProvisioningType == cfntypes.ProvisioningTypeNonProvisionable {
+		return handlerPermissions{err: errNoHandlers}
+	}
+	err = json.Unmarshal([]byte(aws.ToString(out.Schema)), &h)
+	if err != nil {
+		return handlerPermissions{err: fmt.Errorf("read its schema: %w", err)}
+	}
+	return h
 }

@@ -66,6 +66,7 @@ func (b *policyBuilder) addPrevious(t *app.Target, r *template.Resource) {
 		b.policy.DependentOnDelete(r.Type, r.Properties)
 	case permission.Deploy:
 		b.policy.Dependent(r.Type, r.Properties)
+		b.addFirstUse(r)
 		roles, _ := permission.Roles(&template.Template{Resources: []*template.Resource{r}}, b.place(t))
 		for _, role := range roles {
 			if !slices.ContainsFunc(b.passedRoles, func(pattern string) bool { return coversRole(pattern, role) }) {

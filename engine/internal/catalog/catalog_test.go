@@ -92,3 +92,12 @@ func TestPropertyPathsDescendIntoSingleElementLists(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstUsesNameOnlyTypesInTheSchemas(t *testing.T) {
+	for _, typ := range catalog.FirstUseTypes() {
+		_, ok := schema.Lookup(typ)
+		if !ok {
+			t.Errorf("no type %s", typ)
+		}
+	}
+}

@@ -3,6 +3,8 @@ package catalog
 import (
 	"slices"
 	"strings"
+
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A Permission lists IAM actions that the caller needs in addition to the API calls it makes, such
@@ -34,4 +36,31 @@ var everyType = []Permission{
 func PermissionsOf(typ string) []Permission {
 	service := typ[:strings.LastIndex(typ, ":")+1]
 	return slices.Concat(everyType, Of(service+"*").Permissions, Of(typ).Permissions)
+}
+
+// AppliesTo reports whether a resource with the given properties needs the actions.
+func (p Permission) AppliesTo(properties *value.Object) bool {
+	return p.If == "" || withAny(p.If)(properties)
+}
+
+// withAny returns a test for any of the space-separated property names, at any depth.
+func withAny(names string) func(*value.Object) bool {
+	return func(properties *value.Object) bool {
+		return slices.ContainsFunc(strings.Fields(names), func(name string) bool { return has(properties, name) })
+	}
+}
+
+// has reports whether v has a member with the given name at any depth.
+func has(v any, name string) bool {
+	switch v := v.(type) {
+	case []any:
+		return slices.ContainsFunc(v, func(m any) bool { return has(m, name) })
+	case *value.Object:
+		for key, m := range v.All() {
+			if key == name || has(m, name) {
+				return true
+			}
+		}
+	}
+	return false
 }

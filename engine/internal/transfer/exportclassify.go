@@ -85,7 +85,7 @@ func (x *exporter) identify(ctx context.Context, r *ExportedResource, alternativ
 		// State lacks part of the identifier, so read the resource's attributes from AWS. If that
 		// fails, Attributes logs the error and the missing identifier is handled below.
 		read, _ := x.client.Attributes(ctx, r.LogicalID, row)
-		req.Attributes = staterow.Merge(x.client.Redact(read), req.Attributes)
+		req.Attributes = staterow.Merge(x.client.RedactAttributes(row, read), req.Attributes)
 		r.Identifier = importIdentifier(req, driver, alternatives)
 	}
 	x.identifier[r.LogicalID] = r.Identifier

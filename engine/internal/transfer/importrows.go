@@ -189,10 +189,11 @@ func (i *importer) rowFor(ctx context.Context, r *template.Resource) (row *state
 	}
 	properties := resolved.Stored.(*value.Object)
 	row = &state.Resource{
-		PhysicalID: seen.id, ResourceType: r.Type, Properties: properties, Attributes: i.client.Redact(seen.attributes),
+		PhysicalID: seen.id, ResourceType: r.Type, Properties: properties,
 		Dependencies: i.dependencies[r.LogicalID], ProvisionedBy: decision.Route.ProvisionedBy,
 		DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy, Sources: resolved.Sources,
 	}
+	row.Attributes = i.client.RedactAttributes(row, seen.attributes)
 	for _, path := range resolved.Masked {
 		row.NoEchoLeaves = append(row.NoEchoLeaves, step.RecordedPath(path))
 	}

@@ -74,9 +74,9 @@ var steps = map[string][]step{
 	"AWS::DynamoDB::Table": tableSteps,
 	"AWS::DynamoDB::GlobalTable": slices.Concat(tableSteps, []step{
 		extract("Arn", `^arn:[^:]+:dynamodb:(?P<Region>[^:]+):`),
-		// Use a copy of the table as its only replica. [conform] later drops the fields that a
+		// Use a deep copy of the table as its only replica. [conform] later drops the fields that a
 		// replica does not have.
-		edit(func(m object) { m["Replicas"] = []any{maps.Clone(m)} }),
+		edit(func(m object) { m["Replicas"] = []any{parsed(encoded(m))} }),
 	}),
 	"AWS::ECS::Cluster": {
 		ask(ecs.NewFromConfig, (*ecs.Client).DescribeClusters, "Clusters[]=ClusterName Include[]='TAGS", "Clusters.0"),

@@ -96,9 +96,9 @@ type Resource struct {
 	// UpdatePolicy is the resolved policy that the latest update followed, or nil.
 	UpdatePolicy *value.Object
 	// Overwritten holds the values that AWS had for properties which an update declared for the
-	// first time, so that a rollback can restore them. It is keyed by dotted path, and null means
-	// that the property had no value. It is set only in the copy of the state entry from before the
-	// update.
+	// first time, and the accepted values in properties that it changed, so that a rollback can
+	// restore them. It is keyed by dotted path, and null means that the property had no value. It is
+	// set only in the copy of the state entry from before the update.
 	Overwritten *value.Object
 	// PasswordHashed reports that the stored hash of the resource's NoEcho password is current.
 	// Other tools can change the password without updating the hash. The flag is therefore stored

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/drift"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -52,9 +53,20 @@ func stillAccepted(previous, row *state.Resource, baseline *value.Object) (paths
 	}
 	for _, path := range row.Accepted() {
 		was, is := staterow.Member(previous.Observed, path), staterow.Member(baseline, path)
-		if is != nil && (previous.Observed == nil || value.Equal(was, is)) {
+		unchanged := is != nil && (previous.Observed == nil || value.Equal(was, is))
+		if unchanged || keepsAcceptedIndexes(previous, row, path[0]) {
 			paths = append(paths, path)
 		}
 	}
 	return paths
+}
+
+// keepsAcceptedIndexes reports whether a property lists accepted indexes that the app still does not
+// declare after a deploy. An app often declares one index in each deploy.
+func keepsAcceptedIndexes(previous, row *state.Resource, property string) bool {
+	if property != catalog.Of(row.ResourceType).Indexes || !staterow.HasAccepted(previous, property) {
+		return false
+	}
+	declared := slices.Concat(previous.Properties.List(property), row.Properties.List(property))
+	return len(staterow.UndeclaredIndexes(declared, previous.Observed.List(property))) > 0
 }

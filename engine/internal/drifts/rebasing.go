@@ -106,7 +106,7 @@ func (r rebasing) afterSending(name string, visible bool) {
 		// AWS never returns some members, so one that is absent is no evidence.
 		return d.Path.Property() == name && (byElement || lacksElements || d.Actual != nil)
 	})
-	if !contradicted {
+	if !contradicted || keepsAcceptedIndexes(r.previous, r.row, name) {
 		return
 	}
 	// A new value that differs from the template may only be AWS's spelling of it, unless AWS has

@@ -173,9 +173,13 @@ func (s *Stack) changeUndoing(op *state.Operation, row *state.Resource) *plan.Ch
 			}
 		}
 		typ, known := schema.Lookup(op.ResourceType)
-		for name := range staterow.Merge(row.Properties, op.Previous.Properties).All() {
+		restored := op.Previous.Properties
+		if c.Action == plan.Update {
+			restored, _ = staterow.WithOverwritten(restored, op.Previous)
+		}
+		for name := range staterow.Merge(row.Properties, restored).All() {
 			old, hasOld := row.Properties.Get(name)
-			new, hasNew := op.Previous.Properties.Get(name)
+			new, hasNew := restored.Get(name)
 			if hasOld != hasNew || !value.Equal(old, new) {
 				c.Properties = append(c.Properties, plan.PropertyChange{Path: name, Old: old, New: new, HasOld: hasOld, HasNew: hasNew,
 					Replaces: c.Action == plan.Replace && (!known || typ.Replaces(name) != schema.InPlace)})

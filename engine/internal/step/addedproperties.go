@@ -22,7 +22,8 @@ import (
 // after the rollback is reported.
 
 // withOverwritten returns the resource's state before the update. Its Overwritten field holds the
-// current AWS values of added properties that a rollback could not undo by omitting them.
+// current AWS values of added properties that a rollback could not undo by omitting them, and the
+// accepted values that the update may change.
 func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resource {
 	id := s.Change.LogicalID
 	read := iosync.OnceValues(func() (*value.Object, error) { return x.cloud.ReadStorable(ctx, id, s.Row) })
@@ -33,6 +34,20 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 		earlier = op.Previous.Overwritten
 	}
 	overwritten := value.NewObject()
+	for _, path := range s.acceptedPaths() {
+		v, saved := earlier.Get(path)
+		if !saved {
+			live, err := read()
+			if err != nil {
+				live = x.cloud.Storable(staterow.OrEmpty(s.Row.Observed), s.Row.Properties)
+			}
+			v = s.acceptedValue(path, live)
+		}
+		// A rollback would send a secret's reference or mask as the value.
+		if !staterow.HasSecret(v) {
+			overwritten.Set(path, v)
+		}
+	}
 	for path, row := range catalog.Of(s.Change.Type).Removals.Between(s.plaintext(), s.Row.Properties) {
 		if row.Under(x.stack.Target.Features.MinimalUpdates).Effect != catalog.Keep && row.Effect != catalog.Preset {
 			continue
@@ -61,15 +76,10 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 // added. If AWS rejects it, restore sends it again without those properties, so that the others are
 // still reverted.
 func (s Revert) restore(req *provider.Request, send func(*provider.Request) (provider.Updated, error)) (provider.Updated, error) {
+	restored, paths := staterow.WithOverwritten(req.Properties, s.Operation.Previous)
 	full := *req
-	full.Properties = req.Properties.Clone()
-	var paths []string
-	for path, v := range s.Operation.Previous.Overwritten.All() {
-		if v != nil && !staterow.Masked(v) && catalog.At(full.Properties, path) == nil {
-			catalog.SetAt(full.Properties, path, value.Clone(v))
-			paths = append(paths, path)
-		}
-	}
+	full.Properties = restored
+	full.Unsure = req.Unsure || slices.ContainsFunc(paths, func(path string) bool { return s.mayStillHave(&full, path) })
 	updated, err := send(&full)
 	mayBeRejection := err != nil && !provider.Ambiguous(err) && !run.Cancelled(err)
 	endedEarly := s.Mode.EndEarly && TasksFailed(err)
@@ -83,6 +93,14 @@ func (s Revert) restore(req *provider.Request, send func(*provider.Request) (pro
 	}
 	req.Stays(fmt.Sprintf("could not restore %s: %v", strings.Join(paths, ", "), err))
 	return send(&rest)
+}
+
+// mayStillHave reports whether a rollback sends an accepted value that AWS may still have. An SDK
+// provider's update leaves alone what neither template declares, such as another index, and would fail
+// to create it again.
+func (s Revert) mayStillHave(req *provider.Request, path string) bool {
+	sends := !value.Equal(catalog.At(req.Previous, path), catalog.At(req.Properties, path))
+	return sends && s.Operation.ProvisionedBy != state.ByCloudControl && staterow.HasAccepted(s.Operation.Previous, path)
 }
 
 // reportLeftovers reports the values that the deploy added and AWS still has after the revert.

@@ -99,7 +99,7 @@ func (s Update) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	default:
 		x.failed(s.journalEntry(state.OpUpdate, row.PhysicalID, row), err)
 		x.keepPartialUpdate(pending.Entry(), effect.Had(), err)
-		err = s.explainReapplied(x, err)
+		err = s.explainReapplied(x, s.explainAcceptedBilling(err))
 	}
 	return outcome(row.PhysicalID, err)
 }
@@ -122,6 +122,7 @@ func (s Update) request(x *Executor) *provider.Request {
 	x.prover.Names.Set(req)
 	s.allowForUnknownValues(req, staterow.Begun(x.router, s.Row), x.inventory.InDoubt(req.LogicalID))
 	req.Previous = provider.Without(req.Previous, cloud.OmittedCredentials(s.Resolved))
+	s.allowForAccepted(x, req)
 	return req
 }
 

@@ -1,0 +1,57 @@
+package staterow
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// HasAccepted reports whether an undeclared value at or below a dotted path was accepted as drift.
+func HasAccepted(row *state.Resource, path string) bool {
+	return slices.ContainsFunc(row.Accepted(), func(names []string) bool {
+		return strings.HasPrefix(strings.Join(names, ".")+".", path+".")
+	})
+}
+
+// UndeclaredIndexes returns the indexes of a table that are among found but not among declared.
+func UndeclaredIndexes(declared, found []any) []any {
+	return slices.DeleteFunc(slices.Clone(found), func(index any) bool { return WithSameKey(declared, index, "IndexName") != nil })
+}
+
+// WithSameKey returns the element of list whose member key equals that of element, or nil.
+func WithSameKey(list []any, element any, key string) *value.Object {
+	wanted, _ := element.(*value.Object)
+	if wanted.String(key) == "" {
+		return nil
+	}
+	for _, v := range list {
+		if candidate, _ := v.(*value.Object); candidate.String(key) == wanted.String(key) {
+			return candidate
+		}
+	}
+	return nil
+}
+
+// WithOverwritten returns what a rollback sends: a copy of properties, which were declared before an
+// update, with the undeclared values that AWS had then. previous is the state entry from before the
+// update. The result also lists the dotted paths of those values.
+func WithOverwritten(properties *value.Object, previous *state.Resource) (restored *value.Object, paths []string) {
+	restored = OrEmpty(properties).Clone()
+	for path, v := range previous.Overwritten.All() {
+		if v == nil || Masked(v) {
+			continue
+		}
+		if path == catalog.Of(previous.ResourceType).Indexes {
+			declared := restored.List(path)
+			v = slices.Concat(declared, UndeclaredIndexes(declared, previous.Overwritten.List(path)))
+		} else if catalog.At(restored, path) != nil {
+			continue
+		}
+		catalog.SetAt(restored, path, value.Clone(v))
+		paths = append(paths, path)
+	}
+	return restored, paths
+}

@@ -1,0 +1,210 @@
+package step
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/drift"
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// An undeclared value that was accepted as drift is only in the baseline. It never enters the plan or
+// the declared properties, because the next deploy of an app without it would then remove it. An update
+// that changes its property records it in Overwritten instead, and a rollback restores it from there.
+
+// acceptedPaths returns the dotted paths of the accepted values in the properties that the update changes.
+func (s Update) acceptedPaths() (paths []string) {
+	for _, names := range s.Row.Accepted() {
+		property := names[0]
+		if value.Equal(s.Row.Properties.Value(property), s.stored().Value(property)) {
+			continue
+		}
+		if path := undeclaredPrefix(s.Row.Properties, names); path != "" {
+			paths = run.AppendUnique(paths, path)
+		} else if s.isIndexList(property) && s.mayHaveUndeclaredIndexes(property) {
+			paths = run.AppendUnique(paths, property)
+		}
+	}
+	return paths
+}
+
+// undeclaredPrefix returns the dotted path of the first of names that is not declared, so that a
+// structure is restored whole. It returns "" if there is none, or if a name contains a dot.
+func undeclaredPrefix(declared *value.Object, names []string) string {
+	for n, name := range names {
+		if strings.Contains(name, ".") {
+			return ""
+		}
+		if !declared.Has(name) {
+			return strings.Join(names[:n+1], ".")
+		}
+		declared = declared.Object(name)
+		if declared == nil {
+			return ""
+		}
+	}
+	return ""
+}
+
+func (s Update) isIndexList(path string) bool { return path == catalog.Of(s.Change.Type).Indexes }
+
+// mayHaveUndeclaredIndexes reports whether accepted indexes may remain beside the declared ones.
+func (s Update) mayHaveUndeclaredIndexes(property string) bool {
+	return s.Row.Observed == nil || len(staterow.UndeclaredIndexes(s.Row.Properties.List(property), s.Row.Observed.List(property))) > 0
+}
+
+// acceptedValue returns what a rollback restores at an accepted path, or nil. live is the resource
+// before the update, with its secrets redacted.
+func (s Update) acceptedValue(path string, live *value.Object) any {
+	v := catalog.At(live, path)
+	if strings.HasSuffix(path, "Tags") {
+		v = withoutReservedTags(v)
+	}
+	elements, isList := v.([]any)
+	if !isList {
+		return v
+	}
+	if s.isIndexList(path) {
+		elements = staterow.UndeclaredIndexes(s.Row.Properties.List(path), elements)
+	}
+	var restored []any
+	for _, element := range elements {
+		if kept := s.acceptedElement(path, element); kept != nil {
+			restored = append(restored, kept)
+		}
+	}
+	if restored == nil {
+		return nil
+	}
+	return restored
+}
+
+// acceptedElement returns what a rollback restores of an element of a live list. It returns nil for an
+// element that is neither in the baseline nor in the app, because AWS or another resource owns it.
+func (s Update) acceptedElement(path string, element any) any {
+	declared := listOf(catalog.At(s.stored(), path))
+	if index := staterow.WithSameKey(declared, element, "IndexName"); index != nil {
+		return s.asDeclared(path, index, element.(*value.Object))
+	}
+	known := slices.Concat(declared, listOf(catalog.At(s.Row.Observed, path)))
+	isKnown := slices.ContainsFunc(known, func(other any) bool { return s.matchesElement(path, other, element) })
+	if isKnown || staterow.WithSameKey(known, element, "Key") != nil {
+		return element
+	}
+	return nil
+}
+
+// asDeclared reduces a live index to the members that the app declares. AWS adds others, such as
+// WarmThroughput, which an update would take for settings to change.
+func (s Update) asDeclared(path string, declared, live *value.Object) *value.Object {
+	if s.matchesElement(path, declared, live) {
+		return declared
+	}
+	return provider.Without(live, slices.DeleteFunc(slices.Clone(live.Keys()), declared.Has))
+}
+
+// withoutReservedTags removes the tags that an update may not send from a list or map of tags.
+func withoutReservedTags(tags any) any {
+	reserved := func(key string) bool { return strings.HasPrefix(key, "aws:") || key == provider.OwnerTagKey }
+	switch tags := tags.(type) {
+	case []any:
+		return slices.DeleteFunc(slices.Clone(tags), func(v any) bool {
+			tag, _ := v.(*value.Object)
+			return reserved(tag.String("Key"))
+		})
+	case *value.Object:
+		own := value.NewObject()
+		for key, v := range tags.All() {
+			if !reserved(key) {
+				own.Set(key, v)
+			}
+		}
+		return own
+	}
+	return tags
+}
+
+// matches reports whether drift would find a live value to be as declared. The live one may have
+// further members.
+func (s Update) matches(path string, declared, live any) bool {
+	want, have := value.NewObject(), value.NewObject()
+	catalog.SetAt(want, path, declared)
+	catalog.SetAt(have, path, live)
+	return drift.CompareModel(staterow.New(s.Change.Type, "", want), have).Differences == nil
+}
+
+func (s Update) matchesElement(path string, declared, live any) bool {
+	return s.matches(path, []any{declared}, []any{live})
+}
+
+// allowForAccepted adds to req.Previous the newly declared values that AWS already has and refuses to
+// set twice. Every other value is sent, because it may have to replace a wider one.
+func (s Update) allowForAccepted(x *Executor, req *provider.Request) {
+	for _, path := range s.acceptedPaths() {
+		accepted, wanted := s.Row.Overwritten.Value(path), req.Properties.Value(path)
+		if accepted == nil || !s.cannotRepeat(x, path) {
+			continue
+		}
+		if elements, isList := accepted.([]any); isList {
+			s.addExistingElements(req, path, elements)
+		} else if wanted != nil && !req.Previous.Has(path) && s.matches(path, wanted, accepted) {
+			req.Previous.Set(path, wanted)
+			req.Attributes = provider.Without(req.Attributes, attributesFrom(req.Type, path))
+		}
+	}
+}
+
+// cannotRepeat reports whether the resource's SDK provider fails if it sets a property to the value
+// that it already has.
+func (s Update) cannotRepeat(x *Executor, property string) bool {
+	driver := x.router.Driver(s.Change.Type)
+	if driver == nil || s.Decision.Route.ProvisionedBy != state.BySDK {
+		return false
+	}
+	isTable := catalog.Of(s.Change.Type).Indexes != ""
+	isTableStream := isTable && property == "StreamSpecification"
+	return isTableStream || s.isIndexList(property) || slices.Contains(driver.Resource().ReadFirst, property)
+}
+
+// addExistingElements adds to req.Previous the accepted elements of a list that the app now declares.
+// It leaves out the others, because the update would delete them.
+func (s Update) addExistingElements(req *provider.Request, property string, accepted []any) {
+	previous := slices.Clone(req.Previous.List(property))
+	for _, wanted := range req.Properties.List(property) {
+		if index := staterow.WithSameKey(accepted, wanted, "IndexName"); index != nil {
+			previous = append(previous, index)
+		} else if slices.ContainsFunc(accepted, func(live any) bool { return s.matchesElement(property, wanted, live) }) {
+			previous = append(previous, wanted)
+		}
+	}
+	if len(previous) > 0 {
+		req.Previous.Set(property, previous)
+	}
+}
+
+// attributesFrom returns the attributes that a change to a property renews. If the change was made by
+// hand, state has their old values, such as the ARN of a disabled stream.
+func attributesFrom(typ, property string) (names []string) {
+	for name, sources := range catalog.Of(typ).AttributeSources {
+		if slices.Contains(sources, property) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// explainAcceptedBilling adds advice to the error if DynamoDB rejects the app's capacity for a table
+// whose switch to on-demand billing was accepted. The CDK leaves provisioned billing undeclared, so the
+// update does not switch back, and every later deploy would fail in the same way.
+func (s Update) explainAcceptedBilling(err error) error {
+	if !staterow.HasAccepted(s.Row, "BillingMode") || !strings.Contains(err.Error(), "BillingMode is PAY_PER_REQUEST") {
+		return err
+	}
+	return &run.RemedyError{Err: err, Next: "the table's switch to on-demand billing was accepted as drift, so declare it in the app: " +
+		"set billingMode to PAY_PER_REQUEST, and remove the read and write capacity and any autoscaling"}
+}

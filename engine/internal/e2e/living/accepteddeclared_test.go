@@ -261,9 +261,8 @@ func TestAcceptedTagsSurviveOtherTagsAndARollback(t *testing.T) {
 		all := enginetest.Must(client.ListQueueTags(t.Context(), &sqs.ListQueueTagsInput{QueueUrl: a.IDOf("It")})).Tags
 		return fmt.Sprint(all["team"], ",", all["cost"], ",", all["app"])
 	}
-	enginetest.Must(client.TagQueue(t.Context(), &sqs.TagQueueInput{QueueUrl: a.IDOf("It"), Tags: map[string]string{"team": "red", "cost": "7", "aws:origin": "x"}}))
+	enginetest.Must(client.TagQueue(t.Context(), &sqs.TagQueueInput{QueueUrl: a.IDOf("It"), Tags: map[string]string{"team": "red", "cost": "7"}}))
 	a.accept()
-	a.AddFault(sandbox.Fault{Action: "TagQueue", Mentions: "aws:origin", Code: "InvalidParameterValue", Optional: true})
 	const declared = `"Tags": [{"Key": "team", "Value": "blue"}, {"Key": "app", "Value": "shop"}]`
 	a.failAndRollBack(declared)
 	a.wantInAWS(tags(), "red,7,")

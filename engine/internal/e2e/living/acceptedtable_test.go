@@ -296,6 +296,19 @@ func TestAcceptedStreamIsNeverReplaced(t *testing.T) {
 	a.wantInAWS(a.Parameter("User"), arn)
 }
 
+// Only AWS may set a tag whose key starts with aws:, such as those that CloudFormation leaves behind.
+func TestRollbackOfAcceptedTagsSendsNoneOfAWS(t *testing.T) {
+	t.Parallel()
+	a := newOnDemandTable(t)
+	enginetest.Must(a.client.TagResource(t.Context(), &dynamodb.TagResourceInput{
+		ResourceArn: a.describe().TableArn, Tags: []types.Tag{{Key: new("team"), Value: new("red")}, {Key: new("aws:origin"), Value: new("x")}},
+	}))
+	a.accept()
+	a.Refresh()
+	a.AddFault(sandbox.Fault{Action: "TagResource", Mentions: "aws:origin", Code: "ValidationException", Optional: true})
+	a.failAndRollBack(`"Tags": [{"Key": "app", "Value": "shop"}]`)
+}
+
 func TestAcceptedOnDemandBillingMustBeDeclared(t *testing.T) {
 	t.Parallel()
 	a := newAdoptedTable(t, "DynamoDB::Table", tableKeys, provisioned)

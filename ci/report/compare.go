@@ -109,7 +109,7 @@ func (c *comparison) lists(item *schema.Property, path string, old, new []any) {
 			for k, j := range s.new {
 				at := index(path, j)
 				if name := elementName(new[j]); name != "" {
-					at = path + "[" + value.JSON(name) + "]"
+					at = namedIndex(path, name)
 				}
 				c.values(item, at, old[s.old[k]], new[j])
 			}
@@ -192,3 +192,5 @@ func join(path, member string) string {
 }
 
 func index(path string, i int) string { return fmt.Sprintf("%s[%d]", path, i) }
+
+func namedIndex(path, name string) string { return path + "[" + value.JSON(name) + "]" }

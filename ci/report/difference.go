@@ -22,6 +22,7 @@ type detail struct {
 	routine  string   // what a routine change is called, or ""
 
 	summarized bool // marks stand for edits that are not listed
+	inherited  bool // the base branch makes the same change
 }
 
 // details returns what changes in a resource. source is c before redaction.

@@ -152,7 +152,6 @@ func (o *outline) row(in *scope, c, source *plan.Change) *row {
 		}
 	}
 	r.source, r.details = source, o.details(in, c, source)
-	r.diff = diffText(r.details...)
 	r.standard = r.annotation == "" && o.access.isStandard(in.plan, c)
 	r.unseen = evaluatedEdits(source)
 	for i, p := range c.Properties {
@@ -170,6 +169,10 @@ func (o *outline) row(in *scope, c, source *plan.Change) *row {
 			r.unseen += edits
 		}
 	}
+	if !o.piped {
+		r.markInherited()
+	}
+	r.diff = diffText(r.details...)
 	return r
 }
 

@@ -251,6 +251,9 @@ func remarks(marks string) string { return prose(brackets.Replace(marks)) }
 // detailLines returns the lines of a cell for one property, and the edits that do not fit them.
 func (s *sheet) detailLines(r *row, d detail) (lines []string, long []edit) {
 	if d.routine != "" && len(d.edits) == 0 {
+		if d.inherited {
+			return []string{remarks(d.marks)}, nil
+		}
 		return []string{d.routine}, nil
 	}
 	add := func(path, text string) {

@@ -13,6 +13,9 @@ import (
 
 const mergedTitle = "Already merged but not deployed"
 
+// workflowMayLack names the other cause of changes that both branches have.
+const workflowMayLack = "If they are unexpected, this workflow may lack a variable, a context value or a build that your deploys have."
+
 // ownPart returns the run that a report leads with: without the changes that are already merged. Its
 // Pending field still has those.
 func ownPart(run *result.Run) *result.Run {
@@ -78,7 +81,7 @@ func mergedSentence(merged *result.Run) string {
 	if would := wouldDo(headlineCounts(merged), 0); would != "" {
 		text += " The next deploy would also " + would + "."
 	}
-	return text
+	return text + " " + workflowMayLack
 }
 
 // pending writes the changes that are already merged. Only their rows are folded.

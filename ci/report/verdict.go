@@ -115,6 +115,8 @@ func (o *outline) sumUpPlan() {
 	}
 	if run.Pending != nil {
 		o.notes = append(o.notes, o.pendingNote())
+	} else if slices.ContainsFunc(o.listings, (*listing).hasInherited) {
+		o.notes = append(o.notes, "The base branch also has the changes marked \""+inheritedLabel+"\". "+workflowMayLack)
 	}
 	o.noteOutsiders()
 	o.noteGainers(o.access.gainers(gainsAdmin, gainsAdmin), maxExpandedLines, o.strong("administrative access"))

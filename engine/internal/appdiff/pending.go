@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/basebranch"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -128,6 +129,8 @@ func separatePlan(p, merged *plan.Plan) (own, pending *plan.Plan) {
 		has, lacks := own, pending
 		if isPending[c] {
 			has, lacks = pending, own
+		} else if len(c.Properties) > 0 {
+			noteBaseProperties(c, merged.Change(c.LogicalID))
 		}
 		has.Changes = append(has.Changes, new(*c))
 		if !c.Gone() {
@@ -151,6 +154,22 @@ func separatePlan(p, merged *plan.Plan) (own, pending *plan.Plan) {
 		pending.AddChild(id, pendingChild)
 	}
 	return own, pending
+}
+
+// noteBaseProperties records on one of the pull request's changes what the base branch does to the same
+// properties. merged is the base branch's change of that resource, or nil.
+func noteBaseProperties(c, merged *plan.Change) {
+	if merged == nil || merged.Type != c.Type {
+		return
+	}
+	base := basebranch.Properties{}
+	for _, m := range merged.Properties {
+		i := slices.IndexFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == m.Path })
+		if i >= 0 {
+			base[m.Path] = basebranch.Property{New: m.New, SameEdit: sameEdit(c.Properties[i], m)}
+		}
+	}
+	planfact.Edit(c, func(f *planfact.Facts) { f.Base = &base })
 }
 
 // pendingChanges returns the changes of p that merged has too.

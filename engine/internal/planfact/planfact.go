@@ -5,6 +5,7 @@ package planfact
 import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/basebranch"
 )
 
 // Facts are what a planner knows about a change beyond its properties.
@@ -16,6 +17,8 @@ type Facts struct {
 	Follows string
 	// Reassigned is true of a deleted backup selection if the plan creates an equal one, in any stack.
 	Reassigned bool
+	// Base is set if the base branch changes the resource too. It is a pointer so that Facts stay comparable.
+	Base *basebranch.Properties
 
 	Effects
 }
@@ -25,6 +28,14 @@ type Effects struct {
 	Empties   string // the remaining data store that deleting this custom resource empties
 	Successor string // the empty store of another type that a reader of this removed store moves to
 	Prunes    bool   // the deployment newly prunes objects of an existing bucket
+}
+
+// BaseProperties implements [basebranch.Holder].
+func (f Facts) BaseProperties() basebranch.Properties {
+	if f.Base == nil {
+		return nil
+	}
+	return *f.Base
 }
 
 // Of returns the facts about a change.

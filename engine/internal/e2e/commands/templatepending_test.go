@@ -61,3 +61,68 @@ func TestOnlyNewChangesHidesNothingThatThePullRequestDoes(t *testing.T) {
 		})
 	}
 }
+
+func TestEditsThatBothBranchesMakeAreMarked(t *testing.T) {
+	t.Parallel()
+	const mark = "not from this pull request"
+	function := func(code, variables string) []string {
+		return inData(declaration("Fn", "AWS::Lambda::Function", `"Code": {"S3Bucket": "assets", "S3Key": "`+strings.Repeat(code, 64)+`.zip"},
+			"Environment": {"Variables": {"HOOK": {"Ref": "Hook"}`+variables+`}}`))
+	}
+	task := func(image, variables string) []string {
+		return inData(declaration("Task", "AWS::ECS::TaskDefinition", `"ContainerDefinitions": [{"Name": "web", "Image": "`+image+`",
+			"Environment": [{"Name": "HOOK", "Value": {"Ref": "Hook"}}`+variables+`]}]`))
+	}
+	mapped := func(level, memory string) []string {
+		fn := function("a", `, "LEVEL": {"Fn::FindInMap": ["Levels", "all", "level"]}, "MEMORY": "`+memory+`"`)
+		return append(fn, `"Resources": {`, `"Mappings": {"Levels": {"all": {"level": "`+level+`"}}}, "Resources": {`)
+	}
+	const secret, empty = `, "SECRET": "hunter2"`, `, "SECRET": ""`
+	const inTask, emptyInTask = `, {"Name": "SECRET", "Value": "hunter2"}`, `, {"Name": "SECRET", "Value": ""}`
+	for name, c := range map[string]struct {
+		deployed, base, head []string
+		marked               string // a part of the only marked line; "" if there is none
+	}{
+		"only the code changes":        {function("a", secret), function("a", empty), function("b", empty), "SECRET"},
+		"another variable changes":     {function("a", secret), function("a", empty), function("a", empty+`, "LEVEL": "debug"`), "SECRET"},
+		"both omit the variable":       {function("a", secret), function("a", ""), function("a", `, "LEVEL": "debug"`), "SECRET"},
+		"the code is pending":          {function("a", ""), function("b", ""), function("b", `, "LEVEL": "debug"`), "new code"},
+		"a container's variable":       {task("web:1", inTask), task("web:1", emptyInTask), task("web:2", emptyInTask), "SECRET"},
+		"a container omits it":         {task("web:1", inTask), task("web:1", ""), task("web:2", ""), "ContainerDefinitions"},
+		"only the head empties it":     {function("a", secret), function("a", secret), function("b", empty), ""},
+		"the hidden values differ":     {function("a", secret), function("a", `, "SECRET": "hunter3"`), function("b", `, "SECRET": "hunter4"`), ""},
+		"a name extends another":       {function("a", `, "LEVEL2": "x"`), function("a", `, "LEVEL": "y", "LEVEL2": "x"`), function("a", `, "LEVEL": "y", "LEVEL2": "z"`), "LEVEL`"},
+		"equal expressions may differ": {function("a", `, "LEVEL": "warn"`), mapped("info", "1"), mapped("debug", "2"), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newModesAccount(t, c.deployed...)
+			run := enginetest.Must(engine.New(engine.Config{AWS: a.Config()}).DiffCloudFormation(t.Context(), engine.CloudFormationDiffOptions{
+				Selection: engine.Selection{Assembly: writeModesApp(t, c.head...), Selection: a.selection}, Base: writeModesApp(t, c.base...),
+			}))
+			comment, terminal := report.Markdown(run), report.TextOptions{Terminal: true}.Text(run)
+			t.Log("\n" + comment + terminal)
+			lines := strings.Split(strings.ReplaceAll(comment, "<br>", "\n"), "\n")
+			marked := slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, "("+mark+")") })
+			wanted := c.marked != ""
+			if wanted != (len(marked) > 0) || len(marked) > 1 {
+				t.Errorf("got the marked lines %q", marked)
+			}
+			if !strings.Contains(strings.Join(marked, ""), c.marked) {
+				t.Errorf("want %q in the marked line, got %q", c.marked, marked)
+			}
+			if wanted && strings.Count(comment, "may lack a variable") != 1 {
+				t.Error("want one explanation")
+			}
+			hasMark := func(text string) bool { return strings.Contains(strings.Join(strings.Fields(text), " "), "["+mark+"]") }
+			if hasMark(terminal) != wanted {
+				t.Errorf("want a mark on a terminal: %t", wanted)
+			}
+			if hasMark(report.Text(run)) || strings.Contains(comment+terminal, "hunter") {
+				t.Error("piped text has a mark, or a report has a secret")
+			}
+			if !run.Own.Changed() {
+				t.Error("the resource's change does not count")
+			}
+		})
+	}
+}

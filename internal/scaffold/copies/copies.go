@@ -20,7 +20,8 @@ type Kind int
 
 // The kinds, in the order in which they are listed.
 const (
-	Name      Kind = iota // a resource or export has the same name in every copy
+	Error     Kind = iota // the app reports an error about the copy
+	Name                  // a resource or export has the same name in every copy
 	Reference             // the copy uses the name of a resource or export of production
 	Protected             // a push could not replace or remove it
 	Placement             // a stack has a fixed name, or is in another account
@@ -109,10 +110,13 @@ func (a *App) Has(typ string) bool {
 // Obstacles returns the obstacles to copies in an account, sorted by kind. cached is the content of
 // cdk.context.json.
 func (a *App) Obstacles(account string, cached *value.Object) []Obstacle {
-	all := slices.Concat(a.references(), a.placements(account), a.lookups(account, cached.Keys()), a.appWide(), a.kept())
+	all := slices.Concat(a.errors(), a.references(), a.placements(account), a.lookups(account, cached.Keys()), a.appWide(), a.kept())
 	provided := a.providedNames(account, cached)
 	for _, r := range a.resources {
 		effect := a.effect(r)
+		if effect != nil && r.Type == bucketDeployment { // it may stay, with a bucket of the copy
+			all = append(all, a.imports(r, provided)...)
+		}
 		// Names do not matter if their resource must be left out.
 		if effect == nil || effect[0].Kind == Trigger {
 			collision := a.collision(r)
@@ -145,6 +149,25 @@ func (a *App) Obstacles(account string, cached *value.Object) []Obstacle {
 		listed[o.Detail] = true
 		return again || a.fromProduction(o)
 	})
+}
+
+// errors reports the error annotations and violated rules of an existing copy. A missing lookup causes
+// errors too, and is listed instead.
+func (a *App) errors() (all []Obstacle) {
+	if a.Stage == "" || len(a.assembly.MissingFor(a.Stacks)) > 0 {
+		return nil
+	}
+	for _, s := range a.Stacks {
+		for _, m := range s.Worst(assembly.Error) {
+			summary, _, _ := strings.Cut(strings.TrimSpace(m.Text), "\n")
+			o := Obstacle{Kind: Error, Path: strings.TrimPrefix(m.Path, "/"), Detail: summary}
+			// A violation outside all stacks is a message of each stack.
+			if !slices.ContainsFunc(all, func(other Obstacle) bool { return other.Path == o.Path && other.Detail == o.Detail }) {
+				all = append(all, o)
+			}
+		}
+	}
+	return all
 }
 
 func (r resource) obstacle(kind Kind, detail string) []Obstacle {

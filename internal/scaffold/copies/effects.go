@@ -39,7 +39,7 @@ var targets = map[string]struct {
 	"AWS::Lambda::EventSourceMapping": {Outside, "EventSourceArn"},
 	"AWS::Pipes::Pipe":                {Outside, "Source"},
 	"AWS::SNS::Subscription":          {Outside, "TopicArn"},
-	"Custom::CDKBucketDeployment":     {Outside, "DestinationBucketName"},
+	bucketDeployment:                  {Outside, "DestinationBucketName"},
 	"Custom::LogRetention":            {Outside, "LogGroupName"},
 	"Custom::S3BucketNotifications":   {Outside, "BucketName"},
 }

@@ -14,7 +14,7 @@ import (
 var (
 	// namesAnother matches the properties that identify a resource by something other than an ARN or
 	// an EC2 ID, which are recognized by their form.
-	namesAnother = regexp.MustCompile(`^(KeyName|Cluster|ClusterName|Role|Roles|IamInstanceProfile|HostedZoneId|UserPoolId|OriginAccessControlId|TrustedKeyGroups)$|` +
+	namesAnother = regexp.MustCompile(`^(KeyName|Cluster|ClusterName|Role|Roles|IamInstanceProfile|HostedZoneId|DistributionId|SourceBucketNames|UserPoolId|OriginAccessControlId|TrustedKeyGroups)$|` +
 		`(Bucket|(Bucket|EventBus|Function|LaunchTemplate|LogGroup|OptionGroup|ParameterGroup|SubnetGroup)Name|(Cache|OriginRequest|ResponseHeaders)PolicyId|(?i:kms)\w*Key(Id)?)$`)
 	ec2ID = regexp.MustCompile(`^(ami|eipalloc|eni|fs|fsap|igw|lt|nat|rtb|sg|snap|subnet|tgw|vol|vpc|vpce)-([0-9a-f]{8}|[0-9a-f]{17})$`)
 	// The first group of these is the account, which a bucket's ARN lacks.
@@ -34,11 +34,7 @@ var (
 // imports reports the resources that r names with a literal and that an empty account lacks.
 // provided has the names that the app declares or looks up.
 func (a *App) imports(r resource, provided []string) (all []Obstacle) {
-	shape, known := schema.Lookup(r.Type)
-	if !known {
-		return nil
-	}
-	constants("", &schema.Property{Properties: shape.Properties}, r.Properties, func(member, text string) {
+	constants("", r.shape(), r.Properties, func(member, text string) {
 		firstPart, _, _ := strings.Cut(text, "-")
 		exists := inEveryAccount.MatchString(text) || slices.Contains(managedPolicies, firstPart) || holdsAssets(r.in.stack, text)
 		switch {
@@ -51,6 +47,20 @@ func (a *App) imports(r resource, provided []string) (all []Obstacle) {
 		}
 	})
 	return all
+}
+
+const bucketDeployment = "Custom::CDKBucketDeployment"
+
+// shape returns the properties in which r may name other resources, or nil if they are unknown.
+func (r resource) shape() *schema.Property {
+	if r.Type == bucketDeployment { // its destination is in targets
+		return &schema.Property{Properties: map[string]*schema.Property{"SourceBucketNames": {}, "DistributionId": {}}}
+	}
+	shape, known := schema.Lookup(r.Type)
+	if !known {
+		return nil
+	}
+	return &schema.Property{Properties: shape.Properties}
 }
 
 // identifies reports whether a property's value is the name or ID of a resource that is not public.

@@ -72,6 +72,24 @@ func TestResourcesImportedByALiteralAreListed(t *testing.T) {
 	}
 }
 
+func TestImportsOfABucketDeploymentAreListed(t *testing.T) {
+	const assets, own = `{"Fn::Sub": "cdk-hnb659fds-assets-${AWS::AccountId}-${AWS::Region}"}`, `{"Ref": "Own"}`
+	for _, tt := range []struct{ source, destination, distribution, outside, inputs string }{
+		{assets, own, own, "", ""},
+		{assets, own, `"E2QWRUHAPOMQZL"`, "", "DistributionId E2QWRUHAPOMQZL"},
+		{assets, `"site"`, `"E2QWRUHAPOMQZL"`, "DestinationBucketName site", "DistributionId E2QWRUHAPOMQZL"},
+		{`"builds"`, own, own, "", "SourceBucketNames builds"},
+	} {
+		properties := `"SourceBucketNames": [` + tt.source + `], "DestinationBucketName": ` + tt.destination + `, "DistributionId": ` + tt.distribution
+		for _, stage := range []string{"", "Preview-1"} {
+			got := obstacles(stage, stack(t, strings.TrimPrefix(stage+"/Shop", "/"), "Custom::CDKBucketDeployment", properties))
+			if details(got, Outside) != tt.outside || details(got, Input) != tt.inputs {
+				t.Errorf("{%s} in Stage %q: got %+v, want %q and %q", properties, stage, got, tt.outside, tt.inputs)
+			}
+		}
+	}
+}
+
 func TestSecretsThatAPolicyGrantsByNameAreListedOnce(t *testing.T) {
 	const foreign = "arn:aws:secretsmanager:eu-west-1:999999999999:secret:partner-??????"
 	others := `"Declared": {"Type": "AWS::SecretsManager::Secret", "Properties": {"Name": "own"}},

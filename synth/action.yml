@@ -9,7 +9,7 @@ inputs:
       Command that installs the app's dependencies, or false. A .venv directory that it creates is activated.
       Default: npm, pnpm, Yarn or Bun, chosen by the nearest lock file.
   build:
-    description: Command that builds what the app deploys, such as a site. It runs after the installation.
+    description: Command that builds what the app deploys, such as a site. It runs in working-directory, after the installation.
   context:
     description: Context values for the app, one KEY=VALUE on each line.
   preview:

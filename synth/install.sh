@@ -7,6 +7,17 @@ source "$GITHUB_ACTION_PATH/common.sh"
 # Node.js 25 and later lack Corepack.
 enable_corepack() { corepack enable || npm install --global corepack; }
 
+# Corepack also reads the package.json of each parent directory.
+pins_package_manager() {
+	local dir
+	while IFS= read -r dir; do
+		if grep -qs '"packageManager"' "$dir/package.json"; then
+			return 0
+		fi
+	done <<<"$(ancestors)"
+	return 1
+}
+
 # run_npm_scripts completes a node_modules from npm ci --ignore-scripts. A plain npm rebuild would run
 # the project's postinstall script before those of its packages, omit its prepare script, and fail
 # with an optional package's script.
@@ -56,7 +67,7 @@ npm-scripts) run_npm_scripts ;;
 npm-unlocked) npm install ;;
 pnpm)
 	if ! command -v pnpm >/dev/null; then
-		grep -qs '"packageManager"' package.json ||
+		pins_package_manager ||
 			warn "package.json has no packageManager field, so this job gets the newest pnpm, which may reject the project." \
 				"Beside pnpm-lock.yaml, run: npm pkg set packageManager=pnpm@\$(pnpm --version)"
 		enable_corepack

@@ -66,7 +66,8 @@ explain_failure() {
 			"Check the file for secrets, and commit it (git add --force '$file')." \
 			"Do not give this job credentials, because the app's dependencies could use them."
 	fi
-	fail "cdk synth failed, and the log has its error. If it works on your machine, this job may lack a variable, a context value or a build command." \
+	fail "cdk synth failed, and the log has its error. If it works on your machine, this job may lack a variable, a context value, a build command or a file that git ignores." \
+		"The build input runs beside ${directory#/}cdk.json, and can write such a file." \
 		"Lookups need the variable CDK_DEFAULT_ACCOUNT and a committed $file."
 }
 

@@ -36,7 +36,7 @@ jobs:
       - uses: org/cdkd-action/synth@v1
         with:
           preview: ${{ env.PREVIEW }}
-          # build: COMMAND # EDIT: builds what the app deploys, such as a site or a binary
+          # build: COMMAND # EDIT: builds what the app deploys, and writes files that git ignores. It runs in the repository root.
           # context: KEY=VALUE # EDIT: one on each line. Commit cdk.context.json if the app uses lookups.
 
   preview: # without a checkout, the approval setting and the mapping file of other Stages do not apply
@@ -64,11 +64,10 @@ jobs:
           exports-in-use: warn # one push may change an export and its imports
           # parameters: Name=value # EDIT: template parameters, if the app has any
           stack-concurrency: 20 # the deploy still runs at most 10 operations for each AWS service
-          # concurrency: 64 # updates many functions sooner, but lifts that limit for every service
           lock-wait: 30m
           image-cache: true
           environment: preview-${{ github.event.number }}
-          environment-url: "*.Url" # the output Url of any stack
+          environment-url: "*.Url" # EDIT: the output that links to the preview; this is Url in any stack
           role-arn: arn:aws:iam::123456789012:role/cdkd-acme-shop-preview
           state-bucket: cdkd-state-123456789012
 

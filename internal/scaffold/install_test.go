@@ -198,7 +198,9 @@ func TestOnlyPreviewsSkipTheTypeCheckOfTSNode(t *testing.T) {
 		initPreviews(t, opt, devAccount)
 		initPipeline(t, opt)
 		wantText(t, readWorkflow(t, opt.Dir, "previews"), variable, want)
-		wantText(t, readWorkflow(t, opt.Dir, "synth"), variable, false)
+		// Without the type check, TypeScript 6 demands rootDir and rejects deprecated options such as baseUrl.
+		wantText(t, readWorkflow(t, opt.Dir, "previews"), `TS_NODE_IGNORE_DIAGNOSTICS: "5011,5101,5107"`, want)
+		wantText(t, readWorkflow(t, opt.Dir, "synth"), "TS_NODE_", false)
 	}
 }
 

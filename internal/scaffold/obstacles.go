@@ -12,6 +12,8 @@ func (p project) fix(kind copies.Kind) string {
 	code := p.toolchain.syntax
 	leaveOut := "\n    " + code.leaveOut
 	return map[copies.Kind]string{
+		copies.Error: "Errors that the app reports, which fail the preview's synthesis. If they come from rule checks such as\n" +
+			"cdk-nag, add those checks only outside previews:\n    " + code.outsidePreviews,
 		copies.Name: "Fixed names, which stop a second preview. A changed name would replace production's resource,\n" +
 			"so omit it in previews only:\n    " + code.omitName +
 			"\nIf it is required or repeated, or a library derives it from a construct ID, extend every occurrence:\n    " + code.ownName,

@@ -90,10 +90,18 @@ func (p project) pathTo(parent string) string {
 	return filepath.ToSlash(up)
 }
 
+// pinsPackageManager reports whether Corepack finds a packageManager field in dir or one of its parents.
+func (p project) pinsPackageManager(dir string) bool {
+	if strings.Contains(p.readPackage(dir), `"packageManager"`) {
+		return true
+	}
+	return dir != "." && p.pinsPackageManager(path.Dir(dir))
+}
+
 // pnpmWarning advises pinning pnpm, because Corepack otherwise installs the newest release.
 func (p project) pnpmWarning() string {
 	dir := p.toolchain.Dir
-	if p.toolchain.marker != "pnpm-lock.yaml" || strings.Contains(p.readPackage(dir), `"packageManager"`) {
+	if p.toolchain.marker != "pnpm-lock.yaml" || p.pinsPackageManager(dir) {
 		return ""
 	}
 	command := "npm pkg set packageManager=pnpm@$(pnpm --version)"

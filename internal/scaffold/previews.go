@@ -55,7 +55,6 @@ func (p project) readTrial() (*assembly.Assembly, error) {
 // inspectPreview inspects app, which is the same as production unless there is a trial.
 func (p project) inspectPreview(app, production *assembly.Assembly) preview {
 	v := preview{warnings: p.warnOfNeighbors(app), facts: map[string]bool{
-		"buckets": true, "images": true,
 		"commonjs": usesRequire(os.DirFS(p.Root), p.Dir, p.opt.App),
 		"untested": p.toolchain.syntax.untested,
 		"upgrade":  len(p.otherWorkflows(sweeps)) > 0,
@@ -85,8 +84,8 @@ func (p project) inspectPreview(app, production *assembly.Assembly) preview {
 	if slices.ContainsFunc(v.obstacles, logsHere) && !p.existsWithout("preview-role", "AWS::ApiGateway::Account") {
 		v.facts["logging"], v.obstacles = true, slices.DeleteFunc(v.obstacles, logsHere)
 	}
-	v.facts["buckets"], v.facts["images"] = v.app.Has("AWS::S3::Bucket"), v.app.Has("AWS::ECR::Repository")
 	v.facts["draining"] = v.app.Has("AWS::ECS::Service") && v.app.Has("AWS::ElasticLoadBalancingV2::TargetGroup")
+	v.facts["errors"] = slices.ContainsFunc(v.obstacles, func(o copies.Obstacle) bool { return o.Kind == copies.Error })
 	v.facts["kept"] = slices.ContainsFunc(v.obstacles, func(o copies.Obstacle) bool { return o.Kind == copies.Kept })
 	return v
 }
@@ -140,6 +139,7 @@ func (p project) fillPreview(text, code string) string {
 		"[[PreviewRole]]", role, "[[PreviewRoleFile]]", p.file("preview-role"),
 		"[[PreviewRoleArn]]", fmt.Sprintf("arn:%s:iam::%s:role/%s", partition.Of(p.opt.Region), p.accounts()[0], role),
 		"[[PreviewCode]]", indent(code, 5), "[[PreviewStage]]", p.preview.stage,
+		"[[OutsidePreviews]]", p.toolchain.syntax.outsidePreviews,
 		"[[PreviewsFile]]", p.file("previews"), "[[TrialSynth]]", p.trialSynth(), "[[CDK]]", p.cdkCommand(),
 	).Replace(text)
 }

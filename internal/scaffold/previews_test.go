@@ -159,11 +159,14 @@ func TestLinesHaveOnlyWhatTheAppNeedsInItsLanguage(t *testing.T) {
 		plain := initPreviews(t, opt, devAccount)
 		writeStack(t, opt.Dir, "Web", prodAccount+"/eu-west-1", "S3::Bucket", "ECR::Repository", "ECS::Service", "ElasticLoadBalancingV2::TargetGroup")
 		full := initPreviews(t, opt, devAccount)
-		for _, pattern := range []string{"auto-delete-objects", "EmptyOnDelete", "deregistration_delay", `['"]` + devAccount} {
+		for _, pattern := range []string{"deregistration_delay", `['"]` + devAccount} {
 			if line := regexp.MustCompile(pattern); line.MatchString(plain) || !line.MatchString(full) {
 				t.Errorf("%s: want %s only in the second of:\n%s\n%s", app.command, pattern, plain, full)
 			}
 		}
+		// A later pull request may add a store.
+		wantText(t, plain, "auto-delete-objects", true)
+		wantText(t, plain, "EmptyOnDelete", true)
 		if !strings.Contains(plain, app.code) || strings.Contains(plain, "has not been run") != app.untested || strings.Contains(plain, "upgrading.md") {
 			t.Errorf("%+v: got\n%s", app, plain)
 		}
@@ -177,6 +180,52 @@ func TestInitAfterSynthesizingAPreview(t *testing.T) {
 	out := initPreviews(t, opt, devAccount)
 	if !strings.Contains(out, "- Preview-1/Web/R0: its objects") || !strings.Contains(out, "auto-delete-objects") || strings.Contains(out, "create the role") {
 		t.Errorf("want only the new bucket and the lines for it:\n%s", out)
+	}
+}
+
+// cdk-nag 2 adds error annotations, and cdk-nag 3 is a validation plugin.
+func TestPreviewWithErrorsIsNotApproved(t *testing.T) {
+	const path, approval = "Preview-1/Web/Site", "Found no obstacle"
+	annotation := func(level string) string {
+		return `"metadata": {"/` + path + `": [{"type": "aws:cdk:` + level + `", "data": "CFR4: allows TLSv1\n"}]},`
+	}
+	violation := func(construct string) string {
+		return `{"pluginName": "AwsSolutions", "conclusion": "failure", "violations": [{"description": "CFR4: allows TLSv1",
+			"severity": "error", "violatingConstructs": [{"constructPath": "` + construct + `"}]}]}`
+	}
+	for name, tt := range map[string]struct {
+		metadata, report string
+		approved         bool
+	}{
+		"an error annotation": {annotation("error"), "", false},
+		"a violated rule":     {"", violation(path), false},
+		"a warning":           {annotation("warning"), "", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			opt := stagesApp(t)
+			wantText(t, initPreviews(t, opt, devAccount), "only outside previews:\n\n     "+typeScript.outsidePreviews, true)
+			writeStack(t, opt.Dir, "Preview-1/Web", devAccount+"/eu-west-1", "SQS::Queue")
+			manifest := strings.Replace(readText(t, opt.Dir, "cdk.out/manifest.json"), `"environment"`, tt.metadata+`"environment"`, 1)
+			writeFiles(t, opt.Dir, "cdk.out/manifest.json", manifest, "cdk.out/validation-report.json", `{"pluginReports": [`+tt.report+`]}`)
+			out := initPreviews(t, opt, devAccount)
+			wantText(t, out, approval, tt.approved)
+			wantText(t, out, "commit the files", tt.approved)
+			wantText(t, out, "- "+path+": CFR4: allows TLSv1", !tt.approved)
+		})
+	}
+}
+
+func TestInitSaysWhereTheBuildRuns(t *testing.T) {
+	for dir, want := range map[string]string{".": "runs in the repository root.", "infra": "runs in infra, not in the repository root."} {
+		root := checkout(t, filepath.Join(dir, "package.json"))
+		opt := Options{Dir: filepath.Join(root, dir), App: "node app.js", Region: "eu-west-1"}
+		wantText(t, initPreviews(t, opt, devAccount), want, true)
+		var out strings.Builder
+		opt.Comments = true
+		check(t, Write(t.Context(), opt, &out))
+		wantText(t, out.String(), want, true)
+		wantText(t, readWorkflow(t, root, slug("previews-"+dir)), want, true)
+		wantText(t, readWorkflow(t, root, slug("comments-"+dir)), want, true)
 	}
 }
 

@@ -79,7 +79,7 @@ func (p project) render(name string) (string, error) {
 		"[[Prefix]]", p.prefix(), "[[RolesFile]]", p.file("roles"), "[[RequireReview]]", strconv.FormatBool(p.opt.RequireReview),
 		"[[SynthSteps]]", p.synthSteps(), "[[Restore]]", p.restoreSteps(), "[[SynthFile]]", p.file("synth"),
 		"[[NotFork]]", notFork, "[[DeployedCommit]]", deployedCommit, "[[StartingPoint]]", p.startingPoint(),
-		"[[DiffCommand]]", p.diffCommand(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
+		"[[BuildDirectory]]", p.buildDirectory(), "[[DiffCommand]]", p.diffCommand(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
 		"[[Action]]", p.actionStep(slimAction), "[[DeployAction]]", p.actionStep(p.deployAction()),
 		"[[StateBucket]]", cmp.Or(p.opt.StateBucket, "cdkd-state-${AWS::AccountId}"),
 		"[[Mappings]]", mappings, "[[Environments]]", environments,

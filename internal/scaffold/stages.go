@@ -97,7 +97,7 @@ func (p project) findStages(app *assembly.Assembly) (stages []stage, err error) 
 		}
 		name, _, nested := strings.Cut(pattern, "/")
 		if !stackPattern.MatchString(pattern) || (nested && !stageName.MatchString(name)) {
-			return nil, fmt.Errorf("unsupported stack pattern %q; pass --stacks for each Stage, such as 'Dev/*'", pattern)
+			return nil, fmt.Errorf("unsupported stack pattern %q; pass --stacks for each Stage, such as 'Dev/**'", pattern)
 		} else if !nested {
 			name = ""
 		}

@@ -86,8 +86,16 @@ func (p project) addSynthesis(s *steps, keys []string, inputs ...string) {
 	if t.Build != "" {
 		build = "build: " + t.Build
 	}
-	s.add(2, build+" # EDIT: builds what the app deploys, such as a site or a binary",
+	s.add(2, build+" # EDIT: builds what the app deploys, and writes files that git ignores. It runs in "+p.buildDirectory()+".",
 		"# context: KEY=VALUE # EDIT: one on each line. Commit cdk.context.json if the app uses lookups.")
+}
+
+// buildDirectory says where the synth action runs the build command.
+func (p project) buildDirectory() string {
+	if p.Dir == "." {
+		return "the repository root"
+	}
+	return p.Dir + ", not in the repository root"
 }
 
 // restoreSteps returns the YAML steps that check out the repository, for cdk.json and the mapping

@@ -151,6 +151,41 @@ func TestUnpinnedPNPMIsReportedUntilItIsPinned(t *testing.T) {
 	wantText(t, initPipeline(t, opt), "packageManager", false)
 }
 
+func TestPNPMMayBePinnedInAParentDirectory(t *testing.T) {
+	for manifest, warns := range map[string]bool{`{"packageManager": "pnpm@10.1.0"}`: false, "{}": true} {
+		root := checkout(t, "apps/infra/pnpm-lock.yaml", "apps/infra/package.json", "apps/infra/cdk.json")
+		writeFiles(t, root, "package.json", manifest)
+		opt := Options{Dir: filepath.Join(root, "apps/infra"), App: "node app.js", Region: "eu-west-1"}
+		wantText(t, initPreviews(t, opt, devAccount), "the newest pnpm", warns)
+
+		r := withStubs(t, root)
+		// The action warns only on a runner that lacks pnpm.
+		writeFiles(t, root, "hide.sh", `command() { [[ $* != "-v pnpm" ]] && builtin command "$@"; }`)
+		r.Env = append(r.Env, "BASH_ENV="+filepath.Join(root, "hide.sh"))
+		wantText(t, r.run(synthJob("working-directory: apps/infra"), "push").Log, "the newest pnpm", warns)
+	}
+}
+
+func TestTheGuidesBuildCommandsWork(t *testing.T) {
+	commands := captures(regexp.MustCompile(`(?m)^ +build: (.*)`), readText(t, "../../docs/comments-only.md"))
+	if len(commands) != 2 {
+		t.Fatalf("want two examples, got %q", commands)
+	}
+	fromRoot, settings := commands[0], commands[1]
+	r := withStubs(t, checkout(t, "infra/cdk.json"))
+	r.stub("npm", `echo "$*" >>npm.log`)
+	r.stub("npx", "cat settings.json || exit 1; "+fakeSynth)
+	r.Env = append(r.Env, `SETTINGS={"name": "it's $HOME"}`)
+	job := func(build string) string {
+		return synthJob(fmt.Sprintf("working-directory: infra, install: false, build: %q", build))
+	}
+	wantText(t, r.run(job(settings), "push").Log, `{"name": "it's $HOME"}`, true)
+
+	failure := fmt.Sprint(r.try(job(fromRoot), "push").Err)
+	wantText(t, r.shell(".", "cat npm.log"), "ci\nrun build", true)
+	wantText(t, failure, "a file that git ignores. The build input runs beside infra/cdk.json", true)
+}
+
 func TestAssemblyNamesItsAppAndCommit(t *testing.T) {
 	r := withStubs(t, checkout(t, "my app/cdk.json", "my app/package.json"))
 	run(t, r.source, "git", "-c", "user.name=n", "-c", "user.email=e@example.com", "commit", "--allow-empty", "--message", "Start")

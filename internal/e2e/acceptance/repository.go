@@ -104,7 +104,7 @@ func (r *Repository) EditApp(printed string) {
 				e.Old, e.New = old, strings.Replace(r.Find(form, printed), "NAME", r.Find(`['"](.*)['"]`, old), 1)
 			case e.Leave != "":
 				e.Old = r.Find("(.*"+regexp.QuoteMeta(e.Leave)+".*)", code)
-				e.New = strings.Replace(r.Find(`(if .*\{ \.\.\. })`, printed), "...", e.Old, 1)
+				e.New = strings.Replace(r.Find(`(?s)exist more than once.*?\n +(if [^\n]*\{ \.\.\. })`, printed), "...", e.Old, 1)
 			}
 			code = strings.ReplaceAll(code, e.Old, e.New)
 		}

@@ -18,6 +18,7 @@ env:
   CDK_DEFAULT_ACCOUNT: "[[Account]]"
   PREVIEW: [[PreviewName]]-${{ github.event.number }} # the name of the Stage
 [[If ts-node]]  TS_NODE_TRANSPILE_ONLY: true # EDIT: delete if the app imports a const enum; production still checks types
+[[If ts-node]]  TS_NODE_IGNORE_DIAGNOSTICS: "5011,5101,5107" # in that mode, TypeScript 6 rejects older settings in tsconfig.json
 
 jobs:
   synth: # the app runs here, without id-token; forks and Dependabot get no preview
@@ -58,11 +59,10 @@ jobs:
           exports-in-use: warn # one push may change an export and its imports
           # parameters: Name=value # EDIT: template parameters, if the app has any
           stack-concurrency: 20 # the deploy still runs at most 10 operations for each AWS service
-          # concurrency: 64 # updates many functions sooner, but lifts that limit for every service
           lock-wait: 30m
           image-cache: true
           environment: [[PreviewEnvironment]]-${{ github.event.number }}
-          environment-url: "*.Url" # the output Url of any stack
+          environment-url: "*.Url" # EDIT: the output that links to the preview; this is Url in any stack
           role-arn: [[PreviewRoleArn]]
           state-bucket: cdkd-state-[[Account]]
 

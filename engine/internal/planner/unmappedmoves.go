@@ -46,8 +46,8 @@ func (p *Plan) refuseUnmappedMoves() {
 			if !c.Gone() || row == nil || !plan.RemovalNeedsConsent(c.Type) || run.Is[*RevertedMoveError](owner.refusals[c.LogicalID]) {
 				continue
 			}
-			if to, found := p.findCreateWithSameName(row, move.Earlier(owner.compared, c.LogicalID)); found {
-				from := plan.Location{Stack: owner.target.Name, LogicalID: c.LogicalID}
+			from := plan.Location{Stack: owner.target.Name, LogicalID: c.LogicalID}
+			if to, found := p.findCreateWithSameName(from, row, move.Earlier(owner.compared, c.LogicalID)); found {
 				owner.refuse(c, unmappedMove{plan.Move{From: from, To: to, Type: c.Type, PhysicalID: row.PhysicalID}})
 			}
 		}
@@ -55,12 +55,19 @@ func (p *Plan) refuseUnmappedMoves() {
 }
 
 // findCreateWithSameName looks for a resource that the run may create before row's resource is
-// deleted, and that has the same physical name. earlier lists the locations that row's resource was
-// moved from. If a new resource at one of those locations has a generated name, that name gets a
-// suffix and so does not collide.
-func (p *Plan) findCreateWithSameName(row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
+// deleted, and that has the same physical name. from is the location of row, and earlier lists the
+// locations that its resource was moved from. If a new resource at one of those locations has a
+// generated name, that name gets a suffix and so does not collide.
+func (p *Plan) findCreateWithSameName(from plan.Location, row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
 	typ, stacks := row.ResourceType, p.options.Stacks
+	// The result of a killed run's create can be in state under a key derived from its logical ID.
+	// That is no move: a create of that logical ID adopts it; see [ownership.Prover.FindConflicting].
+	origin := plan.Location{Stack: from.Stack, LogicalID: state.Subject(from.LogicalID)}
+	adoptedAtOrigin := origin != from && p.cloud.Router().Driver(typ) != nil
 	collides := func(l plan.Location, properties *value.Object) bool {
+		if adoptedAtOrigin && l == origin {
+			return false
+		}
 		name := plan.PhysicalName(l.Stack, l.LogicalID, typ, properties)
 		if name.Generated && slices.Contains(earlier, l) {
 			return false

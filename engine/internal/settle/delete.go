@@ -101,6 +101,9 @@ func (r *resolver) resolveDeposedDelete(ctx context.Context, op state.OpenOperat
 		}
 		return o, err
 	}
+	if r.followsCreate(op) {
+		return r.resolveRollbackDelete(ctx, op)
+	}
 	return obsolete(op, notInState), nil
 }
 

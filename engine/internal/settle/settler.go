@@ -147,6 +147,7 @@ func (s *Settler) settleAll(ctx context.Context, pending *state.Pending, mode Mo
 		return err
 	}
 	outcomes, failure := r.resolveAll(ctx)
+	outcomes = r.withoutRolledBackCreates(outcomes)
 	gone := append(r.cancelAttachmentDeletes(outcomes), r.deletedVoidInstances(ctx)...)
 	history, err := recorder{s.stack, s.Cloud(), pending}.record(outcomes, gone)
 	s.history = append(s.history, history...)

@@ -43,8 +43,8 @@ type document struct {
 }
 
 type entry struct {
-	LogicalID, ResourceType, PhysicalID, RequestID, DeletionPolicy string
-	Metadata                                                       struct {
+	LogicalID, ResourceType, PhysicalID, RequestID, ResponseKey, DeletionPolicy string
+	Metadata                                                                    struct {
 		MovingTo string `json:"cdkd-action:movingTo"`
 	}
 }

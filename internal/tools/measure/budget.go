@@ -90,7 +90,7 @@ type lambdaBudget struct {
 var lambdaBudgets = map[string]lambdaBudget{
 	newCode.name:      {requests: 450, throttled: 10, time: 4700 * time.Millisecond},
 	slowUpdates.name:  {requests: 860, throttled: 10, time: 9 * time.Second},
-	newVersions.name:  {requests: 1100, throttled: 100, time: 13 * time.Second},
+	newVersions.name:  {requests: 950, throttled: 80, time: 13 * time.Second},
 	newSettings.name:  {requests: 750, throttled: 10, time: 13 * time.Second},
 	littleQuota.name:  {requests: 700, throttled: 150, time: 45 * time.Second},
 	twentyStacks.name: {requests: 790, throttled: 10, time: 16 * time.Second},

@@ -3,6 +3,7 @@ package records
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/secretsearch"
@@ -15,7 +16,10 @@ import (
 // skipPublicSecrets narrows each scrubber's search by the public names of all the scrubbers' stacks.
 func skipPublicSecrets(scrubbers []*scrubber) {
 	var public secretsearch.PublicNames
-	for _, s := range scrubbers {
+	for _, s := range scrubbers { // a parent precedes its nested stacks
+		if s.parent != nil {
+			s.secretIDs = slices.Clone(s.parent.secretIDs)
+		}
 		for _, r := range s.records {
 			public = append(public, s.publicNames(r)...)
 		}
@@ -38,8 +42,13 @@ func (s *scrubber) isSkipped(plaintext string) bool {
 	return secretsearch.IsLiteral(plaintext) || s.public.Contain(plaintext)
 }
 
-// publicNames returns the public names of the resources in r.
+// publicNames returns the public names of the resources in r, and adds to s.secretIDs.
 func (s *scrubber) publicNames(r *state.Record) (names secretsearch.PublicNames) {
+	for id, row := range r.Resources {
+		if s.client.NamedAfterSecret(s.withoutPlaintext(id, row, nil)) {
+			s.secretIDs = append(s.secretIDs, row.PhysicalID)
+		}
+	}
 	for id, row := range r.Resources {
 		names = append(names, s.publicNamesOf(id, row)...)
 	}
@@ -54,12 +63,13 @@ func (s *scrubber) publicNamesOf(logicalID string, row *state.Resource) secretse
 	if row == nil {
 		return nil
 	}
-	return s.client.PublicNames(s.withoutPlaintext(logicalID, row))
+	return s.client.PublicNamesBeside(s.withoutPlaintext(logicalID, row, s.allSecrets), slices.Values(s.secretIDs))
 }
 
 // withoutPlaintext returns a copy of row whose properties show which of them hold a secret. Only the
-// template can tell that a property contains one by chance, and only if it still has that value.
-func (s *scrubber) withoutPlaintext(logicalID string, row *state.Resource) *state.Resource {
+// template can tell that a property contains one by chance, and only if it still has that value. Other
+// values are searched for suspected, which may be nil.
+func (s *scrubber) withoutPlaintext(logicalID string, row *state.Resource, suspected *secret.Set) *state.Resource {
 	clear, _ := s.resolved[logicalID].Clear.(*value.Object)
 	stored, _ := s.resolved[logicalID].Stored.(*value.Object)
 	out := row.Clone()
@@ -68,7 +78,7 @@ func (s *scrubber) withoutPlaintext(logicalID string, row *state.Resource) *stat
 		if value.Equal(v, clear.Value(name)) {
 			v = stored.Value(name)
 		} else {
-			v, _ = s.allSecrets.Redact(v, nil)
+			v, _ = suspected.Redact(v, nil)
 		}
 		out.Properties.Set(name, v)
 	}

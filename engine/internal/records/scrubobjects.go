@@ -179,7 +179,7 @@ func (s *scrubber) isSecretResponse(body []byte) bool {
 // secret that scrubbing would report. Physical IDs do not count, because they are never scrubbed.
 func (s *scrubber) containsSecret(body []byte) bool {
 	version := &scrubber{
-		client: s.client, allSecrets: s.allSecrets, secrets: s.secrets, public: s.public,
+		client: s.client, allSecrets: s.allSecrets, secrets: s.secrets, public: s.public, secretIDs: slices.Clone(s.secretIDs),
 		resolved: s.resolved, written: s.written, outputs: s.outputs,
 	}
 	if r, err := state.ParseRecord("", body); err == nil {

@@ -3,6 +3,7 @@ package commands_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -214,6 +215,21 @@ func TestAttributeOfAResourceThatIsNamedAfterASecretStaysHidden(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Ref passes the topic's ARN to the policy in plain text, so the policy's own properties show no secret.
+func TestSecretStaysHiddenInAnIDThatIsTakenFromAnotherResource(t *testing.T) {
+	const policy = `"Access": {"Type": "AWS::SNS::TopicPolicy", "Properties": {"Topics": [{"Ref": "Alerts"}],
+		"PolicyDocument": {"Statement": [{"Effect": "Allow", "Action": "sns:Publish", "Resource": "*", "Principal": {"Service": "s3.amazonaws.com"}}]}}}`
+	s := startShortSecret(t, referencedSecret, "admin")
+	s.deploy(result.Success, strings.Replace(alertsTopic, "admin", shortReference, 1), policy, enginetest.UserOf(`"other"`))
+	stored := strings.Replace(alertsARN, "admin", shortReference, 1)
+	s.wantAttribute("Access", "Id", stored)
+
+	s.editState(`"other"`, `"user=admin"`)
+	if found := s.scrub().Found; !slices.Contains(found, "resource User properties.Value") {
+		t.Errorf("scrub found only %q", found)
+	}
 }
 
 // The parameter's name contains the secret by chance, and its attribute Value repeats the secret.

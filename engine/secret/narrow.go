@@ -1,9 +1,14 @@
 package secret
 
-import "github.com/org/cdkd-action/internal/secretsearch"
+import (
+	"maps"
+
+	"github.com/org/cdkd-action/internal/secretsearch"
+)
 
 func init() {
 	secretsearch.NarrowSet = func(set any, names secretsearch.PublicNames) any { return set.(*Set).narrow(names) }
+	secretsearch.WidenSet = func(set any) any { return set.(*Set).withLiterals() }
 }
 
 // narrow implements [secretsearch.Narrow].
@@ -28,6 +33,28 @@ func (s *Set) narrow(names secretsearch.PublicNames) *Set {
 		return s // its replacers may already be built
 	}
 	return narrowed
+}
+
+// withLiterals implements [secretsearch.WithLiterals].
+func (s *Set) withLiterals() *Set {
+	if s == nil {
+		return nil
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.literals == nil {
+		return s
+	}
+	known := maps.Clone(s.literals)
+	maps.Copy(known, s.known)
+	return &Set{known: known, unsearched: maps.Clone(s.unsearched)}
+}
+
+func (s *Set) addLiteral(plaintext string, o origin) {
+	s.addUnsearched(o.expression)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.literals = withOrigin(s.literals, plaintext, o)
 }
 
 // addUnsearched remembers that expression stands for a secret whose plaintext is not searched for. The

@@ -40,7 +40,8 @@ type Set struct {
 
 	mu         sync.RWMutex
 	known      map[string]origin
-	unsearched map[string]bool // the dynamic references to secrets that are left out of known
+	unsearched map[string]bool   // the dynamic references to secrets that are left out of known
+	literals   map[string]origin // those of them that are true, false or null
 
 	// The following fields are built lazily from known, and rebuilt after it changes.
 	masks   *strings.Replacer
@@ -85,21 +86,12 @@ func (s *Set) add(plaintext string, o origin) {
 		return
 	}
 	if secretsearch.IsLiteral(plaintext) {
-		s.addUnsearched(o.expression)
+		s.addLiteral(plaintext, o)
 		return
 	}
 	s.mu.Lock()
-	old, ok := s.known[plaintext]
-	if ok {
-		if old.expression != o.expression {
-			o.expression = Masked
-		}
-		o.whole = o.whole || old.whole
-	}
-	if s.known == nil {
-		s.known = map[string]origin{}
-	}
-	s.known[plaintext] = o
+	_, ok := s.known[plaintext]
+	s.known = withOrigin(s.known, plaintext, o)
 	s.masks, s.inserts, s.noEcho = nil, nil, nil
 	s.mu.Unlock()
 	if !ok && s.announce != nil {
@@ -108,6 +100,21 @@ func (s *Set) add(plaintext string, o origin) {
 			s.announce(part)
 		}
 	}
+}
+
+// withOrigin adds a secret to origins, which may be nil. A secret with several expressions gets a mask.
+func withOrigin(origins map[string]origin, plaintext string, o origin) map[string]origin {
+	if old, ok := origins[plaintext]; ok {
+		if old.expression != o.expression {
+			o.expression = Masked
+		}
+		o.whole = o.whole || old.whole
+	}
+	if origins == nil {
+		origins = map[string]origin{}
+	}
+	origins[plaintext] = o
+	return origins
 }
 
 // Empty reports whether the set has no secrets.

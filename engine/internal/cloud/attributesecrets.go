@@ -106,7 +106,7 @@ func RedactAttributes(secrets *secret.Set, public secretsearch.PublicNames, row 
 		case staterow.HasSecret(stored) && !value.Equal(redacted, stored):
 			// The attribute's readers were stored with its earlier form. They would take another form
 			// for a change, which could replace them.
-			redacted, _ = secrets.Redact(v, nil)
+			redacted, _ = secretsearch.WithLiterals(secrets).Redact(v, nil)
 		}
 		out.Set(name, redacted)
 	}

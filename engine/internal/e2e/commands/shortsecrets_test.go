@@ -290,6 +290,19 @@ func TestUpdateKeepsAnAttributeThatWasStoredWithAReference(t *testing.T) {
 	}
 }
 
+func TestUpdateKeepsALiteralThatAnEarlierReleaseHid(t *testing.T) {
+	const flag = `"Flag": {"Type": "AWS::SSM::Parameter", "DependsOn": "Login", "Properties": {"Type": "String", "Value": "false", "Description": "one"}}`
+	forEachSource(t, "false", func(t *testing.T, s *shortSecretStack) {
+		s.deploy(result.Success, flag)
+		s.wantAttribute("Flag", "Value", "false")
+		record := s.SavedState()
+		record.Row("Flag").Attributes.Set("Value", s.stored)
+		s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"state.json", enginetest.Must(record.Marshal()))
+		s.deploy(result.Success, strings.Replace(flag, `"one"`, "SECRET", 1))
+		s.wantAttribute("Flag", "Value", s.stored)
+	})
+}
+
 func TestScrubAcceptsAnARNThatContainsASecretByChance(t *testing.T) {
 	forEachSource(t, "admin", func(t *testing.T, s *shortSecretStack) {
 		enginetest.Must(s3.NewFromConfig(s.Config()).PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{

@@ -91,6 +91,9 @@ func (s Update) acceptedElement(path string, element any) any {
 	if index := staterow.WithSameKey(declared, element, "IndexName"); index != nil {
 		return s.asDeclared(path, index, element.(*value.Object))
 	}
+	if s.isIndexList(path) && s.Decision.Route.ProvisionedBy == state.BySDK {
+		return nil // the update leaves it alone, so a rollback must not create it again
+	}
 	known := slices.Concat(declared, listOf(catalog.At(s.Row.Observed, path)))
 	isKnown := slices.ContainsFunc(known, func(other any) bool { return s.matchesElement(path, other, element) })
 	if isKnown || staterow.WithSameKey(known, element, "Key") != nil {
@@ -142,9 +145,22 @@ func (s Update) matchesElement(path string, declared, live any) bool {
 	return s.matches(path, []any{declared}, []any{live})
 }
 
-// allowForAccepted adds to req.Previous the newly declared values that AWS already has and refuses to
-// set twice. Every other value is sent, because it may have to replace a wider one.
-func (s Update) allowForAccepted(x *Executor, req *provider.Request) {
+// allowForAccepted keeps req from setting a newly declared value twice, if AWS would refuse that. Unless
+// the accepted values are current, someone may have removed one, so the provider has to check.
+func (s Update) allowForAccepted(x *Executor, req *provider.Request, current bool) {
+	if current {
+		s.addExisting(x, req)
+		return
+	}
+	assumed := *req
+	assumed.Previous = req.Previous.Clone()
+	s.addExisting(x, &assumed)
+	req.Unsure = req.Unsure || !value.Equal(assumed.Previous, req.Previous)
+}
+
+// addExisting adds to req.Previous the newly declared values that AWS already has and refuses to set
+// twice. Every other value is sent, because it may have to replace a wider one.
+func (s Update) addExisting(x *Executor, req *provider.Request) {
 	for _, path := range s.acceptedPaths() {
 		accepted, wanted := s.Row.Overwritten.Value(path), req.Properties.Value(path)
 		if accepted == nil || !s.cannotRepeat(x, path) {
@@ -152,11 +168,21 @@ func (s Update) allowForAccepted(x *Executor, req *provider.Request) {
 		}
 		if elements, isList := accepted.([]any); isList {
 			s.addExistingElements(req, path, elements)
-		} else if wanted != nil && !req.Previous.Has(path) && s.matches(path, wanted, accepted) {
+		} else if wanted != nil && !req.Previous.Has(path) && s.isSatisfied(path, wanted, accepted) {
 			req.Previous.Set(path, wanted)
 			req.Attributes = provider.Without(req.Attributes, attributesFrom(req.Type, path))
 		}
 	}
+}
+
+// isSatisfied reports whether an accepted value is all that a declared one asks for. Encryption without a
+// key asks for the key that AWS manages, and a table's description does not tell that from a customer's.
+func (s Update) isSatisfied(path string, declared, accepted any) bool {
+	const key = "KMSMasterKeyId"
+	wanted, _ := declared.(*value.Object)
+	has, _ := accepted.(*value.Object)
+	mayChangeKey := has.Has(key) && !wanted.Has(key)
+	return !mayChangeKey && s.matches(path, declared, accepted)
 }
 
 // cannotRepeat reports whether the resource's SDK provider fails if it sets a property to the value

@@ -23,8 +23,8 @@ import (
 
 // withOverwritten returns the resource's state before the update. Its Overwritten field holds the
 // current AWS values of added properties that a rollback could not undo by omitting them, and the
-// accepted values that the update may change.
-func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resource {
+// accepted values that the update may change. current is false if AWS may no longer have those.
+func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Resource, current bool) {
 	id := s.Change.LogicalID
 	read := iosync.OnceValues(func() (*value.Object, error) { return x.cloud.ReadStorable(ctx, id, s.Row) })
 	var earlier *value.Object
@@ -33,13 +33,14 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 	if op := x.inventory.InDoubt(id); op != nil && op.Previous != nil {
 		earlier = op.Previous.Overwritten
 	}
-	overwritten := value.NewObject()
+	overwritten, current := value.NewObject(), true
 	for _, path := range s.acceptedPaths() {
 		v, saved := earlier.Get(path)
+		current = current && !saved
 		if !saved {
 			live, err := read()
 			if err != nil {
-				live = x.cloud.Storable(staterow.OrEmpty(s.Row.Observed), s.Row.Properties)
+				live, current = x.cloud.Storable(staterow.OrEmpty(s.Row.Observed), s.Row.Properties), false
 			}
 			v = s.acceptedValue(path, live)
 		}
@@ -65,11 +66,11 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 		}
 	}
 	if overwritten.Len() == 0 && s.Row.Overwritten == nil {
-		return s.Row
+		return s.Row, current
 	}
 	row := s.Row.Clone()
 	row.Overwritten = overwritten
-	return row
+	return row, current
 }
 
 // restore sends a rollback's update, including the earlier AWS values of properties that the deploy

@@ -63,9 +63,10 @@ func (s Update) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	if err != nil {
 		return outcome(s.Row.PhysicalID, err)
 	}
-	s.Row = s.withOverwritten(ctx, x)
-	c, row := s.Change, s.Row
-	req := s.request(x)
+	row, current := s.withOverwritten(ctx, x)
+	s.Row = row
+	c, req := s.Change, s.request(x)
+	s.allowForAccepted(x, req, current)
 	cloud.NoticeResent(req, c.Properties)
 	if err := effects.BeforeUpdate(ctx, req, row); err != nil {
 		return outcome(row.PhysicalID, err)
@@ -122,7 +123,6 @@ func (s Update) request(x *Executor) *provider.Request {
 	x.prover.Names.Set(req)
 	s.allowForUnknownValues(req, staterow.Begun(x.router, s.Row), x.inventory.InDoubt(req.LogicalID))
 	req.Previous = provider.Without(req.Previous, cloud.OmittedCredentials(s.Resolved))
-	s.allowForAccepted(x, req)
 	return req
 }
 

@@ -169,6 +169,10 @@ func (a *adoptedTable) addIndex(name string, capacity *types.ProvisionedThroughp
 	}}}})
 }
 
+func (a *adoptedTable) deleteIndex(name string) {
+	a.change(dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{{Delete: &types.DeleteGlobalSecondaryIndexAction{IndexName: &name}}}})
+}
+
 func (a *adoptedTable) addStream(viewType types.StreamViewType) {
 	a.change(dynamodb.UpdateTableInput{StreamSpecification: &types.StreamSpecification{StreamEnabled: new(true), StreamViewType: viewType}})
 }
@@ -233,9 +237,39 @@ func TestAcceptedIndexThatIsGoneIsCreatedAndRolledBack(t *testing.T) {
 	a := newOnDemandTable(t)
 	a.addIndex("byDate", nil)
 	a.accept()
-	a.change(dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{{Delete: &types.DeleteGlobalSecondaryIndexAction{IndexName: new("byDate")}}}})
+	a.deleteIndex("byDate")
 	a.failAndRollBack(declaredIndexes("byDate"))
 	a.wantSent("create byDate", "delete byDate")
+}
+
+func TestBaselineAloneDoesNotProveThatAnAcceptedIndexExists(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string][]string{"it exists": nil, "it is gone": {"create byDate"}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a := newOnDemandTable(t)
+			a.addIndex("byDate", nil)
+			a.accept()
+			if want != nil {
+				a.deleteIndex("byDate")
+			}
+			a.AddFault(sandbox.Fault{Action: "GetResource", Code: "AccessDeniedException"})
+			a.release(declaredIndexes("byDate"))
+			a.wantSent(want...)
+		})
+	}
+}
+
+func TestRollbackDoesNotRecreateAnAcceptedIndexThatTheReleaseLeftAlone(t *testing.T) {
+	t.Parallel()
+	a := newOnDemandTable(t)
+	a.addIndex("byDate", nil)
+	a.accept()
+	declared := a.SavedState().Row("It").Properties
+	a.failAfter(declaredIndexes("own"))
+	a.deleteIndex("byDate")
+	a.rollBack(declared)
+	a.wantSent("create own", "delete own")
 }
 
 func TestAcceptedIndexWithAnotherProjectionIsLeftAlone(t *testing.T) {

@@ -8,6 +8,8 @@ import "context"
 type Mode struct {
 	// UpdateFailed means that the update to revert did not complete.
 	UpdateFailed bool
+	// Undeclared has the dotted paths of the values that the revert restores although no template declared them.
+	Undeclared []string
 
 	// The remaining fields apply to an ECS service.
 

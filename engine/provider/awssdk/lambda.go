@@ -279,8 +279,13 @@ func updateCode(ctx context.Context, r *provider.Request) error {
 // restoresCodeFirst reports whether a rollback restores the code before the configuration. The running
 // code may need the variables that its release added, while the restored code ignores them.
 func restoresCodeFirst(ctx context.Context, r *provider.Request, d provider.Diff) bool {
+	mode := revertmode.Of(ctx)
 	// After a failed update, the new code may never have arrived, and Lambda may refuse the old code too.
-	return r.Rollback && !revertmode.Of(ctx).UpdateFailed && onlyRemovesVariables(d)
+	if !r.Rollback || mode.UpdateFailed {
+		return false
+	}
+	d.New = provider.Without(d.New, mode.Undeclared) // the old release did not ask for an accepted variable
+	return onlyRemovesVariables(d)
 }
 
 // onlyRemovesVariables reports whether an update removes environment variables, and changes no other

@@ -1,5 +1,5 @@
 // Package basebranch tells reports what the base branch does to a resource that a pull request changes too.
-// It is only for display, and no verdict or digest depends on it.
+// No digest depends on it.
 package basebranch
 
 import "github.com/org/cdkd-action/engine/plan"

@@ -166,7 +166,9 @@ func noteBaseProperties(c, merged *plan.Change) {
 	for _, m := range merged.Properties {
 		i := slices.IndexFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == m.Path })
 		if i >= 0 {
-			base[m.Path] = basebranch.Property{New: m.New, SameEdit: sameEdit(c.Properties[i], m)}
+			// Each branch may change an input, such as the name of an SSM parameter, in its own way.
+			sameInputs := m.Inputs == "" && planfact.Of(c).NewDefaults == planfact.Of(merged).NewDefaults
+			base[m.Path] = basebranch.Property{New: m.New, SameEdit: sameInputs && sameEdit(c.Properties[i], m)}
 		}
 	}
 	planfact.Edit(c, func(f *planfact.Facts) { f.Base = &base })
@@ -204,6 +206,8 @@ func isPartOf(c, merged *plan.Change) bool {
 	case c.Type != merged.Type, !sameAction && !milder, facts.Effects != mergedFacts.Effects, c.Action != plan.Update && !samePolicies:
 		return false
 	case mergedFacts.Reassigned && !facts.Reassigned: // the selection has lost its successor
+		return false
+	case facts.NewDefaults != mergedFacts.NewDefaults:
 		return false
 	case c.Action == plan.Create:
 		return value.Equal(c.Desired, merged.Desired) && value.Equal(facts.Evaluated, mergedFacts.Evaluated)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -40,6 +41,10 @@ func ExpiresNoSooner(c *plan.Change, p plan.PropertyChange) bool {
 // startsVersioning reports whether c adds versioning to a bucket that, as far as its properties show, has
 // never had it. Such a bucket has no noncurrent versions.
 func startsVersioning(c *plan.Change) bool {
+	// The base branch may deploy its versioning first.
+	if _, pending := planfact.Of(c).BaseProperties()[catalog.Of(c.Type).Versioning]; pending {
+		return false
+	}
 	added, locked := false, mayLock(c.Desired.Value(objectLock))
 	for _, p := range c.Properties {
 		oldIsKnown := !p.Unread && !p.Uncertain

@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -158,6 +159,21 @@ func unknownParts(v any) []any {
 		return nil
 	}
 	return parts
+}
+
+// newDefaults returns [planfact.Facts.NewDefaults] for r. A plan treats the values of those parameters as
+// unknown, so only their defaults show that equal expressions can differ.
+func (c *Comparison) newDefaults(r *resource) (defaults string) {
+	eachCall(r.shown, func(function string, arg any) {
+		for _, name := range referenced(function, arg) {
+			named := func(p *template.Parameter) bool { return p.Name == name }
+			i := slices.IndexFunc(c.head.template.Parameters, named)
+			if i >= 0 && !slices.ContainsFunc(c.base.template.Parameters, named) {
+				defaults += value.JSON([]any{name, c.head.template.Parameters[i].Default})
+			}
+		}
+	})
+	return defaults
 }
 
 // completeProperty gives a changed property the expressions that reports show.

@@ -162,6 +162,9 @@ func (c *Comparison) complete(change *plan.Change) {
 	if old == nil || change.Retyped != "" {
 		return
 	}
+	if len(change.Properties) > 0 {
+		planfact.Edit(change, func(f *planfact.Facts) { f.NewDefaults = c.newDefaults(new) })
+	}
 	for i := range change.Properties {
 		c.completeProperty(change, &change.Properties[i], old, new)
 	}

@@ -22,6 +22,17 @@ func TestOnlyNewChangesHidesNothingThatThePullRequestDoes(t *testing.T) {
 	oversized := func(n int) []string {
 		return inData(declaration("Fn", "AWS::Lambda::Function", `"Environment": {"Variables": {"A": "`+strings.Repeat("a", n)+`"}}`))
 	}
+	const versioned = `, "VersioningConfiguration": {"Status": "Enabled"}`
+	bucket := func(properties string) []string {
+		return inData(declaration("Files", "AWS::S3::Bucket", `"BucketName": "files"`+properties))
+	}
+	rule := func(members string) string {
+		return `, "LifecycleConfiguration": {"Rules": [{"Status": "Enabled", ` + members + `}]}`
+	}
+	oldVersions := rule(`"NoncurrentVersionExpiration": {"NoncurrentDays": 1}`)
+	byDefault := func(days string) []string {
+		return append(bucket(rule(`"ExpirationInDays": {"Ref": "Days"}`)), `"Parameters": {"Version"`, `"Parameters": {"Days": {"Type": "Number", "Default": `+days+`}, "Version"`)
+	}
 	for name, c := range map[string]struct {
 		deployed, base, head []string
 		fails                bool
@@ -43,6 +54,10 @@ func TestOnlyNewChangesHidesNothingThatThePullRequestDoes(t *testing.T) {
 		"one importer is repaired":            {twoImporters, dropAll, slices.Concat(dropAll, apiFirst), false, "while Web imports it"},
 		"another importer is in the way":      {twoImporters, slices.Concat(dropAll, apiFirst), dropAll, true, ""},
 		"an excess over a limit gets smaller": {nil, oversized(6000), oversized(5000), false, "the limit is 4096"},
+		"a pending parameter's default drops": {bucket(rule(`"ExpirationInDays": 365`)), byDefault("400"), byDefault("1"), true, ""},
+		"a pending parameter stays":           {bucket(rule(`"ExpirationInDays": 365`)), byDefault("1"), byDefault("1"), false, "No new changes"},
+		"pending versioning gets an expiry":   {bucket(""), bucket(versioned), bucket(versioned + oldVersions), true, ""},
+		"versioning comes with its expiry":    {bucket(""), bucket(""), bucket(versioned + oldVersions), false, ""},
 		"an excess over a limit grows":        {nil, oversized(5000), oversized(6000), true, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -51,7 +66,7 @@ func TestOnlyNewChangesHidesNothingThatThePullRequestDoes(t *testing.T) {
 				Selection: engine.Selection{Assembly: writeModesApp(t, c.head...), Selection: a.selection}, Base: writeModesApp(t, c.base...),
 			}))
 			if found := ci.FailCondition("data-loss,likely-to-fail").Findings(run); (found != nil) != c.fails {
-				t.Errorf("got the findings %q", found)
+				t.Errorf("got the findings %q:\n%s", found, report.Text(run))
 			}
 			for _, text := range []string{report.Markdown(run), report.Text(run)} {
 				if !strings.Contains(strings.Join(strings.Fields(strings.ReplaceAll(text, "`", "")), " "), c.says) {

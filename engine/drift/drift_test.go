@@ -74,6 +74,11 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 		{name: "numbers and booleans as strings", typ: "AWS::SQS::Queue", declared: `{"DelaySeconds":"5","FifoQueue":"true","VisibilityTimeout":30}`, read: `{"DelaySeconds":5.0,"FifoQueue":true,"VisibilityTimeout":"30"}`},
 		{name: "texts that look like numbers", typ: "AWS::SSM::Parameter", observed: `{"Value":"010"}`, read: `{"Value":"10"}`, want: []string{`Value: "010" -> "10"`}},
 
+		{name: "reformatted JSON", typ: "AWS::StepFunctions::StateMachine", observed: `{"DefinitionString":"{\"a\":1,\"b\":[2]}"}`, read: `{"DefinitionString":"{\n  \"b\": [2],\n  \"a\": 1\n}"}`},
+		{name: "reordered JSON list", typ: "AWS::StepFunctions::StateMachine", observed: `{"DefinitionString":"[1,2]"}`, read: `{"DefinitionString":"[2,1]"}`, want: []string{`DefinitionString: "[1,2]" -> "[2,1]"`}},
+		{name: "a parameter's text", typ: "AWS::SSM::Parameter", observed: `{"Value":"[1]"}`, read: `{"Value":"[ 1 ]"}`, want: []string{`Value: "[1]" -> "[ 1 ]"`}},
+		{name: "a variable's text", typ: "AWS::Lambda::Function", observed: `{"Environment":{"Variables":{"A":"[1]"}}}`, read: `{"Environment":{"Variables":{"A":"[ 1 ]"}}}`, want: []string{`Environment.Variables.A: "[1]" -> "[ 1 ]"`}},
+
 		{name: "read-only and write-only", typ: "AWS::Lambda::Function", observed: `{"Arn":"a","Code":{"S3Bucket":"b"},"Timeout":3}`, read: `{"Arn":"b","Code":{"S3Bucket":"c"},"Timeout":3}`},
 		{name: "extra entries in a map are drift", typ: "AWS::Lambda::Function", declared: `{"Environment":{"Variables":{"A":"1"}}}`, read: `{"Environment":{"Variables":{"A":"1","B":"2"}}}`, want: []string{`Environment.Variables.B: none -> "2"`}},
 

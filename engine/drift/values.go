@@ -56,11 +56,21 @@ func (c *comparer) parsed(shape *schema.Property, at place, want, is any) any {
 	}
 	switch {
 	case equalScalars(want, is), c.unset(at, want) && c.unset(at, is), c.sameDNSName(at, want, is):
+	case reformatted(at, want, is):
 	case c.normalized(shape, at, want, is):
 	default:
 		return c.differ(at, want, is)
 	}
 	return c.equivalent(want, is)
+}
+
+// reformatted reports whether two strings hold the same JSON document. The text still counts where AWS
+// passes it on unparsed, as for a parameter's value or an environment variable.
+func reformatted(at place, want, is any) bool {
+	if at.userKey || at.named(verbatim...) {
+		return false
+	}
+	return value.Equal(document(want), document(is))
 }
 
 // equivalent chooses between two forms of one value. A request has the template's.

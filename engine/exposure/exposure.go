@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
@@ -202,9 +203,6 @@ func dependentRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 	return out
 }
 
-// roles lists the properties that set a resource's IAM role.
-var roles = []string{"Role", "RoleArn", "TaskRoleArn", "ExecutionRoleArn", "ServiceRole", "IamInstanceProfile"}
-
 // roleAndAuthChanges returns the access that is gained when an existing resource switches to
 // another IAM role or stops requiring authorization. A switch to a role that the same plan creates
 // needs no rule here, because that role's own change lists its permissions.
@@ -214,7 +212,7 @@ func roleAndAuthChanges(stack *plan.Plan, c *plan.Change) (out []Rule) {
 			p.New = planfact.Of(c).Evaluated.Value(p.Path)
 		}
 		to, known := p.New.(string)
-		if stack.FromTemplates && opaque(p.New) && slices.Contains(roles, p.Path) {
+		if stack.FromTemplates && opaque(p.New) && slices.Contains(catalog.RoleProperties, p.Path) {
 			to = plan.Readable(p.New)
 			known = !slices.ContainsFunc(stack.Changes, func(role *plan.Change) bool {
 				return role.Action == plan.Create && slices.Contains([]string{"${" + role.LogicalID + "}", "${" + role.LogicalID + ".Arn}"}, to)
@@ -227,7 +225,7 @@ func roleAndAuthChanges(stack *plan.Plan, c *plan.Change) (out []Rule) {
 		hidden, indirect := p.Secret || p.NoEcho, p.Propagated || p.Carried
 		switch {
 		case c.Action == plan.Create || hidden || indirect || c.KeepsValue(p):
-		case slices.Contains(roles, p.Path) && known:
+		case slices.Contains(catalog.RoleProperties, p.Path) && known:
 			out = append(out, Rule{Change: c, Added: true, Kind: Permission, Who: "${" + c.LogicalID + "}"}.with(Policy, to))
 		case p.Path == "AuthorizationType" && p.HasOld && p.Old != "NONE" && (!p.HasNew || mayBe(p.New, "NONE")):
 			out = append(out, Rule{Change: c, Added: true, Kind: Network, Who: "*", What: unauthenticated})

@@ -15,7 +15,7 @@ type Concern int
 const (
 	// Access is the public access block, inbound rules, attached policies and resource policies.
 	Access Concern = iota + 1
-	// Exposure is any other setting that decides who can reach or use the resource.
+	// Exposure is any other setting that decides who can reach or use the resource, or which role it uses.
 	Exposure
 	Boundary // a permissions boundary
 	Encryption
@@ -25,16 +25,19 @@ const (
 	Subscribers
 )
 
+// RoleProperties are the properties that set a resource's IAM role.
+var RoleProperties = []string{"Role", "RoleArn", "TaskRoleArn", "ExecutionRoleArn", "ServiceRole", "IamInstanceProfile"}
+
 var concerns = map[Concern][]string{
 	Access: {
 		"PublicAccessBlockConfiguration", "SecurityGroupIngress", "ManagedPolicyArns", "Groups",
 		"AccessPolicies", "AccessPolicy", "FileSystemPolicy", "KeyPolicy", "PermissionsPolicyDocument", "Policy", "PolicyDocument",
 		"RepositoryPolicyText", "ResourcePolicy", "ResourcePolicyDocument",
 	},
-	Exposure: {
+	Exposure: slices.Concat(RoleProperties, []string{
 		"AssumeRolePolicyDocument", "Policies", "SecurityGroupEgress", "OwnershipControls", "PubliclyAccessible", "AuthType", "AuthorizationType",
 		"SecurityGroupIds", "SecurityGroups", "VPCSecurityGroups", "VpcSecurityGroupIds",
-	},
+	}),
 	Boundary: {"PermissionsBoundary"},
 	Backup:   {"ArchivePolicy", "BackupPolicy", "ObjectLockConfiguration", "ReplicaRegions", "ReplicationConfiguration"},
 
@@ -68,6 +71,32 @@ func Restorable(typ, property string) bool {
 	return ConcernOf(property) == Access || property == "Description" || slices.Contains(Of(typ).Harmless, property)
 }
 
+// EnablesKey reports whether a property's value lets the holders of an API key or access key use it.
+func EnablesKey(typ, property, text string) bool {
+	switch typ {
+	case "AWS::ApiGateway::ApiKey":
+		return property == "Enabled" && text == "true"
+	case "AWS::IAM::AccessKey":
+		return property == "Status" && text == "Active"
+	}
+	return false
+}
+
+// NeedsAPIDeployment reports whether a property is part of a REST API's definition, which a stage serves
+// as it was at the time of its deployment.
+//
+// https://docs.aws.amazon.com/apigateway/latest/developerguide/updating-api.html
+func NeedsAPIDeployment(typ, property string) bool {
+	switch typ {
+	case "AWS::ApiGateway::RestApi":
+		return !slices.Contains([]string{"Name", "Description", "Tags"}, property)
+	case "AWS::ApiGateway::Authorizer", "AWS::ApiGateway::GatewayResponse", "AWS::ApiGateway::Method",
+		"AWS::ApiGateway::Model", "AWS::ApiGateway::RequestValidator", "AWS::ApiGateway::Resource":
+		return true
+	}
+	return false
+}
+
 // An Impact is how a value affects a running app. As for a [Concern], its dotted path decides.
 type Impact int
 
@@ -79,15 +108,20 @@ const (
 	Release                    // selects the code that runs; an update of it changes no other property
 )
 
+// optionalLimits are the capacities that only restrict, so that the resource serves more without them.
+var optionalLimits = []string{"MethodSettings.ThrottlingBurstLimit", "MethodSettings.ThrottlingRateLimit", "ScalingConfig.MaximumConcurrency"}
+
+// IsOptionalLimit reports whether removing the value at a dotted path raises a [Capacity].
+func IsOptionalLimit(path string) bool { return slices.Contains(optionalLimits, path) }
+
 var impacts = sync.OnceValue(func() map[Impact][]string {
 	all := map[Impact][]string{
-		Capacity: {
+		Capacity: slices.Concat(optionalLimits, []string{
 			"EphemeralStorage.Size", "Iops", "MaxCapacity", "MaxSize", "MemorySize", "MinCapacity", "MinSize", "NumCacheClusters", "NumberOfNodes",
 			"ClusterConfig.InstanceCount", "ReservedConcurrentExecutions", "ShardCount", "Throughput",
-			"MethodSettings.ThrottlingBurstLimit", "MethodSettings.ThrottlingRateLimit",
-			"ScalingConfig.DesiredSize", "ScalingConfig.MaxSize", "ScalingConfig.MaximumConcurrency", "ScalingConfig.MinSize",
+			"ScalingConfig.DesiredSize", "ScalingConfig.MaxSize", "ScalingConfig.MinSize",
 			"ServerlessV2ScalingConfiguration.MaxCapacity", "ServerlessV2ScalingConfiguration.MinCapacity",
-		},
+		}),
 		Hardware: {"CacheNodeType", "DBClusterInstanceClass", "DBInstanceClass", "EngineVersion", "HostInstanceType", "InstanceType", "NodeType", "ReplicationInstanceClass"},
 		Traffic: slices.Concat(Of("AWS::EC2::Route").Alternatives, []string{
 			"Actions.ForwardConfig", "Actions.TargetGroupArn", "AliasTarget", "DefaultActions", "DistributionConfig.Origins", "LoadBalancers",

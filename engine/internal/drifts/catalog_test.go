@@ -113,7 +113,9 @@ func TestRevertOfAValueThatAnOwnerAlsoSetsNamesTheOwner(t *testing.T) {
 			continue
 		}
 		i := &inspection{host: ownedHost(fact, "declared", "manual")}
-		if risks := i.disruptions(differenceAt(fact, "declared", "manual")); !strings.Contains(strings.Join(risks, ""), cmp.Or(fact.Feature, "Owner")) {
+		risks := i.disruptions(differenceAt(fact, "declared", "manual"))
+		named := strings.Contains(strings.Join(risks, ""), cmp.Or(fact.Feature, "Owner"))
+		if keepsValue := fact.Rule == catalog.Raises; named == keepsValue {
 			t.Errorf("%s %s: got the risks %q", fact.Host, fact.Path, risks)
 		}
 	}

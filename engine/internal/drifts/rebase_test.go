@@ -58,6 +58,24 @@ func TestRemovingAPropertyDoesNotCauseAFalseDriftWarning(t *testing.T) {
 	}
 }
 
+func TestUpdateAdoptsOnlyARoleThatTheServiceSets(t *testing.T) {
+	const linked = "arn:aws:iam::123456789012:role/aws-service-role/ecs.amazonaws.com/AWSServiceRoleForECS"
+	for _, tt := range []struct{ was, is, want string }{{"", linked, linked}, {linked, "", ""}, {"", "admin", ""}, {linked, "admin", linked}} {
+		withRole := func(role string) *value.Object {
+			if role == "" {
+				return value.NewObject()
+			}
+			return value.NewObject("Role", role)
+		}
+		previous := staterow.New("AWS::ECS::Service", "web", object(t, `{}`))
+		previous.Observed = withRole(tt.was)
+		row := staterow.New("AWS::ECS::Service", "web", object(t, `{"LoadBalancers":[{"ContainerPort":80}]}`))
+		if got, _ := rebase(nil, previous, row, withRole(tt.is)); got.String("Role") != tt.want {
+			t.Errorf("the role changes from %q to %q: the baseline has %q, want %q", tt.was, tt.is, got.String("Role"), tt.want)
+		}
+	}
+}
+
 func object(t *testing.T, text string) *value.Object {
 	t.Helper()
 	o, err := value.ParseObject([]byte(text))

@@ -3,6 +3,7 @@ package drifts
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/catalog"
@@ -125,7 +126,17 @@ func (r rebasing) explicitOnly(name string) bool {
 	if r.isRoutine(sent) || name == "Tags" {
 		return true
 	}
+	if r.hasServiceLinkedRole(name) {
+		return false
+	}
 	return catalog.ConcernOf(name).Security() && !slices.ContainsFunc(sent, func(other string) bool { return follows(name, other) })
+}
+
+// hasServiceLinkedRole reports whether a property names a service-linked role, now or until it was unset.
+// A service sets that role when it needs one, as ECS does for a service that gets a load balancer.
+func (r rebasing) hasServiceLinkedRole(name string) bool {
+	role := cmp.Or(r.baseline.String(name), r.previous.Observed.String(name))
+	return slices.Contains(catalog.RoleProperties, name) && strings.Contains(role, "AWSServiceRoleFor")
 }
 
 // isRoutine reports whether an update sent only code and tags, which no default depends on.

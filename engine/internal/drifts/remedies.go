@@ -81,8 +81,7 @@ func (c *comparison) recreate(purpose string, ids []string) result.DriftRemedy {
 }
 
 func (c *comparison) revertOrAccept(changed []*result.DriftedResource) []result.DriftRemedy {
-	declared := &result.DriftEffect{Action: result.RevertDeclared}
-	undeclared, protective := &result.DriftEffect{Action: result.RevertUndeclared}, &result.DriftEffect{Action: result.RevertUndeclared}
+	var declared, undeclared, protective []resolution
 	var protections []string
 	for _, r := range changed {
 		named := DriftOptions{Mode: result.DriftRevert, Resources: []string{r.LogicalID}}
@@ -99,19 +98,19 @@ func (c *comparison) revertOrAccept(changed []*result.DriftedResource) []result.
 			}
 		}
 		if len(cautious.selected) > 0 {
-			c.addRevert(declared, cautious)
+			declared = append(declared, cautious)
 		}
 		switch {
 		case len(protections) > before:
-			c.addRevert(protective, whole)
+			protective = append(protective, whole)
 		case len(whole.selected) > len(cautious.selected):
-			c.addRevert(undeclared, whole)
+			undeclared = append(undeclared, whole)
 		}
 	}
 	all := []result.DriftRemedy{
-		c.remedy("Revert declared values and restorable settings", declared, false, "--revert", "--declared-only"),
-		c.remedy("Revert undeclared values, unless another tool manages them", undeclared, true, "--revert"),
-		c.remedy("Revert "+strings.Join(protections, ", ")+" too, which can lose data or a protection", protective, true, "--revert"),
+		c.remedy("Revert declared values and restorable settings", c.revertEffect(result.RevertDeclared, declared), false, "--revert", "--declared-only"),
+		c.remedy("Revert undeclared values, unless another tool manages them", c.revertEffect(result.RevertUndeclared, undeclared), true, "--revert"),
+		c.remedy("Revert "+strings.Join(protections, ", ")+" too, which can lose data or a protection", c.revertEffect(result.RevertUndeclared, protective), true, "--revert"),
 	}
 	return slices.DeleteFunc(append(all, c.keep(changed)...), func(r result.DriftRemedy) bool { return r.Effect.Resources == nil })
 }
@@ -130,6 +129,12 @@ func (c *comparison) keep(changed []*result.DriftedResource) []result.DriftRemed
 		effect, risks := ordinary, []string{}
 		if settings := slices.DeleteFunc(accepted, func(d drift.Difference) bool { return !d.Security }); len(settings) > 0 {
 			effect, risks = security, append(risks, "the change to "+pathsOf(settings)+" stays in effect, and is no longer reported")
+		}
+		if res.switchesDeployment() {
+			risks = append(risks, "the stage keeps a deployment that the app did not make, and drift does not compare what it serves")
+			if c.hasSecurityDrift(restAPIOf(res.host.row)) {
+				effect = security
+			}
 		}
 		if res.acceptsAudit && catalog.AuditOf(r.Type).Check == catalog.CheckCode {
 			effect, risks = code, append(risks, "code that no deploy uploaded keeps running with the function's role, and is no longer reported")
@@ -154,11 +159,15 @@ func (c *comparison) keep(changed []*result.DriftedResource) []result.DriftRemed
 	}
 }
 
-func (c *comparison) addRevert(effect *result.DriftEffect, r resolution) {
-	effect.Resources = append(effect.Resources, r.result.LogicalID)
-	for _, risk := range c.risks(r) {
-		effect.Risks = run.AppendUnique(effect.Risks, result.DriftRisk{LogicalID: r.result.LogicalID, Message: risk})
+func (c *comparison) revertEffect(action result.DriftAction, reverted []resolution) *result.DriftEffect {
+	effect := &result.DriftEffect{Action: action}
+	for _, r := range reverted {
+		effect.Resources = append(effect.Resources, r.result.LogicalID)
+		for _, risk := range c.risks(r, reverted) {
+			effect.Risks = run.AppendUnique(effect.Risks, result.DriftRisk{LogicalID: r.result.LogicalID, Message: risk})
+		}
 	}
+	return effect
 }
 
 // remedy names the resources if named is set, and wherever else the command would change more than

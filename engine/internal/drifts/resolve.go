@@ -58,9 +58,11 @@ func (c *comparison) resolvable() (all []resolution) {
 			r.Left = refusal
 		default:
 			r.Left, all = res.left, append(all, res)
-			if c.options.Mode == result.DriftRevert {
-				r.Risks = c.risks(res)
-			}
+		}
+	}
+	if c.options.Mode == result.DriftRevert {
+		for _, res := range all {
+			res.result.Risks = c.risks(res, all)
 		}
 	}
 	return all

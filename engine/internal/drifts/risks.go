@@ -65,8 +65,9 @@ func (i *inspection) plan(logicalID string, selected func(drift.Difference) bool
 	return &plan.Plan{Changes: []*plan.Change{change}}
 }
 
-// risks returns what a revert can cost: data, capacity, availability and access.
-func (c *comparison) risks(r resolution) (all []string) {
+// risks returns what a revert can cost: data, capacity, availability and access. together has all that
+// the same command reverts.
+func (c *comparison) risks(r resolution, together []resolution) (all []string) {
 	p := r.plan(r.result.LogicalID, among(r.selected))
 	all = r.dataRisks(p)
 	for _, d := range r.selected {
@@ -86,7 +87,7 @@ func (c *comparison) risks(r resolution) (all []string) {
 			all = append(all, "changing "+name+" can remove access that is in use")
 		}
 	}
-	return append(all, access...)
+	return slices.Concat(all, access, stageRisks(r, together))
 }
 
 // dataRisks returns the losses of a revert. If none of them is a reason to skip a value, it also names
@@ -120,7 +121,13 @@ func (i *inspection) disruptions(d drift.Difference) (all []string) {
 	default:
 		all = lostCapacity(d.Path, d.Actual, revertedValue(d))
 	}
+	if catalog.EnablesKey(i.host.row.ResourceType, path, text(d.Expected)) {
+		all = append(all, "enables the key again, so anyone who has it regains access")
+	}
 	for _, fact := range catalog.OwnersOf(i.host.row.ResourceType) {
+		if fact.Rule == catalog.Raises { // a revert keeps the raised value
+			continue
+		}
 		if fact.SharesList() || fact.Rule == catalog.Scales || fact.Type == restype.BucketNotifications || !overlap(path, fact.Path) {
 			continue
 		}
@@ -144,6 +151,9 @@ func lostCapacity(at drift.Path, from, to any) (all []string) {
 	if at.Dotted() == "ReservedConcurrentExecutions" && from != nil && to == nil {
 		return []string{fmt.Sprintf("changes %s from %s to none, so the function has neither that limit nor that reserve", at, text(from))}
 	}
+	if catalog.IsOptionalLimit(at.Dotted()) && from != nil && to == nil {
+		return []string{fmt.Sprintf("removes the limit of %s that %s sets, so the load can rise", text(from), at)}
+	}
 	n := numbers([]any{from, cmp.Or(text(to), "0")})
 	if catalog.ImpactOf(at.Dotted()) == catalog.Capacity && len(n) == 2 && n[1] < n[0] {
 		all = append(all, fmt.Sprintf("lowers %s from %s to %s", at, text(from), cmp.Or(text(to), "its default")))
@@ -162,10 +172,15 @@ func (c *comparison) accessChanges(p *plan.Plan) (all []string) {
 		case rule.Deny:
 			effect = "no longer denies"
 		}
-		text := fmt.Sprintf("%s %s for %s", effect, rule.What, rule.Who)
+		text := effect + " " + rule.What
+		if rule.Who != "" {
+			text += " for " + rule.Who
+		}
 		if rule.On != "" {
 			text += " on " + rule.On
 		}
+		// All other references are resolved in state. What still looks like one is a policy variable.
+		text = strings.ReplaceAll(text, "${"+rule.Change.LogicalID+"}", "this resource")
 		all = append(all, c.env.Mask(text))
 	}
 	return all

@@ -26,7 +26,7 @@ func revertRisks(typ, declared, baseline, live string) (risks []string, drifted 
 	i := &inspection{host: host{row: row, live: object(live)}, check: drift.Check{Row: row, Live: object(live), Complete: true}}
 	i.compare()
 	c := &comparison{env: &run.Env{Config: run.Config{Secrets: secret.NewSet(nil)}}}
-	return c.risks(resolution{inspection: i, result: &result.DriftedResource{}, selected: i.Differences}), i.Differences != nil
+	return c.risks(resolution{inspection: i, result: &result.DriftedResource{LogicalID: "It"}, selected: i.Differences}, nil), i.Differences != nil
 }
 
 // safeguardSettings returns a safeguard's property with a strong value and with a weak one.
@@ -99,6 +99,34 @@ func TestLostBackupsAreListedBesideTheOtherRisksOfARevert(t *testing.T) {
 		"a setting beside undeclared backups": {"FSx::FileSystem", fast + "}", fast + quarter, slow + quarter, nil},
 	} {
 		if got, drifted := revertRisks("AWS::"+tt.typ, tt.declared, tt.baseline, tt.live); !drifted || !slices.Equal(got, tt.want) {
+			t.Errorf("%s: drifted is %t, with the risks %q; want %q", name, drifted, got, tt.want)
+		}
+	}
+}
+
+func TestRiskOfARevertSaysWhatHappens(t *testing.T) {
+	const (
+		index = `"GlobalSecondaryIndexes": [{"IndexName": "byDate", "KeySchema": [{"AttributeName": "date", "KeyType": "HASH"}]}]`
+		owned = `"Policies": [{"PolicyName": "p", "PolicyDocument": {"Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::b/${aws:username}"}]}}]`
+		again = "enables the key again, so anyone who has it regains access"
+	)
+	limit := func(n string) string { return `"ScalingConfig": {"MaximumConcurrency": ` + n + `}` }
+	for name, tt := range map[string]struct{ typ, deployed, live, want string }{
+		"an added index":           {"DynamoDB::Table", "", index, "removes a global index, so the queries that use it fail"},
+		"a deleted index":          {"DynamoDB::Table", index, "", ""},
+		"a disabled API key":       {"ApiGateway::ApiKey", `"Enabled": true`, `"Enabled": false`, again},
+		"an enabled API key":       {"ApiGateway::ApiKey", `"Enabled": false`, `"Enabled": true`, ""},
+		"a deactivated access key": {"IAM::AccessKey", `"Status": "Active"`, `"Status": "Inactive"`, again},
+		"an added limit":           {"Lambda::EventSourceMapping", "", limit("2"), "removes the limit of 2 that ScalingConfig.MaximumConcurrency sets, so the load can rise"},
+		"a raised limit":           {"Lambda::EventSourceMapping", limit("2"), limit("9"), "lowers ScalingConfig.MaximumConcurrency from 9 to 2"},
+		"another role":             {"Lambda::Function", `"Role": "own"`, `"Role": "admin"`, "allows all permissions of own for this resource"},
+		"a policy with a variable": {"IAM::Role", "", owned, "no longer allows s3:GetObject for this resource on arn:aws:s3:::b/${aws:username}"},
+		"a REST API's description": {"ApiGateway::RestApi", `"Description": "a"`, `"Description": "b"`, ""},
+		"a REST API's media types": {"ApiGateway::RestApi", "", `"BinaryMediaTypes": ["image/png"]`,
+			"if the API was deployed since the change, its stage still serves the change. After the revert, " + redeployAdvice},
+	} {
+		risks, drifted := revertRisks("AWS::"+tt.typ, tt.deployed, tt.deployed, tt.live)
+		if got := strings.Join(risks, "\n"); !drifted || got != tt.want {
 			t.Errorf("%s: drifted is %t, with the risks %q; want %q", name, drifted, got, tt.want)
 		}
 	}

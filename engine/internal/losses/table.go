@@ -92,5 +92,5 @@ var table = [kinds]Decision{
 	valueOverwritten:   Review | Alert | DataLoss,
 	safeguardLost:      Alert | DataLoss | Drift,
 	secretOverwritten:  Alert | DataLoss,
-	indexRemoved:       Alert,
+	indexRemoved:       Alert | Drift,
 }

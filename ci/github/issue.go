@@ -159,7 +159,8 @@ func (k *issueSyncer) syncIssue(ctx context.Context, i Issue) (*github.Issue, er
 		return nil, nil
 	case i.unknown(), i.Over && unchecked != nil:
 		head, earlier := splitIssue(found[0].GetBody())
-		return k.edit(ctx, found[0], i.Title, k.fit(head+uncheckedNote(unchecked), earlier))
+		// The title describes the earlier report, which stays.
+		return k.edit(ctx, found[0], found[0].GetTitle(), k.fit(head+uncheckedNote(unchecked), earlier))
 	case i.Over:
 		for _, f := range found {
 			if err := k.close(ctx, f, i.Body, "completed"); err != nil {

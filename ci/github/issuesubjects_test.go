@@ -8,6 +8,19 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 )
 
+func TestIssueKeepsItsTitleWhileItsDriftIsUnchecked(t *testing.T) {
+	l := newVersionFixture(t, githubtest.Versions[0])
+	for _, issue := range []Issue{
+		{Subject: "drift", Title: "Drift (1 resource deleted)", Body: "deleted"},
+		{Subject: "drift", Title: "Drift", Subjects: &[]report.DriftSubject{{Unchecked: "throttled"}}},
+	} {
+		_, err := l.issue(t, "ghs_write", issue)
+		if got := strings.Join(l.issues(), "\n"); err != nil || !strings.Contains(got, "open: Drift (1 resource deleted):") {
+			t.Fatalf("want the first title, got %v:\n%s", err, got)
+		}
+	}
+}
+
 func TestIssueStaysOpenWhileItsOwnSubjectIsUnchecked(t *testing.T) {
 	const body = "Drifted.\n\n**`Shop/Files`** (`Files`, `AWS::S3::Bucket`)\n\nNo stack declares this policy, and it is never reverted\n\n**`Jobs`** (`AWS::SQS::Queue`)\n"
 	policy := report.DriftSubject{LogicalID: "Files", Check: "policies", Drifted: true}

@@ -163,9 +163,9 @@ func skippedChecks(s *result.DriftedStack, name, text func(string) string) (all 
 
 const maxSkippedNames = 3
 
-func (p *page) skippedChecks(s *result.DriftedStack) {
-	if skipped := skippedChecks(s, code, prose); skipped != nil {
-		p.line("Not checked:\n\n- " + strings.Join(skipped, "\n- "))
+func (p *page) notChecked(items []string) {
+	if len(items) > 0 {
+		p.line("Not checked:\n\n- " + strings.Join(items, "\n- "))
 	}
 }
 
@@ -215,6 +215,8 @@ type shownDifference struct {
 	expected, actual     any
 	hidden               bool
 	undeclared, security bool
+	// entries is set if entries were only added to a list, or only removed. The list may have others.
+	entries bool
 }
 
 func (d shownDifference) edits() []edit {
@@ -236,6 +238,10 @@ func differences(w view, r *result.DriftedResource) []shownDifference {
 
 func showDifference(w view, r *result.DriftedResource, d drift.Difference) shownDifference {
 	s := shownDifference{path: oneLine(d.Path.String()), hidden: d.Hidden, undeclared: d.Undeclared, security: d.Security}
+	_, removed := d.Expected.([]any)
+	_, added := d.Actual.([]any)
+	onlyRemoved, onlyAdded := removed && d.Actual == nil, added && d.Expected == nil
+	s.entries = onlyRemoved || onlyAdded
 	if !d.Hidden {
 		red, at := w.resourceRedactor(&plan.Change{LogicalID: r.LogicalID, Type: r.Type, Path: r.Path}), members(d.Path)
 		s.expected = red.at(r.Type, at, d.Expected)
@@ -276,6 +282,9 @@ func DriftText(run *result.DriftRun) string {
 		b += fmt.Sprintf(" (%s)", run.Duration.Round(100*time.Millisecond))
 	}
 	b += "\n"
+	if acceptedDeclared(run) {
+		b += changedBack + "\n"
+	}
 	for _, s := range run.Stacks {
 		b += driftRemediesText(s)
 	}
@@ -332,13 +341,7 @@ func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource)
 			continue
 		}
 		t.add("      - %s:", d.path)
-		if d.expected == nil {
-			t.add("          expected: undefined")
-		}
-		t.edits(d.path, d.edits(), "expected:", "actual:  ")
-		if d.actual == nil {
-			t.add("          actual:   undefined")
-		}
+		t.driftedValues(d)
 		if d.undeclared {
 			t.add("          not declared in the app")
 		}
@@ -348,6 +351,24 @@ func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource)
 	}
 	for _, text := range driftNotes(run, r) {
 		t.add("      %s", awserror.Shorten(oneLine(text)))
+	}
+}
+
+func (t *lines) driftedValues(d shownDifference) {
+	edits := d.edits()
+	switch {
+	case d.entries:
+		t.edits(d.path, edits, "removed: ", "added:   ")
+	case d.expected == nil:
+		t.add("          expected: undefined")
+		t.edits(d.path, edits, "expected:", "actual:  ")
+	case d.actual == nil:
+		t.edits(d.path, edits, "expected:", "actual:  ")
+		t.add("          actual:   undefined")
+	case edits == nil:
+		t.add("          %s", noVisibleDifference)
+	default:
+		t.edits(d.path, edits, "expected:", "actual:  ")
 	}
 }
 
@@ -381,6 +402,9 @@ func DriftMarkdown(run *result.DriftRun) string {
 	p := &page{}
 	p.line("### " + sentence(driftTitle(run, code)))
 	p.message(run.Message, run.Remedy)
+	if acceptedDeclared(run) {
+		p.line(changedBack)
+	}
 	p.securityDrift(run)
 	if len(run.Omissions) > 0 {
 		p.alert("WARNING", omissionItems(run.Omissions))
@@ -447,7 +471,7 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 			p.line(prose(sentence(text)))
 		}
 	}
-	p.skippedChecks(s)
+	p.notChecked(skippedChecks(s, code, prose))
 	if excused := excusedChanges(s, code); excused != nil {
 		p.folded("Not drift: "+amount.Of(len(excused), "change"), false, func() { p.line("- " + strings.Join(excused, "\n- ")) })
 	}

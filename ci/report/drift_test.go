@@ -68,8 +68,8 @@ func TestDriftReportShowsDifferencesAndHidesSecrets(t *testing.T) {
 			t.Errorf("an environment variable's value leaked:\n%s", sink)
 		}
 	}
-	if got := DriftIssue(run, run.Stacks[1], ""); got != "Stack `ShopData` in `eu-west-1` is in sync again.\n" {
-		t.Errorf("closing comment is %q; want it to say that the stack is in sync", got)
+	if got := DriftIssue(run, run.Stacks[1], ""); got != "No drift in stack `ShopData` in `eu-west-1`.\n" {
+		t.Errorf("closing comment is %q; want it to say that there is no drift", got)
 	}
 }
 

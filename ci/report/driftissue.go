@@ -8,36 +8,66 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// DriftIssueTitle returns the title of the issue for a stack's drift.
+// DriftIssueTitle returns the title of the issue for a stack's drift. It mentions the security changes
+// and deletions that remain.
 func DriftIssueTitle(s *result.DriftedStack) string {
-	return "Drift: " + oneLine(driftedStackName(s)) + " in " + oneLine(s.Place()) + " has drifted"
+	title := "Drift: " + oneLine(driftedStackName(s)) + " in " + oneLine(s.Place()) + " has drifted"
+	var urgent []string
+	if driftedWhere(s, func(r *result.DriftedResource) bool { return !r.Settled && securityChanges(r) != nil }) != nil {
+		urgent = append(urgent, "security settings changed")
+	}
+	if deleted := s.Count(result.DriftDeleted); deleted > 0 {
+		urgent = append(urgent, amount.Of(deleted, "resource")+" deleted")
+	}
+	if urgent == nil {
+		return title
+	}
+	return title + " (" + strings.Join(urgent, ", ") + ")"
 }
 
-// DriftIssue renders the issue body for a drifted stack, or the closing comment if the stack is in
-// sync. It includes next steps and a link to runURL, because the reader did not start the run.
+// DriftIssue renders the issue body for a drifted stack, or the closing comment if no drift
+// remains. It includes next steps and a link to runURL, because the reader did not start the run.
 func DriftIssue(run *result.DriftRun, s *result.DriftedStack, runURL string) string {
 	by := ""
 	if runURL != "" {
 		by = " ([workflow run](" + runURL + "))"
 	}
 	p := &page{}
-	if s.Outcome == result.NoChange || s.Outcome == result.Success {
-		p.line("Stack " + code(driftedStackName(s)) + " in " + placeMarkdown(s.Region, s.Account) + " is in sync again" + by + ".")
-		p.skippedChecks(s)
-		return strings.TrimSpace(p.b.String()) + "\n"
-	}
 	one := &result.DriftRun{Mode: run.Mode, DryRun: run.DryRun, ShowValues: run.ShowValues, Outcome: s.Outcome, Stacks: []*result.DriftedStack{s}}
 	p.line(sentence(driftTitle(one, code)) + " in " + placeMarkdown(s.Region, s.Account) + by + ".")
+	if acceptedDeclared(one) {
+		p.line(changedBack)
+	}
+	if s.Outcome == result.NoChange || s.Outcome == result.Success {
+		p.notChecked(slices.Concat(skippedChecks(s, code, prose), beyondDrift(s)))
+		return strings.TrimSpace(p.b.String()) + "\n"
+	}
 	p.securityDrift(one)
 	p.deployed(s.Deployments)
 	p.driftedStack(one, s)
 	p.driftRemedies(run, s)
 	p.line("This issue is updated by each run and closed when the stack is in sync.")
 	return p.b.String()
+}
+
+// beyondDrift lists the parts of a stack that no check compares, as Markdown.
+func beyondDrift(s *result.DriftedStack) (all []string) {
+	if n := s.Count(result.DriftUnsupported); n > 0 {
+		all = append(all, amount.Of(n, "unsupported resource"))
+	}
+	definesAPI := func(r result.DriftedResource) bool {
+		return r.Type == "AWS::ApiGateway::RestApi" || r.Type == "AWS::ApiGateway::Method"
+	}
+	if slices.ContainsFunc(s.Resources, definesAPI) {
+		all = append(all, "what a REST API's stages serve. If part of an API was reverted, a stage can still serve the change "+
+			"until you deploy the API again from the app: for example, pass a new value to its `latestDeployment.addToLogicalId`.")
+	}
+	return all
 }
 
 // A DriftSubject is something that an issue can be about: a resource's properties, or what an optional

@@ -1,14 +1,36 @@
 package report
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
-// remedyRisks describes the risks of a remedy, each with its resource.
+// changedBack is the consequence of accepting a value that the app declares.
+const changedBack = "Until the app matches, the next deploy changes the declared values back."
+
+// hasDeclaredDrift reports whether accepting a resource's drift makes its state differ from the app.
+// Replaced code and autoscaled numbers are accepted only into the baseline.
+func hasDeclaredDrift(r result.DriftedResource) bool {
+	return slices.ContainsFunc(r.Differences, func(d drift.Difference) bool {
+		replacedCode := r.Advice != "" && d.Path.Property() == "Code"
+		return !d.Undeclared && d.Limit == nil && !replacedCode
+	})
+}
+
+// acceptedDeclared reports whether a run accepted a declared value or, in a dry run, would.
+func acceptedDeclared(run *result.DriftRun) bool {
+	accepted := func(r result.DriftedResource) bool { return (r.Settled || r.Partly) && hasDeclaredDrift(r) }
+	return run.Mode == result.DriftAccept && slices.ContainsFunc(run.Stacks, func(s *result.DriftedStack) bool {
+		return slices.ContainsFunc(s.Resources, accepted)
+	})
+}
+
+// remedyRisks describes the risks of a remedy: those of each resource, and then that of accepting.
 func remedyRisks(s *result.DriftedStack, remedy result.DriftRemedy, name, text func(string) string) (all []string) {
 	if remedy.Effect == nil {
 		return nil
@@ -19,6 +41,12 @@ func remedyRisks(s *result.DriftedStack, remedy result.DriftRemedy, name, text f
 	}
 	for _, risk := range remedy.Effect.Risks {
 		all = append(all, "Risk to "+name(names[risk.LogicalID])+": "+text(risk.Message))
+	}
+	declared := func(r result.DriftedResource) bool {
+		return slices.Contains(remedy.Effect.Resources, r.LogicalID) && hasDeclaredDrift(r)
+	}
+	if remedy.Effect.Action == result.AcceptDrift && slices.ContainsFunc(s.Resources, declared) {
+		all = append(all, changedBack)
 	}
 	return all
 }

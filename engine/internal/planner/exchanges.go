@@ -231,7 +231,7 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 					c.Needs = v.Lacks
 				}
 				if p.stack.Run.Options.DryRun {
-					p.stack.Report.Warn("a deploy would fail: %v", err)
+					p.stack.Report.Warn("%s", owner.refusalWarning(c))
 				}
 			}
 		}

@@ -42,6 +42,7 @@ type Plan struct {
 	reclaimed     map[string]bool       // logical IDs whose create reuses a retained resource
 	lastRetained  map[string]state.Kept // the data store last retained under each logical ID
 	refusals      map[string]error      // by logical ID
+	reported      run.Set[string]       // the logical IDs whose refusals FailIfRefused has reported
 	exportSources map[string][]string   // the logical IDs that each export refers to
 	outputs       map[string]output     // the results of Output
 

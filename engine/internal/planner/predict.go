@@ -64,6 +64,9 @@ func (p *Plan) refusalWarning(c *plan.Change) string {
 	if c.Refused == "" || run.Is[*ownership.ExistsError](err) {
 		return ""
 	}
+	if run.Is[*ExchangeError](err) { // it names both data stores
+		return fmt.Sprintf("a deploy would fail: %v", err)
+	}
 	return fmt.Sprintf("%s (%s) %s, which would fail the deploy: %s", c.LogicalID, c.Type, refusedAction(c, err), c.Refused)
 }
 

@@ -125,12 +125,16 @@ func refusedAction(c *plan.Change, err error) string {
 }
 
 // FailIfRefused reports each refused change as a failure, so that a deploy does not
-// start if it is known to stop halfway.
+// start if it is known to stop halfway. A second call returns the error again, but reports only new refusals.
 func (p *Plan) FailIfRefused() error {
 	report := p.stack.Report
 	var first error
 	for _, c := range p.refused() {
-		first = cmp.Or(first, report.Refuse(c, p.refusals[c.LogicalID]))
+		err := p.refusals[c.LogicalID]
+		if p.reported.Add(c.LogicalID) {
+			err = report.Refuse(c, err)
+		}
+		first = cmp.Or(first, err)
 	}
 	for _, nested := range p.nested {
 		if err := nested.FailIfRefused(); err != nil {

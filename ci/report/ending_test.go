@@ -56,7 +56,7 @@ func TestRenameEndsTheReportWithTheSafeCommand(t *testing.T) {
 		run.Stacks[0].Plan.Changes[0].Refused = "deleting its data needs consent"
 		command := "cdkd-action refactor --write" + flags + "\n"
 		got := Text(run)
-		if keep, _, _ := strings.Cut(got, "To delete"); !strings.HasSuffix(keep, ":\n  "+command) || !strings.HasSuffix(got, "\nNext: "+command) {
+		if keep, _, _ := strings.Cut(got, "To start empty"); !strings.HasSuffix(keep, ":\n  "+command) || !strings.HasSuffix(got, "\nNext: "+command) {
 			t.Errorf("want the command, with %q, under its sentence and at the end of:\n%s", flags, got)
 		}
 	}

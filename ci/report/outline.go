@@ -44,6 +44,7 @@ type outline struct {
 	notes    []string // sentences that follow them, such as the stacks that stay deployed
 
 	refusals []refusal // the changes that a deploy of the plan would refuse
+	renamed  int       // counts the refusals that are left to the advice on renames
 	omitted  []string  // the NoEcho parameters that some of them lack, as Stack:Name
 	troubles []trouble
 	warnings []warning

@@ -66,20 +66,24 @@ func (o *outline) body() string {
 	p := &page{run: o.run}
 	p.line("### " + o.headline)
 	p.check(o)
-	p.verdict(o)
-	renames := renameAdviceMarkdown(run)
+	renames, pages := renameAdviceMarkdown(run), pagesOf(run)
 	if o.renameCausesErrors() {
 		p.renames(o, renames)
-		p.line("**See:** [refactoring](" + refactoringURL + ")")
+		links := []string{refactoringURL}
+		if o.onlyRenamesRefused() {
+			links, pages = append(links, pages...), nil
+		}
+		p.see(links)
 		renames, p.renameShown = "", true
 	}
+	p.verdict(o)
 	p.refusals(o)
 	p.problems(o)
 	if len(o.refusals) > 0 { // the advice is their remedy
 		p.renames(o, renames)
 		renames = ""
 	}
-	p.see(pagesOf(run))
+	p.see(pages)
 	p.nextSteps(o)
 	p.risks(o)
 	p.destructive(o)

@@ -23,7 +23,6 @@ type refusal struct {
 	problem
 	change  *plan.Change
 	omitted []string // the NoEcho parameters that it lacks, as Stack:Name
-	renamed bool     // see [outline.seemsRenamed]
 }
 
 // A failure is an operation that failed or was refused.
@@ -62,7 +61,11 @@ func refusesExports(s *result.Stack) bool { return s.Stop == result.StopExports 
 func (o *outline) findRefusals() {
 	for _, in := range o.scopes {
 		for _, c := range in.plan.AllChanges() {
-			if c.Refused != "" {
+			switch {
+			case c.Refused == "":
+			case o.seemsRenamed(in, c):
+				o.renamed++
+			default:
 				o.refusals = append(o.refusals, o.refusal(in, c))
 			}
 		}
@@ -70,13 +73,8 @@ func (o *outline) findRefusals() {
 }
 
 func (o *outline) refusal(in *scope, c *plan.Change) refusal {
-	r := refusal{problem: problem{subject: o.subject(in, c), message: in.reason(c.Refused)}, change: c}
-	r.renamed = o.seemsRenamed(in, c)
-	if r.renamed {
-		return r
-	}
 	facts := refusalAt(in.stack, in.plan.Stack, c.LogicalID)
-	r.subject, r.remedy = o.withLocation(in, c), facts.Remedy
+	r := refusal{problem: problem{subject: o.withLocation(in, c), message: in.reason(c.Refused), remedy: facts.Remedy}, change: c}
 	for _, risk := range in.stack.Risks {
 		if explains(risk, facts) {
 			r.subject, r.message = r.subject+o.sourceLine(risk), in.message(risk.Message)
@@ -118,10 +116,26 @@ func (o *outline) withLocation(in *scope, c *plan.Change) string {
 }
 
 // seemsRenamed reports whether a data store only seems to have left the app. The advice on renames
-// then has the remedy.
+// then explains the refusal.
 func (o *outline) seemsRenamed(in *scope, c *plan.Change) bool {
 	at := plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID}
-	return c.Needs == plan.ConsentToDelete && slices.ContainsFunc(o.run.PossibleMoves, func(m plan.PossibleMove) bool { return slices.Contains(m.From, at) })
+	return c.Needs == plan.ConsentToDelete && mayHaveMoved(o.run, at)
+}
+
+// refusesRename is like [outline.seemsRenamed] for a failure. in is nil if the stack has no plan.
+func (o *outline) refusesRename(in *scope, f result.Failure) bool {
+	if in == nil || !f.Refused {
+		return false
+	}
+	owner, logicalID := in.child(f.LogicalID)
+	c := owner.changes[logicalID]
+	return c != nil && o.seemsRenamed(owner, c)
+}
+
+// onlyRenamesRefused reports whether the advice on renames covers all the errors of a run.
+func (o *outline) onlyRenamesRefused() bool {
+	others := len(o.refusals) > 0 || len(o.troubles) > 0 || o.run.Message != ""
+	return o.renamed > 0 && !others
 }
 
 // followsRename reports whether a stack is refused for its exports, while one of its resources seems renamed.
@@ -132,7 +146,7 @@ func (o *outline) followsRename(t trouble) bool {
 
 // renameCausesErrors reports whether recording a possible move may resolve a refusal.
 func (o *outline) renameCausesErrors() bool {
-	return slices.ContainsFunc(o.troubles, o.followsRename) || slices.ContainsFunc(o.refusals, func(r refusal) bool { return r.renamed })
+	return o.renamed > 0 || slices.ContainsFunc(o.troubles, o.followsRename)
 }
 
 func (o *outline) findTroubles() {
@@ -154,6 +168,10 @@ func (o *outline) findTroubles() {
 			return remedy
 		}
 		for _, f := range s.FailuresBesideLeft() {
+			if o.refusesRename(in, f) {
+				o.renamed++
+				continue
+			}
 			f.Remedy = unlessGiven(f.Remedy)
 			t.failures = append(t.failures, o.failure(in, o.source.Stacks[i].Plan, f))
 		}

@@ -46,8 +46,11 @@ func (t *layout) renameEnding() string {
 	a := newRenameAdvice(t.source, textAdvice)
 	a.endsReport, a.width = true, t.Width
 	paragraphs := a.paragraphs()
+	last := len(paragraphs) - 1
 	if t.renameLeads() { // only the command is repeated
-		paragraphs = paragraphs[len(paragraphs)-1:]
+		paragraphs = paragraphs[last:]
+	} else if t.onlyRenamesRefused() {
+		paragraphs[last] = seeText(pagesOf(t.source)) + paragraphs[last]
 	}
 	return strings.Join(paragraphs, "\n") + "\n"
 }
@@ -59,8 +62,7 @@ type adviceStyle struct {
 	width   int                                // of a sentence's lines
 	block   func(language, text string) string // continues the sentence before it
 	command func(string) string                // likewise
-	// manualEdit wraps the edit that works without the command. It is nil where the reader has the CLI.
-	manualEdit func(string) string
+	fold    func(summary, text string) string  // nil where nothing can be folded
 }
 
 var (
@@ -73,8 +75,8 @@ var (
 		style: markdownStyle, bullet: "- ", width: math.MaxInt,
 		command: func(text string) string { return "\n\n" + adviceBlocks("", text) },
 		block:   func(language, text string) string { return "\n\n" + fence(language, Clean(text)) },
-		manualEdit: func(edit string) string {
-			return "<details><summary>Or edit the file by hand</summary>\n\n" + edit + "\n</details>"
+		fold: func(summary, text string) string {
+			return "<details><summary>" + summary + "</summary>\n\n" + text + "\n</details>"
 		},
 	}
 )
@@ -89,9 +91,23 @@ type renameAdvice struct {
 	endsReport bool // the first command is also the last line
 
 	certain, guesses, ties []plan.PossibleMove
-	needConsent            []plan.Location
-	retains                bool // one of needConsent would stay in AWS
+	renamed, removed       refusedStores // with and without a possible move
 	deleted                []plan.Location
+}
+
+// refusedStores are data stores that left the app, and that a deploy gives up only with consent.
+type refusedStores struct{ deleted, retained []plan.Location }
+
+func (s refusedStores) all() []plan.Location { return slices.Concat(s.deleted, s.retained) }
+
+func (s *refusedStores) add(l plan.Location, action plan.Action) {
+	switch {
+	case slices.Contains(s.deleted, l), slices.Contains(s.retained, l):
+	case action == plan.Retain:
+		s.retained = append(s.retained, l)
+	default:
+		s.deleted = append(s.deleted, l)
+	}
 }
 
 func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
@@ -115,8 +131,12 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 	for _, in := range a.scopes {
 		for _, c := range in.plan.AllChanges() {
 			l := plan.Location{Stack: in.plan.Stack, LogicalID: state.Subject(c.LogicalID)}
-			if c.Needs == plan.ConsentToDelete && !slices.Contains(a.needConsent, l) {
-				a.needConsent, a.retains = append(a.needConsent, l), a.retains || c.Action == plan.Retain
+			switch {
+			case c.Needs != plan.ConsentToDelete:
+			case mayHaveMoved(run, l):
+				a.renamed.add(l, c.Action)
+			default:
+				a.removed.add(l, c.Action)
 			}
 			// Old Lambda versions and API Gateway deployments are deleted on each release.
 			routine := plan.HasHashedLogicalID(c.Type) || c.Pending != ""
@@ -128,47 +148,34 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 	return a
 }
 
+func mayHaveMoved(run *result.Run, from plan.Location) bool {
+	return slices.ContainsFunc(run.PossibleMoves, func(m plan.PossibleMove) bool { return slices.Contains(m.From, from) })
+}
+
 // maxListedMoves limits the detected moves that advice lists. The command lists them all.
 const maxListedMoves = 4
 
+// paragraphs says what seems renamed, what would happen, and how to keep it. The way to give up its
+// data comes last.
 func (a *renameAdvice) paragraphs() []string {
 	var all []string
-	var first string                                     // the first command
 	if planned(a.run) || a.run.Outcome.ExitCode() == 0 { // otherwise the notice would distract from the error
 		all = a.emptyStores()
 	}
-	offer := func(purpose string, flags ...string) {
-		command := cmp.Or(a.run.Mapping.Command, advice.Command("refactor", "--write")) + advice.Words(flags...)
-		command = Line(advice.Offer(command, a.run.Mapping.Withheld))
-		all, first = append(all, wrap(purpose+":", a.width)+a.command(command)), cmp.Or(first, command)
+	all = append(all, a.matches()...)
+	if a.renamed.all() != nil {
+		all = append(all, wrap(a.consequence(), a.width))
 	}
-	if a.certain != nil {
-		all = append(all, a.describe(a.certain, maxListedMoves))
-		offer("To keep " + amount.Form(len(a.certain), "it", "them") + ", run the command below. It edits " + a.file + " and changes nothing in AWS")
-	}
-	var flags []string
-	for _, m := range a.guesses {
-		all = append(all, a.describe([]plan.PossibleMove{m}, 1))
-		flags = append(flags, "--resource", m.From[0].String()+"="+m.To[0].String())
-	}
-	for _, m := range a.ties {
-		all = append(all, "These "+a.quote(m.Type)+" resources may have been renamed or moved, but the match is ambiguous:\n"+
-			a.bullet+"from "+a.locations(m.From, plan.Location.String)+"\n"+a.bullet+"to "+a.locations(m.To, plan.Location.String))
-	}
-	if a.ties != nil {
-		flags = append(flags, "--resource", "FROM=TO")
-	}
-	if flags != nil {
-		offer("To keep a resource, name its pair in the command. Leave out any pair of different resources", flags...)
-	}
-	if a.manualEdit != nil && len(a.run.PossibleMoves) > 0 {
-		all = append(all, a.manualEdit(a.entriesByHand()))
-	}
+	remedies, first := a.waysToKeep()
+	all = append(all, remedies...)
 	if a.deleted != nil {
 		all = append(all, wrap("Without a match, and deleted either way: "+a.locations(a.deleted, a.name)+".", a.width))
 	}
-	if a.needConsent != nil {
+	if a.removed.all() != nil {
 		all = append(all, a.deletion())
+	}
+	if a.renamed.all() != nil {
+		all = append(all, a.startEmpty())
 	}
 	if !a.endsReport || first == "" {
 		return all
@@ -178,6 +185,85 @@ func (a *renameAdvice) paragraphs() []string {
 		all[len(all)-1] = sentence + "."
 	}
 	return append(all, whatToDo+first)
+}
+
+// matches describes the possible moves.
+func (a *renameAdvice) matches() (all []string) {
+	if a.certain != nil {
+		all = append(all, a.describe(a.certain, maxListedMoves))
+	}
+	for _, m := range a.guesses {
+		all = append(all, a.describe([]plan.PossibleMove{m}, 1))
+	}
+	for _, m := range a.ties {
+		all = append(all, "These "+a.quote(m.Type)+" resources may have been renamed or moved, but the match is ambiguous:\n"+
+			a.bullet+"from "+a.locations(m.From, plan.Location.String)+"\n"+a.bullet+"to "+a.locations(m.To, plan.Location.String))
+	}
+	return all
+}
+
+// consequence says why a deploy refuses the data stores that seem renamed. No other part of a report does.
+func (a *renameAdvice) consequence() string {
+	var fates []string
+	if a.renamed.deleted != nil {
+		fates = append(fates, "delete "+a.locations(a.renamed.deleted, a.name))
+	}
+	if a.renamed.retained != nil {
+		fates = append(fates, "leave "+a.locations(a.renamed.retained, a.name)+" unused in AWS")
+	}
+	empty := amount.Form(len(a.renamed.all()), "an empty data store", "empty data stores")
+	return "As it is, the plan would " + a.strong("give the app "+empty) + " and " + strings.Join(fates, ", and ") + "."
+}
+
+// waysToKeep returns the edit and the commands that record the possible moves, and the first of those commands.
+func (a *renameAdvice) waysToKeep() (all []string, first string) {
+	offer := func(purpose string, flags ...string) {
+		command := cmp.Or(a.run.Mapping.Command, advice.Command("refactor", "--write")) + advice.Words(flags...)
+		command = Line(advice.Offer(command, a.run.Mapping.Withheld))
+		all, first = append(all, wrap(purpose+":", a.width)+a.command(command)), cmp.Or(first, command)
+	}
+	var flags []string
+	for _, m := range a.guesses {
+		flags = append(flags, "--resource", m.From[0].String()+"="+m.To[0].String())
+	}
+	if a.ties != nil {
+		flags = append(flags, "--resource", "FROM=TO")
+	}
+	keep := "To keep " + amount.Form(len(a.certain)+len(a.guesses), "it", "them")
+	showsEntries := a.showsEntries()
+	if showsEntries {
+		all = append(all, a.entries(keep+", "))
+	}
+	switch {
+	case a.certain == nil:
+	case flags != nil:
+		offer("To record only the certain matches, run the command below. It changes nothing in AWS")
+	case showsEntries:
+		offer("Or run this command, which edits the file and changes nothing in AWS")
+	default:
+		offer(keep + ", run the command below. It edits " + a.file + " and changes nothing in AWS")
+	}
+	switch {
+	case flags == nil:
+	case showsEntries:
+		offer("Or name each correct pair in this command, which edits the file", flags...)
+	default:
+		offer("To keep a resource, name its pair in the command. Leave out any pair of different resources", flags...)
+	}
+	if !showsEntries && a.fold != nil && len(a.run.PossibleMoves) > 0 {
+		all = append(all, a.fold("Or edit the file by hand", a.entries("")))
+	}
+	return all, first
+}
+
+// showsEntries reports whether the entries to commit precede the command. The reader of a text report
+// has the CLI, so it shows them only as the counterpart of an entry that gives up data.
+func (a *renameAdvice) showsEntries() bool {
+	n := len(a.certain) + len(a.guesses)
+	if a.fold == nil {
+		return n > 0 && n <= maxListedMoves && a.renamed.all() != nil
+	}
+	return n > 0 && n <= maxExpandedLines
 }
 
 func (a *renameAdvice) name(l plan.Location) string {
@@ -229,14 +315,18 @@ func (a *renameAdvice) describe(moves []plan.PossibleMove, limit int) string {
 	return text
 }
 
-// entriesByHand describes the edit that has the same result as the command.
-func (a *renameAdvice) entriesByHand() string {
+// entries describes the edit that has the same result as the command.
+func (a *renameAdvice) entries(purpose string) string {
 	var entries []string
 	for _, m := range slices.Concat(a.certain, a.guesses) {
-		entries = append(entries, "  "+value.JSON(m.From[0].String())+": "+value.JSON(m.To[0].String()))
+		entries = append(entries, value.JSON(m.From[0].String())+": "+value.JSON(m.To[0].String()))
 	}
-	where, json := a.edit(`{"resources": {` + "\n" + strings.Join(entries, ",\n") + "\n}}")
-	text := sentence(where) + ":" + a.block("json", json)
+	members := "\n  " + strings.Join(entries, ",\n  ") + "\n"
+	if len(entries) == 1 && a.fold == nil {
+		members = entries[0]
+	}
+	where, json := a.edit(`{"resources": {` + members + "}}")
+	text := wrap(sentence(purpose+where)+" and commit it:", a.width) + a.block("json", json)
 	if a.run.Mapping.HasEntries {
 		text += "\nRemove any earlier entry that has the same key."
 	}
@@ -246,7 +336,7 @@ func (a *renameAdvice) entriesByHand() string {
 	if a.ties != nil {
 		text += "\nAdd each correct pair of the ambiguous ones as " + a.quote(`"FROM": "TO"`) + "."
 	}
-	return text + "\n"
+	return text
 }
 
 // edit says how to add an element to the mapping file's list of environments, and what to paste.
@@ -257,20 +347,36 @@ func (a *renameAdvice) edit(environment string) (where, json string) {
 	return "save this as " + a.file, `{"environments": [` + environment + `]}`
 }
 
-// deletion says how to confirm the deletion of the data stores that left the app.
+// deletion says how to confirm the deletion of the data stores that left the app without a possible move.
 func (a *renameAdvice) deletion() string {
+	stores := a.locations(a.removed.all(), a.name)
+	if a.removed.retained != nil {
+		return a.consent("To go on without the data in "+stores+" (retained stores stay in AWS, others are deleted)", a.removed)
+	}
+	return a.consent("To delete "+stores+" with the data", a.removed)
+}
+
+// startEmpty says how to give up the data of the stores that seem renamed.
+func (a *renameAdvice) startEmpty() string {
+	fate := "the old data is deleted"
+	switch {
+	case a.renamed.deleted == nil:
+		fate = "the old data stays in AWS"
+	case a.renamed.retained != nil:
+		fate = "retained stores stay in AWS, others are deleted"
+	}
+	if a.fold != nil {
+		return a.fold("Start empty instead ("+fate+")", a.consent("To start empty", a.renamed))
+	}
+	return a.consent("To start empty instead ("+fate+")", a.renamed)
+}
+
+// consent describes the edit that lets a deploy give up some data stores.
+func (a *renameAdvice) consent(goal string, stores refusedStores) string {
 	var entries []string
-	for _, l := range a.needConsent {
+	for _, l := range stores.all() {
 		entries = append(entries, value.JSON(l.String()))
 	}
 	where, json := a.edit(`{"delete": [` + strings.Join(entries, ", ") + `]}`)
-	stores := a.locations(a.needConsent, a.name)
-	goal := "To delete " + stores + " with the data"
-	if a.retains {
-		goal = "To go on without the data in " + stores + " (retained stores stay in AWS, others are deleted)"
-	}
-	if len(a.run.PossibleMoves) > 0 {
-		goal += " instead"
-	}
 	return wrap(goal+", "+where+":", a.width) + a.block("json", json)
 }

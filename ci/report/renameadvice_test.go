@@ -2,6 +2,7 @@ package report
 
 import (
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -32,25 +33,30 @@ func possibleMove(from, to string, guess bool) plan.PossibleMove {
 }
 
 func TestRenameAdviceGivesOneCommandAndOneDeletionEntry(t *testing.T) {
-	const deletion = `To delete Shop/Orders with the data instead, save this as cdkd-moves.json:
+	const consequence = "As it is, the plan would give the app an empty data store and delete Shop/Orders.\n"
+	const entry = `To keep it, save this as cdkd-moves.json and commit it:
+  {"environments": [{"resources": {"Shop.Orders": "Shop.Sales"}}]}
+`
+	const deletion = `To start empty instead (the old data is deleted), save this as cdkd-moves.json:
   {"environments": [{"delete": ["Shop.Orders"]}]}
 `
 	for name, c := range map[string]struct {
 		move plan.PossibleMove
 		want string
 	}{
-		"detected": {possibleMove("Orders", "Sales", false), `Shop/Orders looks renamed to Shop/Sales.
-To keep it, run the command below. It edits cdkd-moves.json and changes nothing in AWS:
+		"detected": {possibleMove("Orders", "Sales", false), "Shop/Orders looks renamed to Shop/Sales.\n" + consequence + entry +
+			`Or run this command, which edits the file and changes nothing in AWS:
   cdkd-action refactor --write
 `},
-		"guessed": {possibleMove("Orders", "Sales", true), `Shop/Orders may have been renamed to Shop/Sales. This is a guess.
-To keep a resource, name its pair in the command. Leave out any pair of different resources:
+		"guessed": {possibleMove("Orders", "Sales", true), "Shop/Orders may have been renamed to Shop/Sales. This is a guess.\n" + consequence + entry +
+			`Leave out any guess that is wrong.
+Or name each correct pair in this command, which edits the file:
   cdkd-action refactor --write --resource Shop.Orders=Shop.Sales
 `},
 		"tied": {possibleMove("Orders", "Sales Carts", true), `These AWS::DynamoDB::Table resources may have been renamed or moved, but the match is ambiguous:
   from Shop.Orders
   to Shop.Sales, Shop.Carts
-To keep a resource, name its pair in the command. Leave out any pair of different resources:
+` + consequence + `To keep a resource, name its pair in the command. Leave out any pair of different resources:
   cdkd-action refactor --write --resource FROM=TO
 `},
 	} {
@@ -92,4 +98,64 @@ func TestTheCommentsEditsGiveAValidMappingFile(t *testing.T) {
 			}
 		}
 	}
+}
+
+// refusedRename returns the result of a diff or deploy that refuses to give up a renamed table.
+func refusedRename(command string, action plan.Action) *result.Run {
+	run := renamingRun(possibleMove("Orders", "Sales", false))
+	s := run.Stacks[0]
+	c := s.Plan.Changes[0]
+	c.Action, c.Refused = action, "deleting its data needs consent"
+	run.Command, run.Outcome, s.Outcome = command, result.Failed, result.Failed
+	const page = "https://github.com/org/cdkd-action/blob/main/docs/errors/deletion-refused.md"
+	if command == "diff" {
+		s.Stop, s.Page = result.StopRefusals, page
+		return run
+	}
+	s.Changed = false
+	s.Failures = []result.Failure{{LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: action, Refused: true, Message: c.Refused, Page: page}}
+	return run
+}
+
+var foldedBlock = regexp.MustCompile(`(?s)<details>.*?</details>`)
+
+func TestARefusedRenameLeadsWithKeepingTheData(t *testing.T) {
+	order := regexp.MustCompile(`(?s)looks renamed.*an empty data store.*"Shop.Orders": "Shop.Sales".*refactor --write.*tart empty instead.*"delete"`)
+	for _, command := range []string{"diff", "deploy"} {
+		for action, fate := range map[plan.Action]string{plan.Delete: "the old data is deleted", plan.Retain: "the old data stays in AWS"} {
+			run := refusedRename(command, action)
+			for name, got := range map[string]string{"pipe": Text(run), "terminal": terminal.Text(run), "comment": Markdown(run), "summary": StepSummary(run)} {
+				wantParts(t, got, fate, "deletion-refused.md")
+				repeats := strings.Contains(got, "Refused") || strings.Count(got, "empty data store") != 1
+				if repeats || !order.MatchString(got) {
+					t.Errorf("%s, %s, %s: want the cause once, then the entry, the command and starting empty:\n%s", command, action, name, got)
+				}
+			}
+			visible := foldedBlock.ReplaceAllString(Markdown(run), "")
+			if strings.Contains(visible, `"delete"`) || !strings.Contains(visible, `"Shop.Orders": "Shop.Sales"`) {
+				t.Errorf("%s, %s: want only the entry that keeps the data in view:\n%s", command, action, visible)
+			}
+		}
+	}
+}
+
+func TestTheEntryForARemovedStoreDoesNotGiveUpARenamedOne(t *testing.T) {
+	run := refusedRename("diff", plan.Delete)
+	p := run.Stacks[0].Plan
+	removed := *p.Changes[0]
+	removed.LogicalID, removed.Path = "Carts", "Shop/Carts/Resource"
+	p.Changes = append(p.Changes, &removed)
+	visible := foldedBlock.ReplaceAllString(Markdown(run), "")
+	wantParts(t, visible, `{"delete": ["Shop.Carts"]}`, "**Refused**\n> - delete `Shop/Carts`", "deletion-refused")
+	wantParts(t, Text(run), `{"delete": ["Shop.Carts"]}`, `{"delete": ["Shop.Orders"]}`, "Refused: delete Shop/Carts")
+}
+
+func TestALongListOfEntriesIsFolded(t *testing.T) {
+	var moves []plan.PossibleMove
+	for i := range maxExpandedLines + 1 {
+		moves = append(moves, possibleMove(fmt.Sprint("Old", i), fmt.Sprint("New", i), false))
+	}
+	comment := renameAdviceMarkdown(renamingRun(moves...))
+	wantParts(t, foldedBlock.FindString(comment), `"Shop.Old0": "Shop.New0"`)
+	wantParts(t, foldedBlock.ReplaceAllString(comment, ""), "To keep them, run the command below")
 }

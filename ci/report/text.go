@@ -38,6 +38,9 @@ func Text(run *result.Run) string { return TextOptions{}.Text(run) }
 func (opt TextOptions) Text(run *result.Run) string {
 	t := opt.layout(ownPart(run))
 	renames, links := "", seeText(pagesOf(run))
+	if t.onlyRenamesRefused() { // the links follow the advice
+		links = ""
+	}
 	if len(run.PossibleMoves) == 0 { // otherwise the advice ends the report
 		renames = renameAdviceText(ownPart(run))
 	}

@@ -160,7 +160,7 @@ func (s *step) writtenText(diff *result.Run, added, replaced []mappingEntry) str
 	file, left := diff.Mapping.File, report.MoveAdvice(diff)
 	switch {
 	case added == nil && len(diff.PossibleMoves) == 0:
-		return "Found no renamed or moved resources to add to " + file + "."
+		return "Found no renamed or moved resources to add to " + file + "." + s.staleAssemblyNote()
 	case added == nil:
 		return left + "\nAdded nothing to " + file + "."
 	case left != "":
@@ -170,6 +170,16 @@ func (s *step) writtenText(diff *result.Run, added, replaced []mappingEntry) str
 		return left + recordedText("Would add", file, added, replaced)
 	}
 	return left + recordedText("Added", file, added, replaced) + "Nothing has changed in AWS. Commit the file; the next deploy keeps these resources." + exportsAdvice(diff)
+}
+
+// staleAssemblyNote explains why a command that a comment advised may find nothing: it has the job's
+// --app, and the local copy of that directory can be older than the rename.
+func (s *step) staleAssemblyNote() string {
+	if s.synthesis > 0 {
+		return ""
+	}
+	return "\nThis command did not synthesize the app, so the cloud assembly may be out of date.\n" +
+		"If you expected a move, synthesize the app and run the command again."
 }
 
 // exportsAdvice says how to deploy a plan that affects imported exports, as a move does because the CDK

@@ -55,6 +55,8 @@ type Options struct {
 
 	// Warn, if set, receives warnings for the user.
 	Warn func(text string)
+	// Detail, if set, receives the causes that a warning leaves out, for a verbose log.
+	Detail func(text string)
 }
 
 // A Store is an open state bucket. It is safe for concurrent use.
@@ -67,6 +69,7 @@ type Store struct {
 	located bool // the region is known, not assumed
 	profile string
 	warn    func(string)
+	detail  func(string)
 
 	warned  sync.Map // kinds of warning already issued
 	scanner scanner
@@ -75,6 +78,7 @@ type Store struct {
 
 	mu      sync.Mutex
 	exports map[string]*Exports // by region
+	skipped map[string]bool     // the unreadable stacks that a warning has covered
 }
 
 // Open returns a client for the bucket in the bucket's own region. It looks up the region and the
@@ -118,10 +122,15 @@ func newStore(cfg aws.Config, opt Options, region string, located bool, account 
 	if opt.Warn == nil {
 		opt.Warn = func(string) {}
 	}
+	if opt.Detail == nil {
+		opt.Detail = func(string) {}
+	}
 	return &Store{
 		client:  newClient(cfg, region, account),
 		warn:    opt.Warn,
+		detail:  opt.Detail,
 		exports: map[string]*Exports{},
+		skipped: map[string]bool{},
 		scanner: scanner{slots: make(chan struct{}, scansAtOnce)},
 		bucket:  opt.Bucket,
 		prefix:  opt.Prefix,

@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -285,6 +286,34 @@ func TestStacksThatImportAnExportAreFound(t *testing.T) {
 	}
 	if diff := cmp.Diff([]Consumer{{"Uses", "us-east-1", []string{"a", "b"}}}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestAnyNumberOfUnreadableStacksTakesOneWarning(t *testing.T) {
+	for n, want := range map[int]string{
+		1:  "could not check the imports of stack Team00: ",
+		3:  "could not check the imports of 3 stacks whose state is unreadable (Team00, Team01, Team02); ",
+		12: "could not check the imports of 12 stacks whose state is unreadable (Team00, Team01, Team02, …); ",
+	} {
+		c, warnings, details := newCloud(t), new(warningLog), new(warningLog)
+		store := open(t, c.overHTTP(t), func(o *Options) { o.Warn, o.Detail = warnings.add, details.add })
+		for i := range n {
+			c.PutObject(bucket, fmt.Sprintf("cdkd/Team%02d/eu-west-1/state.json", i), []byte("torn"))
+		}
+		for _, producer := range []string{"Shop", "Data"} {
+			_, err := store.Consumers(t.Context(), producer, "eu-west-1")
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := warnings.all()
+		if len(got) != 1 || !strings.HasPrefix(got[0], want) {
+			t.Errorf("got %q, want one warning that starts with %q", got, want)
+		}
+		causes := details.all()
+		if n > 1 && len(causes) != n {
+			t.Errorf("got the causes %q, want %d", causes, n)
+		}
 	}
 }
 

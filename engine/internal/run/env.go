@@ -117,7 +117,7 @@ func (e *Env) openStore(ctx context.Context) (*state.Store, error) {
 	}
 	store, err := state.Open(ctx, e.Config.AWS, state.Options{
 		Bucket: choice.Bucket, Prefix: e.Config.Prefix, TrimPrefix: e.Config.TrimPrefix, Version: e.Config.SchemaVersion, Account: e.account, Draining: e.Config.Window.Draining(),
-		Warn: e.warnOfStore,
+		Warn: e.warnOfStore, Detail: func(text string) { e.Observe(Event{Kind: Detail, Text: text}) },
 	})
 	if err != nil {
 		return nil, err

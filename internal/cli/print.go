@@ -39,7 +39,8 @@ func (s *step) annotateCheck(run *result.Run, end ci.Ending) {
 	messages := s.in.FailOn.Findings(run)
 	failsForChanges := messages == nil && end.Outcome == result.Failed && run.Outcome.ExitCode() == 0
 	if failsForChanges && s.inRunStep() { // elsewhere, the log has the plan
-		messages = []string{"the plan has changes"}
+		// A script may expect the exit code, so an annotation could mark a job that succeeds.
+		s.log.Info().Msgf("exiting with %d, because the plan has changes", end.StepCode)
 	}
 	for _, message := range messages {
 		s.surface.Error(ci.Annotation{Title: "fail-on", Message: message})

@@ -3,6 +3,7 @@ package stackdiff
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/losses"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/template"
 )
@@ -21,7 +22,7 @@ func (c *Comparison) ReplacedIfChanged(parameters []string) (stores []Resource, 
 		planned[r.Location()] = r.isReplaced()
 	}
 	for _, r := range assumed.Resources() {
-		if r.isReplaced() && r.HoldsData() && !planned[r.Location()] {
+		if r.isReplaced() && !planned[r.Location()] && r.losesData() {
 			stores = append(stores, r)
 		}
 	}
@@ -29,6 +30,11 @@ func (c *Comparison) ReplacedIfChanged(parameters []string) (stores []Resource, 
 }
 
 func (r Resource) isReplaced() bool { return r.Action == plan.Replace || r.Action == plan.MayReplace }
+
+// losesData reports whether the resource's change counts for fail-on: data-loss.
+func (r Resource) losesData() bool {
+	return slices.ContainsFunc(losses.For(r.In.Plan, losses.DataLoss), func(f losses.Finding) bool { return f.Change == r.Change })
+}
 
 // Parameters returns the parameters of the new template.
 func (c *Comparison) Parameters() []*template.Parameter { return c.update.Head.Template.Parameters }

@@ -22,7 +22,7 @@ func Bootstrap(ctx context.Context, env *run.Env, opt app.BootstrapOptions) (b B
 	if err != nil {
 		return b, err
 	}
-	region := env.Region()
+	region := regionOf(env)
 	cfg := env.ConfigOf(region)
 	bucket := cmp.Or(env.Config.Bucket.Input, env.Config.Bucket.Environment, env.Config.Bucket.CDKJSON)
 	b.State, err = state.Bootstrap(ctx, cfg, state.BootstrapOptions{Bucket: bucket, AccountID: account, Force: opt.Force})
@@ -39,4 +39,12 @@ func Bootstrap(ctx context.Context, env *run.Env, opt app.BootstrapOptions) (b B
 		b.Assets = &storage
 	}
 	return b, err
+}
+
+// regionOf returns the region to bootstrap or dismantle, and warns if nobody chose it.
+func regionOf(env *run.Env) string {
+	if env.Config.AWS.Region == "" {
+		env.WarnOfOmission("no region is set, using %s; set the region input, AWS_REGION or a profile's region", env.Region())
+	}
+	return env.Region()
 }

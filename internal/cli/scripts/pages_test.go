@@ -42,6 +42,7 @@ var unexplained = map[string]string{
 	"deploy: diff --all --app shop/cdk.out.changed --fail":                           byFail,
 	"drift: diff --app app --fail":                                                   byFail,
 	"exchange: diff --app app --fail-on destructive --plan-file plan.md":             byFail,
+	"fail-in-run-step: diff --app app --fail":                                        byFail,
 	"nested-plan: diff --app app --fail":                                             byFail,
 	"secrets: diff --app app --fail --parameters Key=topsecretkey":                   byFail,
 }

@@ -143,7 +143,11 @@ func TestRunStepPrintsTheJSONOfATerminal(t *testing.T) {
 			}
 			workflow.look("standard output", result(), workflow.people)
 			workflow.look("standard error", log(), workflow.people)
-			if code != 0 && !errorAnnotation.MatchString(log()) {
+			explained := errorAnnotation.MatchString(log())
+			if strings.HasSuffix(c.args, "--fail") { // the script asked for this exit code
+				explained = strings.Contains(log(), "because the plan has changes")
+			}
+			if code != 0 && !explained {
 				t.Errorf("the log does not explain the failure:\n%s", log())
 			}
 			if strings.Contains(result(), "##[") {

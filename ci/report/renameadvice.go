@@ -148,8 +148,10 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 	return a
 }
 
+// mayHaveMoved is false for an ambiguous match with more sources than destinations, because one of them
+// is deleted in any case.
 func mayHaveMoved(run *result.Run, from plan.Location) bool {
-	return slices.ContainsFunc(run.PossibleMoves, func(m plan.PossibleMove) bool { return slices.Contains(m.From, from) })
+	return slices.ContainsFunc(run.PossibleMoves, func(m plan.PossibleMove) bool { return len(m.From) <= len(m.To) && slices.Contains(m.From, from) })
 }
 
 // maxListedMoves limits the detected moves that advice lists. The command lists them all.
@@ -245,6 +247,8 @@ func (a *renameAdvice) waysToKeep() (all []string, first string) {
 	}
 	switch {
 	case flags == nil:
+	case showsEntries && a.certain != nil:
+		offer("To record the others too, name each correct pair in this command", flags...)
 	case showsEntries:
 		offer("Or name each correct pair in this command, which edits the file", flags...)
 	default:
@@ -325,7 +329,7 @@ func (a *renameAdvice) entries(purpose string) string {
 	if len(entries) == 1 && a.fold == nil {
 		members = entries[0]
 	}
-	where, json := a.edit(`{"resources": {` + members + "}}")
+	where, json := a.edit(`{"resources": {`+members+"}}", a.run.Mapping.HasEntries)
 	text := wrap(sentence(purpose+where)+" and commit it:", a.width) + a.block("json", json)
 	if a.run.Mapping.HasEntries {
 		text += "\nRemove any earlier entry that has the same key."
@@ -340,8 +344,8 @@ func (a *renameAdvice) entries(purpose string) string {
 }
 
 // edit says how to add an element to the mapping file's list of environments, and what to paste.
-func (a *renameAdvice) edit(environment string) (where, json string) {
-	if a.run.Mapping.HasEntries {
+func (a *renameAdvice) edit(environment string, hasEntries bool) (where, json string) {
+	if hasEntries {
 		return "insert this at the start of the " + a.quote(`"environments"`) + " list in " + a.file, environment + ","
 	}
 	return "save this as " + a.file, `{"environments": [` + environment + `]}`
@@ -350,10 +354,16 @@ func (a *renameAdvice) edit(environment string) (where, json string) {
 // deletion says how to confirm the deletion of the data stores that left the app without a possible move.
 func (a *renameAdvice) deletion() string {
 	stores := a.locations(a.removed.all(), a.name)
+	goal := "To delete " + stores + " with the data"
 	if a.removed.retained != nil {
-		return a.consent("To go on without the data in "+stores+" (retained stores stay in AWS, others are deleted)", a.removed)
+		goal = "To go on without the data in " + stores + " (retained stores stay in AWS, others are deleted)"
 	}
-	return a.consent("To delete "+stores+" with the data", a.removed)
+	// A second whole file would replace the one that records the moves.
+	followsMoves := a.certain != nil || a.guesses != nil || a.renamed.all() != nil
+	if followsMoves && !a.run.Mapping.HasEntries {
+		goal += ", once the file exists"
+	}
+	return a.consent(goal, a.removed, followsMoves || a.run.Mapping.HasEntries)
 }
 
 // startEmpty says how to give up the data of the stores that seem renamed.
@@ -366,17 +376,17 @@ func (a *renameAdvice) startEmpty() string {
 		fate = "retained stores stay in AWS, others are deleted"
 	}
 	if a.fold != nil {
-		return a.fold("Start empty instead ("+fate+")", a.consent("To start empty", a.renamed))
+		return a.fold("Start empty instead ("+fate+")", a.consent("To start empty", a.renamed, a.run.Mapping.HasEntries))
 	}
-	return a.consent("To start empty instead ("+fate+")", a.renamed)
+	return a.consent("To start empty instead ("+fate+")", a.renamed, a.run.Mapping.HasEntries)
 }
 
 // consent describes the edit that lets a deploy give up some data stores.
-func (a *renameAdvice) consent(goal string, stores refusedStores) string {
+func (a *renameAdvice) consent(goal string, stores refusedStores, hasEntries bool) string {
 	var entries []string
 	for _, l := range stores.all() {
 		entries = append(entries, value.JSON(l.String()))
 	}
-	where, json := a.edit(`{"delete": [` + strings.Join(entries, ", ") + `]}`)
+	where, json := a.edit(`{"delete": [`+strings.Join(entries, ", ")+`]}`, hasEntries)
 	return wrap(goal+", "+where+":", a.width) + a.block("json", json)
 }

@@ -100,6 +100,21 @@ func TestTheCommentsEditsGiveAValidMappingFile(t *testing.T) {
 	}
 }
 
+func TestADeletionBesideARenameDoesNotReplaceItsFile(t *testing.T) {
+	run := renamingRun(possibleMove("Orders", "Sales", false))
+	p := run.Stacks[0].Plan
+	p.Changes = append(p.Changes, &plan.Change{LogicalID: "Old", Type: "AWS::SQS::Queue", Path: "Shop/Old/Resource", Action: plan.Delete, Needs: plan.ConsentToDelete})
+	for _, got := range []string{renameAdviceText(run), renameAdviceMarkdown(run)} {
+		wantParts(t, got, "once the file exists, insert this", `{"delete": ["Shop.Old"]},`)
+	}
+}
+
+func TestAMatchWithMoreSourcesThanDestinationsKeepsItsRefusal(t *testing.T) {
+	run := refusedRename("diff", plan.Delete)
+	run.PossibleMoves = []plan.PossibleMove{possibleMove("Orders Carts", "Sales", true)}
+	wantParts(t, Text(run), "Refused: delete Shop/Orders", "the match is ambiguous")
+}
+
 // refusedRename returns the result of a diff or deploy that refuses to give up a renamed table.
 func refusedRename(command string, action plan.Action) *result.Run {
 	run := renamingRun(possibleMove("Orders", "Sales", false))

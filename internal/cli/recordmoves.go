@@ -120,7 +120,7 @@ func (s *step) writeMoves(ctx context.Context) error {
 		added, replaced = append(added, entries...), append(replaced, displaced...)
 		diff = s.detectMoves(ctx, sel, file.moves)
 	}
-	if err := checkRecorded(diff, named); err != nil {
+	if err := s.checkRecorded(diff, named); err != nil {
 		return s.refuse(err)
 	}
 	if diff.Outcome.ExitCode() != 0 {
@@ -141,15 +141,15 @@ func (s *step) writeMoves(ctx context.Context) error {
 }
 
 // checkRecorded fails if a plan succeeded without one of the moves that the user named.
-func checkRecorded(diff *result.Run, named []mappingEntry) error {
+func (s *step) checkRecorded(diff *result.Run, named []mappingEntry) error {
 	for _, entry := range named {
-		moves := slices.ContainsFunc(diff.Stacks, func(s *result.Stack) bool {
-			return s.Plan != nil && slices.ContainsFunc(s.Plan.Moves, func(m plan.Move) bool { return m.From.String() == entry.from })
+		moves := slices.ContainsFunc(diff.Stacks, func(stack *result.Stack) bool {
+			return stack.Plan != nil && slices.ContainsFunc(stack.Plan.Moves, func(m plan.Move) bool { return m.From.String() == entry.from })
 		})
 		if !moves && diff.Outcome.ExitCode() == 0 {
 			return &engine.InputError{
 				What: fmt.Sprintf("resource: %s=%s would move nothing, so the mapping file was not changed", entry.from, entry.to),
-				Next: "check both locations against the output of diff, and select their stacks", Page: guide.MoveRejected,
+				Next: "check both locations against the output of diff, and select their stacks" + s.staleAssemblyNote(), Page: guide.MoveRejected,
 			}
 		}
 	}

@@ -43,6 +43,9 @@ type Stack struct {
 	Retained *Retained
 	Handover *Handover
 
+	// ValuesRead collects the texts that this run has read from other stacks for this one.
+	ValuesRead *run.Set[string]
+
 	site       site
 	router     *provider.Router
 	cause      atomic.Int32
@@ -81,6 +84,7 @@ func (s site) warnIf(err error) {
 // New returns an unlocked stack. It sends no request.
 func New(r *run.Run, t *app.Target, parent *Stack) *Stack {
 	s := &Stack{Run: r, Target: t, Parent: parent, Inventory: inventory.New(t.Name, t.Region), Objects: r.Store.Stack(t.Name, t.Region)}
+	s.ValuesRead = &run.Set[string]{}
 	var parentReport *run.Reporter
 	if parent != nil {
 		parentReport = parent.Report

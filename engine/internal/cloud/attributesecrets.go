@@ -1,7 +1,7 @@
 package cloud
 
 import (
-	"iter"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -22,46 +22,33 @@ func (c *Client) RedactAttributes(row *state.Resource, attributes *value.Object)
 }
 
 // PublicNames returns the region and account of row's resource, and its physical ID unless that may
-// have been built from a secret.
-func (c *Client) PublicNames(row *state.Resource) secretsearch.PublicNames {
-	return c.PublicNamesBeside(row, c.secretIDs)
-}
-
-// PublicNamesBeside is [Client.PublicNames] for a resource that may refer to those with the given IDs,
-// which were built from secrets. Ref passes such an ID on in plain text, as to a function's version, so
-// the properties of row do not show that its own ID has the secret too.
-func (c *Client) PublicNamesBeside(row *state.Resource, secretIDs iter.Seq[string]) secretsearch.PublicNames {
+// have been built from a secret. secretIDs adds to the IDs that the client knows to be built from one.
+func (c *Client) PublicNames(row *state.Resource, secretIDs ...string) secretsearch.PublicNames {
 	names := secretsearch.PublicNames{c.stack.Target.Region, c.Account()}
-	if c.idMayHoldSecret(row) || c.sharesSecret(row.PhysicalID, secretIDs) {
+	if c.idMayHoldSecret(row) || c.mayInheritSecret(row.PhysicalID, secretIDs) {
 		return names
 	}
 	return append(names, row.PhysicalID)
 }
 
-// sharesSecret reports whether one of the run's secrets is part of both id and one of the others.
-func (c *Client) sharesSecret(id string, others iter.Seq[string]) bool {
+// mayInheritSecret reports whether a secret in id may come from the name of another resource. Ref and
+// imports pass such a name on in plain text, as to a function's version, whose properties then show no secret.
+func (c *Client) mayInheritSecret(id string, secretIDs []string) bool {
 	all := c.env.Config.Secrets
 	if !all.Contains(id) {
 		return false
 	}
-	outsideID := secretsearch.Narrow(all, secretsearch.PublicNames{id})
-	for other := range others {
-		if all.Mask(other) != outsideID.Mask(other) {
-			return true
-		}
-	}
-	return false
-}
-
-// secretIDs yields the IDs of the resources of the stack and its parents that are [Client.NamedAfterSecret].
-func (c *Client) secretIDs(yield func(string) bool) {
+	sources := slices.Clone(secretIDs)
 	for stack := c.stack; stack != nil; stack = stack.Parent {
+		sources = append(sources, stack.ValuesRead.Keys()...)
 		for _, row := range stack.Inventory.All() {
-			if c.NamedAfterSecret(row) && !yield(row.PhysicalID) {
-				return
+			if c.NamedAfterSecret(row) {
+				sources = append(sources, row.PhysicalID)
 			}
 		}
 	}
+	outsideID := secretsearch.Narrow(all, secretsearch.PublicNames{id})
+	return slices.ContainsFunc(sources, func(source string) bool { return all.Mask(source) != outsideID.Mask(source) })
 }
 
 // NamedAfterSecret reports whether a secret in row's properties may have become part of its physical ID.

@@ -24,6 +24,7 @@ func (ev *Evaluator) record(v state.ValueRead) {
 func (ev *Evaluator) recordValue(source state.StackAddress, v any) {
 	for _, text := range refmatch.Strings(v) {
 		ev.record(state.ValueRead{Source: source, Value: text})
+		ev.cloud.Stack().ValuesRead.Add(text)
 	}
 }
 

@@ -92,8 +92,7 @@ type scrubber struct {
 	secrets    *secret.Set              // those that are searched for everywhere
 	public     secretsearch.PublicNames // the names that contain the others
 	records    []*state.Record          // the stack's state, or its earlier versions if it was destroyed
-	secretIDs  []string                 // the physical IDs, also of parents, that were built from a secret
-	parent     *scrubber                // nil for a top-level stack
+	secretIDs  []string                 // the physical IDs, in any selected stack, that were built from a secret
 
 	// responses are the custom resource responses that a killed run left in the bucket and that
 	// contain secrets.
@@ -111,9 +110,7 @@ func newScrubbers(ctx context.Context, r *run.Run, t *app.Target) (all []*scrubb
 	s.Err = err
 	all = []*scrubber{s}
 	for _, child := range nested {
-		below := newScrubbers(ctx, r, child)
-		below[0].parent = s
-		all = append(all, below...)
+		all = append(all, newScrubbers(ctx, r, child)...)
 	}
 	return all
 }

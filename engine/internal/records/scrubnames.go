@@ -15,11 +15,15 @@ import (
 
 // skipPublicSecrets narrows each scrubber's search by the public names of all the scrubbers' stacks.
 func skipPublicSecrets(scrubbers []*scrubber) {
-	var public secretsearch.PublicNames
-	for _, s := range scrubbers { // a parent precedes its nested stacks
-		if s.parent != nil {
-			s.secretIDs = slices.Clone(s.parent.secretIDs)
+	var secretIDs []string
+	for _, s := range scrubbers {
+		for _, r := range s.records {
+			secretIDs = append(secretIDs, s.secretIDsIn(r)...)
 		}
+	}
+	var public secretsearch.PublicNames
+	for _, s := range scrubbers {
+		s.secretIDs = secretIDs
 		for _, r := range s.records {
 			public = append(public, s.publicNames(r)...)
 		}
@@ -42,13 +46,18 @@ func (s *scrubber) isSkipped(plaintext string) bool {
 	return secretsearch.IsLiteral(plaintext) || s.public.Contain(plaintext)
 }
 
-// publicNames returns the public names of the resources in r, and adds to s.secretIDs.
-func (s *scrubber) publicNames(r *state.Record) (names secretsearch.PublicNames) {
+// secretIDsIn returns the physical IDs in r that were built from a secret.
+func (s *scrubber) secretIDsIn(r *state.Record) (ids []string) {
 	for id, row := range r.Resources {
 		if s.client.NamedAfterSecret(s.withoutPlaintext(id, row, nil)) {
-			s.secretIDs = append(s.secretIDs, row.PhysicalID)
+			ids = append(ids, row.PhysicalID)
 		}
 	}
+	return ids
+}
+
+// publicNames returns the public names of the resources in r.
+func (s *scrubber) publicNames(r *state.Record) (names secretsearch.PublicNames) {
 	for id, row := range r.Resources {
 		names = append(names, s.publicNamesOf(id, row)...)
 	}
@@ -63,7 +72,7 @@ func (s *scrubber) publicNamesOf(logicalID string, row *state.Resource) secretse
 	if row == nil {
 		return nil
 	}
-	return s.client.PublicNamesBeside(s.withoutPlaintext(logicalID, row, s.allSecrets), slices.Values(s.secretIDs))
+	return s.client.PublicNames(s.withoutPlaintext(logicalID, row, s.allSecrets), s.secretIDs...)
 }
 
 // withoutPlaintext returns a copy of row whose properties show which of them hold a secret. Only the

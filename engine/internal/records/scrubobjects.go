@@ -179,11 +179,12 @@ func (s *scrubber) isSecretResponse(body []byte) bool {
 // secret that scrubbing would report. Physical IDs do not count, because they are never scrubbed.
 func (s *scrubber) containsSecret(body []byte) bool {
 	version := &scrubber{
-		client: s.client, allSecrets: s.allSecrets, secrets: s.secrets, public: s.public, secretIDs: slices.Clone(s.secretIDs),
+		client: s.client, allSecrets: s.allSecrets, secrets: s.secrets, public: s.public, secretIDs: s.secretIDs,
 		resolved: s.resolved, written: s.written, outputs: s.outputs,
 	}
 	if r, err := state.ParseRecord("", body); err == nil {
-		version.skip(s.publicNames(r)) // it may have resources that were deleted since
+		version.secretIDs = slices.Concat(s.secretIDs, s.secretIDsIn(r))
+		version.skip(version.publicNames(r)) // it may have resources that were deleted since
 		version.record(r)
 		return !version.Clean()
 	}

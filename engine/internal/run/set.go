@@ -2,6 +2,7 @@ package run
 
 import (
 	"maps"
+	"slices"
 	"sync"
 )
 
@@ -30,6 +31,13 @@ func (s *Set[K]) Has(key K) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.keys[key]
+}
+
+// Keys returns the keys in no particular order.
+func (s *Set[K]) Keys() []K {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.keys))
 }
 
 // Delete removes key.

@@ -175,7 +175,7 @@ func (s *Stack) changeUndoing(op *state.Operation, row *state.Resource) *plan.Ch
 		typ, known := schema.Lookup(op.ResourceType)
 		restored := op.Previous.Properties
 		if c.Action == plan.Update {
-			restored, _ = staterow.WithOverwritten(restored, op.Previous)
+			restored, _ = staterow.WithOverwritten(restored, row.Properties, op.Previous)
 		}
 		for name := range staterow.Merge(row.Properties, restored).All() {
 			old, hasOld := row.Properties.Get(name)

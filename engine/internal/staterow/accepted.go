@@ -37,8 +37,9 @@ func WithSameKey(list []any, element any, key string) *value.Object {
 
 // WithOverwritten returns what a rollback sends: a copy of properties, which were declared before an
 // update, with the undeclared values that AWS had then. previous is the state entry from before the
-// update. The result also lists the dotted paths of those values.
-func WithOverwritten(properties *value.Object, previous *state.Resource) (restored *value.Object, paths []string) {
+// update, and released has the properties that the update sent. The result also lists the dotted paths of
+// those values.
+func WithOverwritten(properties, released *value.Object, previous *state.Resource) (restored *value.Object, paths []string) {
 	restored = OrEmpty(properties).Clone()
 	for path, v := range previous.Overwritten.All() {
 		if v == nil || Masked(v) {
@@ -46,7 +47,14 @@ func WithOverwritten(properties *value.Object, previous *state.Resource) (restor
 		}
 		if path == catalog.Of(previous.ResourceType).Indexes {
 			declared := restored.List(path)
-			v = slices.Concat(declared, UndeclaredIndexes(declared, previous.Overwritten.List(path)))
+			accepted := UndeclaredIndexes(declared, previous.Overwritten.List(path))
+			if previous.ProvisionedBy != state.ByCloudControl { // the update left the others alone, and they may be gone since
+				accepted = slices.DeleteFunc(accepted, func(index any) bool { return WithSameKey(released.List(path), index, "IndexName") == nil })
+			}
+			if len(accepted) == 0 {
+				continue
+			}
+			v = slices.Concat(declared, accepted)
 		} else if catalog.At(restored, path) != nil {
 			continue
 		}

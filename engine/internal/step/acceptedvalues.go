@@ -91,9 +91,6 @@ func (s Update) acceptedElement(path string, element any) any {
 	if index := staterow.WithSameKey(declared, element, "IndexName"); index != nil {
 		return s.asDeclared(path, index, element.(*value.Object))
 	}
-	if s.isIndexList(path) && s.Decision.Route.ProvisionedBy == state.BySDK {
-		return nil // the update leaves it alone, so a rollback must not create it again
-	}
 	known := slices.Concat(declared, listOf(catalog.At(s.Row.Observed, path)))
 	isKnown := slices.ContainsFunc(known, func(other any) bool { return s.matchesElement(path, other, element) })
 	if isKnown || staterow.WithSameKey(known, element, "Key") != nil {

@@ -77,7 +77,7 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Reso
 // added. If AWS rejects it, restore sends it again without those properties, so that the others are
 // still reverted.
 func (s Revert) restore(req *provider.Request, send func(*provider.Request) (provider.Updated, error)) (provider.Updated, error) {
-	restored, paths := staterow.WithOverwritten(req.Properties, s.Operation.Previous)
+	restored, paths := staterow.WithOverwritten(req.Properties, req.Previous, s.Operation.Previous)
 	full := *req
 	full.Properties = restored
 	full.Unsure = req.Unsure || slices.ContainsFunc(paths, func(path string) bool { return s.mayStillHave(&full, path) })

@@ -112,7 +112,7 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		out.Unreverted = append(out.Unreverted, change)
 	}
 	s.Mode.UpdateFailed = s.Unsure
-	_, s.Mode.Undeclared = staterow.WithOverwritten(req.Properties, op.Previous)
+	_, s.Mode.Undeclared = staterow.WithOverwritten(req.Properties, req.Previous, op.Previous)
 	updated, err := s.send(revertmode.With(ctx, s.Mode), x, effects, decision, req)
 	out.Err = err
 	if err != nil {

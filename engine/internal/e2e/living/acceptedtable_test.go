@@ -260,6 +260,22 @@ func TestBaselineAloneDoesNotProveThatAnAcceptedIndexExists(t *testing.T) {
 	}
 }
 
+func TestAcceptedIndexSurvivesARollbackAfterAnUnfinishedUpdate(t *testing.T) {
+	t.Parallel()
+	a := newOnDemandTable(t)
+	a.addIndex("byDate", nil)
+	a.accept()
+	a.options.NoRollback = true
+	fault := a.AddFault(sandbox.Fault{Action: "TagResource", Code: "ValidationException"})
+	a.Want(a.try(declaredIndexes("own"), `"Tags": [{"Key": "team", "Value": "shop"}]`), result.Failed)
+	a.RemoveFault(fault)
+	a.failAfter(declaredIndexes("byDate", "own"))
+	a.Rollback()
+	if names := a.indexNames(); !slices.Contains(names, "byDate") {
+		t.Errorf("the table has the indexes %q\n%s", names, &a.Output)
+	}
+}
+
 func TestRollbackDoesNotRecreateAnAcceptedIndexThatTheReleaseLeftAlone(t *testing.T) {
 	t.Parallel()
 	a := newOnDemandTable(t)

@@ -166,9 +166,7 @@ func noteBaseProperties(c, merged *plan.Change) {
 	for _, m := range merged.Properties {
 		i := slices.IndexFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == m.Path })
 		if i >= 0 {
-			// Each branch may change an input, such as the name of an SSM parameter, in its own way.
-			sameInputs := m.Inputs == "" && planfact.Of(c).NewDefaults == planfact.Of(merged).NewDefaults
-			base[m.Path] = basebranch.Property{New: m.New, SameEdit: sameInputs && sameEdit(c.Properties[i], m)}
+			base[m.Path] = basebranch.Property{New: m.New, SameEdit: sameEdit(c.Properties[i], m) && sameDefaults(c, merged, m.Path)}
 		}
 	}
 	planfact.Edit(c, func(f *planfact.Facts) { f.Base = &base })
@@ -207,16 +205,19 @@ func isPartOf(c, merged *plan.Change) bool {
 		return false
 	case mergedFacts.Reassigned && !facts.Reassigned: // the selection has lost its successor
 		return false
-	case facts.NewDefaults != mergedFacts.NewDefaults:
-		return false
 	case c.Action == plan.Create:
 		return value.Equal(c.Desired, merged.Desired) && value.Equal(facts.Evaluated, mergedFacts.Evaluated)
 	}
 	newProperty := func(p plan.PropertyChange) bool {
-		return !slices.ContainsFunc(merged.Properties, func(m plan.PropertyChange) bool { return sameEdit(p, m) })
+		return !slices.ContainsFunc(merged.Properties, func(m plan.PropertyChange) bool { return sameEdit(p, m) }) || !sameDefaults(c, merged, p.Path)
 	}
 	newAttribute := func(a plan.AttributeChange) bool { return !slices.Contains(merged.Attributes, a) }
 	return !slices.ContainsFunc(c.Properties, newProperty) && !slices.ContainsFunc(c.Attributes, newAttribute)
+}
+
+// sameDefaults reports whether the parameters that a property reads have the same defaults in both changes.
+func sameDefaults(a, b *plan.Change, property string) bool {
+	return value.Equal(planfact.Of(a).NewDefaults.Value(property), planfact.Of(b).NewDefaults.Value(property))
 }
 
 func sameEdit(a, b plan.PropertyChange) bool {

@@ -41,15 +41,15 @@ func ExpiresNoSooner(c *plan.Change, p plan.PropertyChange) bool {
 // startsVersioning reports whether c adds versioning to a bucket that, as far as its properties show, has
 // never had it. Such a bucket has no noncurrent versions.
 func startsVersioning(c *plan.Change) bool {
-	// The base branch may deploy its versioning first.
-	if _, pending := planfact.Of(c).BaseProperties()[catalog.Of(c.Type).Versioning]; pending {
-		return false
+	entry, base := catalog.Of(c.Type), planfact.Of(c).BaseProperties()
+	if _, pending := base[entry.Versioning]; pending && !base[entry.Expiry].SameEdit {
+		return false // the base branch may deploy its versioning first
 	}
 	added, locked := false, mayLock(c.Desired.Value(objectLock))
 	for _, p := range c.Properties {
 		oldIsKnown := !p.Unread && !p.Uncertain
 		switch p.Path {
-		case catalog.Of(c.Type).Versioning:
+		case entry.Versioning:
 			isAdded := !p.HasOld && p.HasNew
 			added = isAdded && oldIsKnown && !unknown(p.New)
 		case objectLock:

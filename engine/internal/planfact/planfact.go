@@ -13,9 +13,9 @@ type Facts struct {
 	// Evaluated holds the values of the desired properties that read only known parameters. Only a
 	// comparison of templates sets it. The values must not be displayed.
 	Evaluated *value.Object
-	// NewDefaults has the defaults of the parameters that an existing resource reads and that the
-	// deployed template lacks. Only a comparison of templates sets it. It must not be displayed.
-	NewDefaults string
+	// NewDefaults has, by changed property, the defaults of its parameters that differ from the deployed
+	// template's. Only a comparison of templates sets it. The values must not be displayed.
+	NewDefaults *value.Object
 	// Follows is the property of a secret that differs only where it reads Parameter Store or another stack.
 	Follows string
 	// Reassigned is true of a deleted backup selection if the plan creates an equal one, in any stack.

@@ -1,6 +1,7 @@
 package stackdiff
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -161,19 +162,33 @@ func unknownParts(v any) []any {
 	return parts
 }
 
-// newDefaults returns [planfact.Facts.NewDefaults] for r. A plan treats the values of those parameters as
-// unknown, so only their defaults show that equal expressions can differ.
-func (c *Comparison) newDefaults(r *resource) (defaults string) {
-	eachCall(r.shown, func(function string, arg any) {
-		for _, name := range referenced(function, arg) {
-			named := func(p *template.Parameter) bool { return p.Name == name }
-			i := slices.IndexFunc(c.head.template.Parameters, named)
-			if i >= 0 && !slices.ContainsFunc(c.base.template.Parameters, named) {
-				defaults += value.JSON([]any{name, c.head.template.Parameters[i].Default})
+// newDefaults returns [planfact.Facts.NewDefaults], or nil. A plan may not know the values of those
+// parameters, so only their defaults show that equal expressions can differ.
+func (c *Comparison) newDefaults(change *plan.Change, r *resource) (byProperty *value.Object) {
+	for _, p := range change.Properties {
+		defaults := value.NewObject()
+		eachCall(r.shown.Value(p.Path), func(function string, arg any) {
+			for _, name := range referenced(function, arg) {
+				if is := defaultIn(c.head.template, name); !value.Equal(is, defaultIn(c.base.template, name)) {
+					defaults.Set(name, is)
+				}
 			}
+		})
+		if defaults.Len() > 0 {
+			byProperty = cmp.Or(byProperty, value.NewObject())
+			byProperty.Set(p.Path, defaults)
 		}
-	})
-	return defaults
+	}
+	return byProperty
+}
+
+// defaultIn returns the default of a template's parameter, or nil.
+func defaultIn(t *template.Template, name string) any {
+	i := slices.IndexFunc(t.Parameters, func(p *template.Parameter) bool { return p.Name == name })
+	if i < 0 {
+		return nil
+	}
+	return t.Parameters[i].Default
 }
 
 // completeProperty gives a changed property the expressions that reports show.

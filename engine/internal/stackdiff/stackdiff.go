@@ -162,9 +162,7 @@ func (c *Comparison) complete(change *plan.Change) {
 	if old == nil || change.Retyped != "" {
 		return
 	}
-	if len(change.Properties) > 0 {
-		planfact.Edit(change, func(f *planfact.Facts) { f.NewDefaults = c.newDefaults(new) })
-	}
+	planfact.Edit(change, func(f *planfact.Facts) { f.NewDefaults = c.newDefaults(change, new) })
 	for i := range change.Properties {
 		c.completeProperty(change, &change.Properties[i], old, new)
 	}

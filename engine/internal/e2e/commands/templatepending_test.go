@@ -57,6 +57,7 @@ func TestOnlyNewChangesHidesNothingThatThePullRequestDoes(t *testing.T) {
 		"a pending parameter's default drops": {bucket(rule(`"ExpirationInDays": 365`)), byDefault("400"), byDefault("1"), true, ""},
 		"a pending parameter stays":           {bucket(rule(`"ExpirationInDays": 365`)), byDefault("1"), byDefault("1"), false, "No new changes"},
 		"pending versioning gets an expiry":   {bucket(""), bucket(versioned), bucket(versioned + oldVersions), true, ""},
+		"pending versioning has its expiry":   {bucket(""), bucket(versioned + oldVersions), bucket(versioned + oldVersions + `, "Tags": [{"Key": "a", "Value": "b"}]`), false, ""},
 		"versioning comes with its expiry":    {bucket(""), bucket(""), bucket(versioned + oldVersions), false, ""},
 		"an excess over a limit grows":        {nil, oversized(5000), oversized(6000), true, ""},
 	} {

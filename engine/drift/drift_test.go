@@ -76,6 +76,7 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 
 		{name: "reformatted JSON", typ: "AWS::StepFunctions::StateMachine", observed: `{"DefinitionString":"{\"a\":1,\"b\":[2]}"}`, read: `{"DefinitionString":"{\n  \"b\": [2],\n  \"a\": 1\n}"}`},
 		{name: "reordered JSON list", typ: "AWS::StepFunctions::StateMachine", observed: `{"DefinitionString":"[1,2]"}`, read: `{"DefinitionString":"[2,1]"}`, want: []string{`DefinitionString: "[1,2]" -> "[2,1]"`}},
+		{name: "a target's input", typ: "AWS::Scheduler::Schedule", observed: `{"Target":{"Input":"[1]"}}`, read: `{"Target":{"Input":"[1.0]"}}`, want: []string{`Target.Input: "[1]" -> "[1.0]"`}},
 		{name: "a parameter's text", typ: "AWS::SSM::Parameter", observed: `{"Value":"[1]"}`, read: `{"Value":"[ 1 ]"}`, want: []string{`Value: "[1]" -> "[ 1 ]"`}},
 		{name: "a variable's text", typ: "AWS::Lambda::Function", observed: `{"Environment":{"Variables":{"A":"[1]"}}}`, read: `{"Environment":{"Variables":{"A":"[ 1 ]"}}}`, want: []string{`Environment.Variables.A: "[1]" -> "[ 1 ]"`}},
 

@@ -19,6 +19,7 @@ import (
 // Suffixes of the names of properties, by how AWS treats their values.
 var (
 	verbatim = []string{"Value", "Description", "DisplayName", "Comment"}
+	payloads = []string{"Input", "InputTemplate", "MessageBody"} // passed on to a target as they are
 	caseless = []string{"Name", "Identifier", "Type", "Types", "Protocol", "Family", "Engine", "Window", "Mode", "Strategy", "Headers", "Methods", "Domain", "DayOfWeek"}
 	// Lists and maps of settings that AWS completes with defaults.
 	settings = []string{"Attributes", "AttributeMapping", "Settings", "Details", "Options", "Configuration", "Properties"}

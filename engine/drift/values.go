@@ -67,7 +67,7 @@ func (c *comparer) parsed(shape *schema.Property, at place, want, is any) any {
 // reformatted reports whether two strings hold the same JSON document. The text still counts where AWS
 // passes it on unparsed, as for a parameter's value or an environment variable.
 func reformatted(at place, want, is any) bool {
-	if at.userKey || at.named(verbatim...) {
+	if at.userKey || at.named(verbatim...) || at.named(payloads...) {
 		return false
 	}
 	return value.Equal(document(want), document(is))

@@ -43,7 +43,7 @@ type Stack struct {
 	Retained *Retained
 	Handover *Handover
 
-	// ValuesRead collects the texts that this run has read from other stacks for this one.
+	// ValuesRead collects the texts that this run has read for the stack from other stacks and from plain SSM parameters.
 	ValuesRead *run.Set[string]
 
 	site       site

@@ -31,8 +31,8 @@ func (c *Client) PublicNames(row *state.Resource, secretIDs ...string) secretsea
 	return append(names, row.PhysicalID)
 }
 
-// mayInheritSecret reports whether a secret in id may come from the name of another resource. Ref and
-// imports pass such a name on in plain text, as to a function's version, whose properties then show no secret.
+// mayInheritSecret reports whether a secret in id may come from the name of another resource. Ref, imports and
+// SSM pass such a name on in plain text, as to a function's version, whose properties then show no secret.
 func (c *Client) mayInheritSecret(id string, secretIDs []string) bool {
 	all := c.env.Config.Secrets
 	if !all.Contains(id) {

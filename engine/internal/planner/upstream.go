@@ -124,8 +124,9 @@ func (ev *Evaluator) SSMParameters(ctx context.Context, names []string) (map[str
 	if err != nil {
 		return nil, ev.withWriters(err, names)
 	}
-	for name := range values {
+	for name, text := range values {
 		ev.record(state.ValueRead{Parameter: name})
+		ev.cloud.Stack().ValuesRead.Add(text)
 	}
 	ev.mu.Lock()
 	defer ev.mu.Unlock()

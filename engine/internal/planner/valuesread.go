@@ -43,7 +43,11 @@ func (ev *Evaluator) Plain(ctx context.Context, region, name string) (text strin
 	if region == ev.target.Region {
 		ev.recordParameter(name)
 	}
-	return ev.Resolver.Plain(ctx, region, name)
+	text, plain, err = ev.Resolver.Plain(ctx, region, name)
+	if plain {
+		ev.cloud.Stack().ValuesRead.Add(text)
+	}
+	return text, plain, err
 }
 
 // Dynamic implements template.World.
@@ -51,7 +55,11 @@ func (ev *Evaluator) Dynamic(ctx context.Context, service, reference string) (te
 	if service == "ssm" {
 		ev.recordParameter(reference)
 	}
-	return ev.Resolver.Dynamic(ctx, service, reference)
+	text, secret, err = ev.Resolver.Dynamic(ctx, service, reference)
+	if service == "ssm" && !secret {
+		ev.cloud.Stack().ValuesRead.Add(text)
+	}
+	return text, secret, err
 }
 
 // ValuesRead returns the values that a top-level stack and its nested stacks have so far read from

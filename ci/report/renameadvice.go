@@ -359,9 +359,13 @@ func (a *renameAdvice) deletion() string {
 		goal = "To go on without the data in " + stores + " (retained stores stay in AWS, others are deleted)"
 	}
 	// A second whole file would replace the one that records the moves.
-	followsMoves := a.certain != nil || a.guesses != nil || a.renamed.all() != nil
-	if followsMoves && !a.run.Mapping.HasEntries {
+	followsMoves := a.certain != nil || a.renamed.all() != nil
+	switch {
+	case a.run.Mapping.HasEntries:
+	case followsMoves:
 		goal += ", once the file exists"
+	case len(a.run.PossibleMoves) > 0:
+		goal += " instead of recording a pair"
 	}
 	return a.consent(goal, a.removed, followsMoves || a.run.Mapping.HasEntries)
 }

@@ -112,7 +112,11 @@ func TestADeletionBesideARenameDoesNotReplaceItsFile(t *testing.T) {
 func TestAMatchWithMoreSourcesThanDestinationsKeepsItsRefusal(t *testing.T) {
 	run := refusedRename("diff", plan.Delete)
 	run.PossibleMoves = []plan.PossibleMove{possibleMove("Orders Carts", "Sales", true)}
-	wantParts(t, Text(run), "Refused: delete Shop/Orders", "the match is ambiguous")
+	wantParts(t, Text(run), "Refused: delete Shop/Orders", "the match is ambiguous", "instead of recording a pair, save this as")
+}
+
+func TestADeletionBesideAGuessNeedsNoOtherFile(t *testing.T) {
+	wantParts(t, renameAdviceText(renamingRun(possibleMove("Mode", "Setting", true))), `{"environments": [{"delete": ["Shop.Orders"]}]}`)
 }
 
 // refusedRename returns the result of a diff or deploy that refuses to give up a renamed table.

@@ -77,6 +77,13 @@ func Split(text string) (parts []Part) {
 	return append(parts, Part{Prose, text[end:]})
 }
 
+// The remedies for a cancelled run, on a terminal and in a workflow.
+const (
+	RerunCommand = "rerun the command to finish" + approveAgain
+	RerunJob     = "rerun the job to finish" + approveAgain
+	approveAgain = " (if approval is required, approve the new plan)"
+)
+
 // AfterLaterRuns is the remedy for a change that a rollback has not reached, because an earlier run made it.
 const AfterLaterRuns = "no action needed: the rollback continues with it after the later runs"
 

@@ -12,9 +12,12 @@ import (
 )
 
 // adviseSteps adds the inputs of a step to each remedy that imports or orphans something, or checks
-// permissions. The reader of a workflow's report may have no credentials for a terminal.
+// permissions, and names the job after a cancel. The reader of a workflow's report may have no credentials for a terminal.
 func adviseSteps(run *result.Run) {
 	add := func(remedy *string) {
+		if *remedy == advice.RerunCommand {
+			*remedy = advice.RerunJob
+		}
 		for _, command := range []ci.Name{ci.StateOrphan, ci.Import, ci.Permissions} {
 			*remedy = withSteps(command, *remedy)
 		}

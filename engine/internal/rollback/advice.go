@@ -18,12 +18,15 @@ func (s *Stack) retryAdvice(revertFailed bool) string {
 	return "roll back " + what + ": " + s.invocations(revertFailed)
 }
 
-// invocations says how to start the rollback in the Action and with the CLI.
+// invocations says how to start the rollback with the CLI and, if the run is in a workflow, in the Action.
 func (s *Stack) invocations(revertFailed bool) string {
 	top, command := s.stack.Top().Target, s.report.RollbackCommand()
 	inputs := fmt.Sprintf("command: rollback, stacks: %s, stack-region: %s, yes: true", top.Name, top.Region)
 	if revertFailed {
 		command, inputs = command+" --revert-failed", inputs+", revert-failed: true"
+	}
+	if s.stack.Run.Env.Config.Caller.Origin.Repository == "" {
+		return "run `" + command + "`"
 	}
 	step := "the same inputs" // they may keep resources, as orphan does
 	switch {
@@ -37,7 +40,7 @@ func (s *Stack) invocations(revertFailed bool) string {
 
 // KeptAdvice says how to go on after a failed deploy that was not rolled back.
 func (s *Stack) KeptAdvice(revertFailed bool) string {
-	return "deploy again to resume. To undo the changes and delete the new resources instead, " + s.invocations(revertFailed)
+	return "deploy again to resume.\nTo undo the changes and delete the new resources instead, " + s.invocations(revertFailed)
 }
 
 // A retryRemedy advises continuing the rollback, without the command that does so.

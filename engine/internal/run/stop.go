@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // ErrHalted reports that work on a nested stack stopped because of a failure outside it, such as in
@@ -58,12 +59,13 @@ type InterruptedError struct {
 
 func (e *InterruptedError) Error() string {
 	if e.Planned == 0 {
-		return "interrupted by a signal before anything was changed"
+		return "cancelled before anything was changed"
 	}
+	progress := fmt.Sprintf("cancelled after %d of %s", e.Done, amount.Of(e.Planned, "change"))
 	if e.Unrecorded {
-		return fmt.Sprintf("interrupted by a signal: %d of %s %s applied, but state could not be saved", e.Done, amount.Of(e.Planned, "change"), amount.Form(e.Planned, "was", "were"))
+		return progress + ", and state could not be saved"
 	}
-	return fmt.Sprintf("interrupted by a signal: %d of %s %s applied and saved", e.Done, amount.Of(e.Planned, "change"), amount.Form(e.Planned, "was", "were"))
+	return progress + "; state is saved"
 }
 
 func (e *InterruptedError) Is(target error) bool { return target == ErrInterrupted }
@@ -73,7 +75,7 @@ func (e *InterruptedError) Remedy() string {
 	if e.Planned == 0 {
 		return ""
 	}
-	return "rerun the command to resume (if approval is required, approve the new plan)"
+	return advice.RerunCommand
 }
 
 // CountChanges returns the number of changed resources, including those of nested stacks.

@@ -287,13 +287,13 @@ func TestRollbackOfTwoRunsWaitsOnlyForTheLastGoodRelease(t *testing.T) {
 	}
 }
 
-func TestAdviceOfAnIncompleteRollbackKeepsItsInputsAndCanSkipTheWait(t *testing.T) {
+func TestAdviceOfAnIncompleteRollbackNamesTheCommandAndCanSkipTheWait(t *testing.T) {
 	r := startRelease(t, ecsService(""), nil)
 	r.fail(1, engine.DeployOptions{NoRollback: true})
 	r.ecs.rollouts[taskRevision(1)] = "FAILED"
 	st := r.rollback(engine.RollbackOptions{})
 	r.Want(st, result.Partial)
-	if remedy := st.Unaddressed[0].Remedy; !strings.Contains(remedy, "the same inputs") || !strings.Contains(remedy, "`wait` to `default`") {
+	if remedy := st.Unaddressed[0].Remedy; !strings.Contains(remedy, "run `cdkd-action rollback ") || !strings.Contains(remedy, "`wait` to `default`") {
 		t.Errorf("the remedy is %q", remedy)
 	}
 	r.Want(r.Rollback(), result.Success)

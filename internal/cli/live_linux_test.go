@@ -199,12 +199,12 @@ const tableRow = "\n  ShopStorage  Orders  "
 // The terminal shows completed operations above a table of those in progress.
 func TestDeployShowsProgressTableOnTerminal(t *testing.T) {
 	w := watch(t, nil, deployStorage...)
-	w.sees(`(.* create done in .*\n){3}  ShopStorage  Orders +AWS::DynamoDB::Table +create +\d+s\n  3 done · 1 in progress · 0 waiting · \d+s\n$`)
+	w.sees(`(.* created  .*\n){3}  ShopStorage  Orders +AWS::DynamoDB::Table +create +\d+s\n  3 done · 1 in progress · 0 waiting · \d+s\n$`)
 	w.size(50)
 	w.sees("\n  ShopStorage  Orders +create ")
 	w.aws.RemoveFault("")
 	screen := w.ends(0)
-	for _, want := range []string{"ShopStorage/Orders create done in", "Deployed ShopStorage: 4 created"} {
+	for _, want := range []string{"created  ShopStorage/Orders (", "Deployed ShopStorage: 4 created"} {
 		if !strings.Contains(screen, want) {
 			t.Errorf("%q is not on the terminal:\n%s", want, screen)
 		}

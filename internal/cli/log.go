@@ -64,7 +64,7 @@ func (s *step) observe(ev engine.Event) {
 	case engine.StackPlanned:
 		line = cmp.Or(ev.Text, report.Summary(ev.Plan))
 	case engine.StackFinished:
-		line = fmt.Sprintf("%s in %s", ev.Result.Outcome, format.Round(ev.Elapsed))
+		line = fmt.Sprintf("%s (%s)", s.stackOutcome(ev.Result), format.Round(ev.Elapsed))
 		if ev.Elapsed == 0 {
 			line = cmp.Or(ev.Result.Message, "not started")
 		}
@@ -97,7 +97,8 @@ func (s *step) observe(ev engine.Event) {
 	case engine.ResourceAwaits, engine.ResourceOver:
 		return
 	case engine.ResourceSucceeded:
-		line = fmt.Sprintf("%s done in %s", verb(ev), format.Round(ev.Elapsed))
+		log.Msg(s.doneLine(ev))
+		return
 	case engine.ResourceFailed:
 		if ev.Stopped {
 			line = verb(ev) + " stopped because the run is ending"
@@ -160,9 +161,10 @@ func (s *step) uneventful(ev engine.Event) bool {
 	case engine.StackStarted:
 		return s.onlyPlans() || ev.Account == ""
 	case engine.StackPlanned:
-		return ev.Text == "" && (s.onlyPlans() || !ev.Plan.Changed())
+		return ev.Text == "" && (s.changesNothing() || !ev.Plan.Changed())
 	case engine.StackFinished:
-		return s.onlyPlans() || ev.Result.Outcome == result.NoChange || ev.Result.NotStarted
+		idle := ev.Result.Outcome == result.NoChange || ev.Result.NotStarted
+		return s.changesNothing() || idle || s.endsRun(ev)
 	case engine.ResourceStarted, engine.RollbackFinished: // a slow operation is logged while it waits
 		return true
 	case engine.AssetPublished:
@@ -183,11 +185,8 @@ func (s *step) repeatsNestedFailure(ev engine.Event) bool {
 
 func (s *step) logLine(ev engine.Event, line string) string {
 	if path := s.plannedPath(ev); path != "" {
-		path += s.stackQualifier(ev)
-		if ev.Kind != engine.ResourceSucceeded || s.in.Verbose { // commands on state take the logical ID
-			path += " (" + ev.LogicalID + ", " + ev.Type + ")"
-		}
-		return report.Line(path + " " + awserror.Shorten(line))
+		// Commands on state take the logical ID.
+		return report.Line(path + s.stackQualifier(ev) + " (" + ev.LogicalID + ", " + ev.Type + ") " + awserror.Shorten(line))
 	}
 	subject := ""
 	if ev.Stack != "" {

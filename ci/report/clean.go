@@ -12,6 +12,8 @@ import (
 const (
 	hidden        = secret.Hidden
 	hiddenChanged = "(hidden, changed)"
+	// changedUnseen stands for both sides of an edit from hidden to hiddenChanged.
+	changedUnseen = "changed (value hidden)"
 )
 
 // Plain makes text safe for a terminal or log. Characters that could move the cursor, or hide or

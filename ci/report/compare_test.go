@@ -89,7 +89,7 @@ func TestDiffOfALongValueShowsThePartThatChanged(t *testing.T) {
 				}
 			}
 			// The log has an old and a new value on one line if they fit.
-			got := arrowLine.ReplaceAllString(Text(diffRunOf(c)), "$1- $2: $3\n$1+ $2: $4")
+			got := arrowLine.ReplaceAllString(strings.ReplaceAll(Text(diffRunOf(c)), changedUnseen, hidden+" → "+hiddenChanged), "$1- $2: $3\n$1+ $2: $4")
 			if !strings.Contains(got, strings.ReplaceAll(tt.want, "\n", "\n"+detailIndent)) {
 				t.Errorf("the log lacks the difference:\n%s", got)
 			}
@@ -109,7 +109,7 @@ func TestSecretsStayHiddenInsideStrings(t *testing.T) {
 			update := &plan.Change{Type: "Custom::X", Action: plan.Update, Properties: []plan.PropertyChange{changed("P", old, strings.ReplaceAll(old, "hunter2", "hunter3"))}}
 			create := &plan.Change{Type: "Custom::X", Action: plan.Create, Desired: value.NewObject("P", parse(old))}
 			got := Text(diffRunOf(update)) + Markdown(diffRunOf(update)) + Markdown(diffRunOf(create))
-			if strings.Contains(got, "hunter") || strings.Contains(got, "u0000") || strings.Count(got, hiddenChanged)+strings.Count(got, "`: hidden") != 2 {
+			if strings.Contains(got, "hunter") || strings.Contains(got, "u0000") || strings.Count(got, hiddenChanged)+strings.Count(got, changedUnseen) != 2 {
 				t.Errorf("%s: want a hidden change:\n%s", old, got)
 			}
 		}

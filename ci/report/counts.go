@@ -31,12 +31,12 @@ var labelsOf = map[plan.Action]string{
 	changesOutput:   "output",
 }
 
-// verb formats an action and count as a verb phrase, such as "possibly replace 2".
-func verb(a plan.Action, n int) string {
+// verb returns an action as an infinitive.
+func verb(a plan.Action) string {
 	if a == plan.MayReplace {
-		return fmt.Sprintf("possibly replace %d", n)
+		return "possibly replace"
 	}
-	return fmt.Sprintf("%s %d", labelsOf[a], n)
+	return labelsOf[a]
 }
 
 // countsOf counts what a plan and its nested stacks would do.
@@ -100,14 +100,15 @@ func deployedCounts(run *result.Run) result.Counts {
 }
 
 // plannedCountsText formats planned counts, such as "1 to delete · 2 to create".
-func plannedCountsText(n plan.Counts) string {
-	var parts []string
+func plannedCountsText(n plan.Counts) string { return strings.Join(plannedParts(n), " · ") }
+
+func plannedParts(n plan.Counts) (parts []string) {
 	for _, a := range actions {
 		if n[a] > 0 {
-			parts = append(parts, fmt.Sprintf("%d to %s", n[a], strings.Replace(labelsOf[a], "may", "possibly", 1)))
+			parts = append(parts, fmt.Sprintf("%d to %s", n[a], verb(a)))
 		}
 	}
-	return strings.Join(parts, " · ")
+	return parts
 }
 
 // outputsToDo formats the counts of output changes, such as "1 output to add".
@@ -133,12 +134,16 @@ func outputsToDo(run *result.Run) []string {
 }
 
 // resultCountsText formats result counts, such as "1 failed · 2 created".
-func resultCountsText(c result.Counts) string {
+func resultCountsText(command string, c result.Counts) string {
+	updated := "updated"
+	if command == "rollback" {
+		updated = "restored"
+	}
 	var parts []string
 	for _, p := range []struct {
 		n    int
 		what string
-	}{{c.Failed, "failed"}, {c.Deleted, "deleted"}, {c.Replaced, "replaced"}, {c.Updated - c.Replaced, "updated"}, {c.Created, "created"}, {c.Skipped, "skipped"}, {c.Unchanged, "unchanged"}} {
+	}{{c.Failed, "failed"}, {c.Deleted, "deleted"}, {c.Replaced, "replaced"}, {c.Updated - c.Replaced, updated}, {c.Created, "created"}, {c.Skipped, "skipped"}, {c.Unchanged, "unchanged"}} {
 		if p.n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", p.n, p.what))
 		}

@@ -62,11 +62,11 @@ func OriginText(s state.Origin) string {
 var plainURL = regexp.MustCompile(`^https?://[\w.:/-]+$`)
 
 func originMarkdown(s state.Origin) string {
-	commit := code(fmt.Sprintf("%.7s", s.Commit))
+	text := "commit " + code(fmt.Sprintf("%.7s", s.Commit)) + pullRequestOf(s)
 	if plainURL.MatchString(s.RunURL) {
-		commit = "[" + commit + "](" + s.RunURL + ")"
+		text += " in [a workflow run](" + s.RunURL + ")"
 	}
-	return "commit " + commit + pullRequestOf(s)
+	return text
 }
 
 // pullRequestOf returns " (pull request N)", or "". It avoids #N, which would add a cross-reference

@@ -54,7 +54,7 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 			if d.edits = propertyEdits(c, p); d.edits == nil && d.marks == "" {
 				d.marks = " " + noVisibleDifference
 			}
-			d = in.named(d).withoutCode(c.Type)
+			d = in.named(d).withoutCode(c.Type, o.codeLabel())
 			o.noteHidden(source, i, d)
 		}
 		all = append(all, d)
@@ -87,19 +87,26 @@ func (d detail) asRoutine(name string) detail {
 	return d
 }
 
-const newCodeLabel = "new code"
+const newCodeLabel, previousCodeLabel = "new code", "previous code"
 
-// withoutCode replaces the hashes of code by two words, so that all resources with new code share a row.
-func (d detail) withoutCode(resourceType string) detail {
+func (o *outline) codeLabel() string {
+	if o.run.Command == "rollback" {
+		return previousCodeLabel
+	}
+	return newCodeLabel
+}
+
+// withoutCode replaces the hashes of code by a label, so that all resources with new code share a row.
+func (d detail) withoutCode(resourceType, label string) detail {
 	before := len(d.edits)
 	d.edits = slices.DeleteFunc(d.edits, func(e edit) bool { return isNewCode(resourceType, e) })
 	d.summarized = len(d.edits) < before
 	switch len(d.edits) {
 	case before:
 	case 0:
-		d = d.asRoutine(newCodeLabel)
+		d = d.asRoutine(label)
 	default:
-		d.marks += " [also new code]"
+		d.marks += " [also " + label + "]"
 	}
 	return d
 }
@@ -265,6 +272,9 @@ func diffOf(path string, edits []edit) string {
 func (e edit) arrow() (text string, ok bool) {
 	if e.old == "" || e.new == "" || strings.Contains(e.old+e.new, "\n") {
 		return "", false
+	}
+	if e.old == hidden && e.new == hiddenChanged {
+		return printable(e.path) + ": " + changedUnseen, true
 	}
 	return printable(e.path) + ": " + e.old + " → " + e.new, true
 }

@@ -141,6 +141,9 @@ func (o *outline) grouped(single []*row) (rows []*row) {
 // row returns the row of a single change.
 func (o *outline) row(in *scope, c, source *plan.Change) *row {
 	r := &row{action: c.Action, annotation: annotation(c), members: []member{{Change: c, in: in, name: in.path(c.LogicalID)}}}
+	if o.terminal && c.Refused != "" {
+		r.annotation = in.reason(r.annotation)
+	}
 	if c.Gone() { // a cleanup may share its logical ID with another change
 		source = c
 	}
@@ -202,7 +205,7 @@ func exactEdits(c *plan.Change, p plan.PropertyChange) string {
 	if p.Partial != nil {
 		p.New = p.Partial
 	}
-	if edits := (detail{edits: compare(nil, p)}).withoutCode(c.Type).edits; !slices.ContainsFunc(edits, edit.shortened) {
+	if edits := (detail{edits: compare(nil, p)}).withoutCode(c.Type, newCodeLabel).edits; !slices.ContainsFunc(edits, edit.shortened) {
 		return diffLines(edits...)
 	}
 	return value.JSON(p.Old) + value.JSON(p.New)
@@ -280,5 +283,6 @@ func (r *row) causes() (names []string) {
 // folds reports whether a comment only counts a row. New code is routine, but it is often all that a
 // pull request changes.
 func (r *row) folds() bool {
-	return r.routine() && !slices.ContainsFunc(r.details, func(d detail) bool { return d.routine == newCodeLabel })
+	isCode := func(d detail) bool { return d.routine == newCodeLabel || d.routine == previousCodeLabel }
+	return r.routine() && !slices.ContainsFunc(r.details, isCode)
 }

@@ -15,6 +15,15 @@ type style struct {
 
 	markdown bool // the layout has alerts and a footer, whose facts the verdict leaves out
 	piped    bool // the layout is for scripts, and has a line for each resource
+	terminal bool
+}
+
+// typeName quotes a resource type. A terminal leaves out the usual prefix.
+func (st style) typeName(resourceType string) string {
+	if st.terminal {
+		resourceType = strings.TrimPrefix(resourceType, "AWS::")
+	}
+	return st.quote(resourceType)
 }
 
 var (
@@ -100,7 +109,7 @@ func (o *outline) scopeOf(s *result.Stack) *scope {
 
 // subject names a resource in a sentence, with its type, and its stack unless the name implies it.
 func (o *outline) subject(in *scope, c *plan.Change) string {
-	return o.quote(in.name(c.LogicalID)) + " (" + o.quote(c.Type) + ")" + o.place(in, c)
+	return o.quote(in.name(c.LogicalID)) + " (" + o.typeName(c.Type) + ")" + o.place(in, c)
 }
 
 func (o *outline) place(in *scope, c *plan.Change) string {

@@ -246,9 +246,7 @@ func (p *page) outputs(o *outline) {
 		return
 	}
 	var rows [][]string
-	made := 0
 	for _, a := range o.aftermaths() {
-		made += a.generated
 		for _, output := range a.outputs {
 			stack := ""
 			if len(p.run.Stacks) > 1 {
@@ -262,7 +260,6 @@ func (p *page) outputs(o *outline) {
 	}
 	p.folded("Outputs", completed(p.run.Outcome) && len(rows) <= maxExpandedLines, func() {
 		p.line(table([]string{"Stack", "Output", "Value"}, rows))
-		p.madeByCDK(made)
 	})
 }
 

@@ -41,7 +41,7 @@ func TestMarkdownReportDescribesPlannedChanges(t *testing.T) {
 		{"many rows stay expanded", "diff", rows(plan.Create, 100), []string{"| create | `R99` <sub>SQS::Queue</sub> |\n\n<details><summary>Logical IDs"}, []string{"</summary>\n\n|"}},
 		{"collapsed sections are not nested", "deploy", rows(plan.Create, maxExpandedLines+1), []string{"<details><summary>Plan for <code>Shop</code>: 16 to create</summary>\n\n|"}, []string{"16 resources"}},
 		{"deletes are explained at the top, and are in the table too", "diff", rows(plan.Delete, 1),
-			[]string{"resource in `Shop`\n\n1 destructive change\n\n> [!CAUTION]\n> - **delete** `R0` (`AWS::SQS::Queue`): removed from the template; **may contain data**\n", "| delete | `R0` <sub>"}, nil},
+			[]string{"Plan: 1 to delete in `Shop`\n\n1 destructive change\n\n> [!CAUTION]\n> - **delete** `R0` (`AWS::SQS::Queue`): removed from the template; **may contain data**\n", "| delete | `R0` <sub>"}, nil},
 		{"a long list of deletes continues below", "diff", rows(plan.Delete, 200), []string{"**delete** `R99`", " more, in the lists below", "| delete | `R199`"}, []string{"**delete** `R199`"}},
 		{"similar reasons are merged", "diff", replaced(func(c *plan.Change) { c.Type = "AWS::SNS::Topic" }), []string{": `A`, `B` require replacement; `C` may require replacement\n"}, []string{"data"}},
 		{"data loss is flagged", "diff", replaced(func(c *plan.Change) { c.Type = "AWS::DynamoDB::Table" }), []string{"**may contain data**"}, nil},

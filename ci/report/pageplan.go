@@ -305,7 +305,7 @@ func (e edit) inCell(declared bool) (text string, ok bool) {
 	case e.lines != nil, !oldFits, !newFits, e.hasLongPath():
 		return "", false
 	case e.old == hidden && e.new == hiddenChanged:
-		return "hidden", true
+		return changedUnseen, true
 	case declared:
 		return new, true
 	case e.old == "":

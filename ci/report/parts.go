@@ -50,7 +50,7 @@ func (s Section) Parts(limit int) []Part {
 	// of 2" heading.
 	const header = 120
 	s.Targets = slices.SortedFunc(slices.Values(s.Targets), Target.compare)
-	label, fields := s.label(), s.pack()
+	label, fields := signed(s.label()), s.pack()
 	room := limit - header - len(label)
 	bodies := split(s.Body, room-min(len(fields), room/4))
 	var parts []Part
@@ -66,8 +66,8 @@ func (s Section) Parts(limit int) []Part {
 	for i := range parts {
 		body := parts[i].body
 		if len(parts) > 1 {
-			body = strings.TrimSuffix(fmt.Sprintf("**Part %d of %d** · %s", i+1, len(parts), label), " · ") + "\n\n" + body
-		} else if label != "" {
+			body = fmt.Sprintf("**Part %d of %d** · %s\n\n%s", i+1, len(parts), label, body)
+		} else {
 			body = withFooter(body, label)
 		}
 		parts[i].body = strings.TrimSpace(body)

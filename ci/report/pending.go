@@ -78,7 +78,7 @@ func (o *outline) pendingNote() string {
 // mergedSentence introduces the changes that are already merged.
 func mergedSentence(merged *result.Run) string {
 	text := "These come from the base branch, not from this pull request."
-	if would := wouldDo(headlineCounts(merged), 0); would != "" {
+	if would := wouldDo(headlineCounts(merged), 0, "update"); would != "" {
 		text += " The next deploy would also " + would + "."
 	}
 	return text + " " + workflowMayLack

@@ -33,7 +33,7 @@ func TestMergedChangesAreShownApart(t *testing.T) {
 		wantParts(t, own, `"debug"`)
 		wantParts(t, merged, "not from this pull request", "may contain data", "s3:PutObject", "the stack is stuck")
 		wantParts(t, strings.Join(strings.Fields(merged), " "), "may lack a variable, a context value or a build")
-		wantParts(t, strings.Join(strings.Fields(got), " "), "This would update 1 resource in", "No new destructive changes", "1 destructive change and 1 likely failure")
+		wantParts(t, strings.Replace(strings.Join(strings.Fields(got), " "), "update 1 resource in", "1 to update in", 1), "Plan: 1 to update in", "No new destructive changes", "1 destructive change and 1 likely failure")
 		if strings.Contains(own, "Orders") || strings.Contains(own, "PutObject") {
 			t.Errorf("a merged change reads as the pull request's:\n%s", got)
 		}

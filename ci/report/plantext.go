@@ -20,7 +20,11 @@ func (opt TextOptions) PlanText(p *plan.Plan) string {
 	if !p.Changed() {
 		return noChangesText(p.Stack)
 	}
-	t := opt.layout(&result.Run{Command: "diff", Stacks: []*result.Stack{{Name: p.Stack, Region: p.Region, Plan: p}}})
+	run := &result.Run{Command: "diff", Stacks: []*result.Stack{{Name: p.Stack, Region: p.Region, Plan: p}}}
+	if opt.Rollback {
+		run.Command, run.DryRun = "rollback", true
+	}
+	t := opt.layout(run)
 	t.plans()
 	if len(t.access.gainers(gainsPublic, gainsReads))+len(t.access.described) > 0 {
 		t.paragraph(t.access.text())
@@ -140,7 +144,7 @@ func (t *layout) terminalRows(b *strings.Builder, l *listing, rows []*row) {
 	}
 	indent := strings.Repeat(" ", width+4)
 	write := func(action, text string) { b.WriteString(t.fill(fmt.Sprintf("  %-*s  ", width, action), indent, text)) }
-	shortType := func(typ string) string { return " (" + oneLine(strings.TrimPrefix(typ, "AWS::")) + ")" }
+	shortType := func(typ string) string { return " (" + t.typeName(typ) + ")" }
 	for _, m := range l.moves() {
 		from, to := l.move(m)
 		write("move", oneLine(from)+" → "+oneLine(to)+shortType(m.Type))

@@ -65,7 +65,7 @@ Stack S:
   [~] M (AWS::SSM::Parameter)
       UpdateReplacePolicy: (unset) → Retain [metadata only, no AWS API call]
   [~] F (AWS::Lambda::Function) [via CC API: sticky]
-      Environment.Variables.B: (hidden) → (hidden, changed)
+      Environment.Variables.B: changed (value hidden)
       Environment.Variables.C: (hidden) → {"Ref":"Q"} (known after deploy)
       - Description: "x"
   [+] N (AWS::S3::Bucket) [via CC API: ObjectLockX, Other]

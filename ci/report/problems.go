@@ -110,9 +110,9 @@ func (r refusal) needsEdit() bool { return r.omitted == nil }
 func (o *outline) withLocation(in *scope, c *plan.Change) string {
 	at, apart := o.quote(plan.Location{Stack: in.plan.Stack, LogicalID: c.LogicalID}.String()), o.prose(o.run.Apart(in.stack))
 	if name := in.name(c.LogicalID); name != c.LogicalID {
-		return strings.TrimSpace(o.quote(name) + " (" + at + ", " + o.quote(c.Type) + ") " + apart)
+		return strings.TrimSpace(o.quote(name) + " (" + at + ", " + o.typeName(c.Type) + ") " + apart)
 	}
-	return strings.TrimSpace(at + " (" + o.quote(c.Type) + ") " + apart)
+	return strings.TrimSpace(at + " (" + o.typeName(c.Type) + ") " + apart)
 }
 
 // seemsRenamed reports whether a data store only seems to have left the app. The advice on renames
@@ -198,7 +198,7 @@ func (o *outline) findTroubles() {
 			}
 			l := leftover{problem{message: in.nested(cmp.Or(u.Stack, s.Name)).message(u.Reason), remedy: unlessGiven(remedy)}, u.PhysicalID}
 			if u.LogicalID != "" {
-				l.subject = o.quote(in.nameBelow(u.PathIn(s.Name))) + " (" + o.quote(u.Type) + ")"
+				l.subject = o.quote(in.nameBelow(u.PathIn(s.Name))) + " (" + o.typeName(u.Type) + ")"
 			}
 			t.left = append(t.left, l)
 		}
@@ -208,7 +208,7 @@ func (o *outline) findTroubles() {
 		t.shareRemedy()
 		for _, op := range s.Pending {
 			id := result.Unaddressed{Stack: op.Stack, LogicalID: op.LogicalID}.PathIn(s.Name)
-			t.pending = append(t.pending, leftover{problem{subject: o.quote(in.nameBelow(id)) + " (" + o.quote(op.Type) + ")", message: pendingStatus(op)}, op.PhysicalID})
+			t.pending = append(t.pending, leftover{problem{subject: o.quote(in.nameBelow(id)) + " (" + o.typeName(op.Type) + ")", message: pendingStatus(op)}, op.PhysicalID})
 		}
 		if t.message+t.remedy+t.next != "" || s.Lock != nil || len(t.failures)+len(t.left)+len(t.pending) > 0 {
 			o.troubles = append(o.troubles, t)
@@ -280,7 +280,7 @@ func onlySkipped(s *result.Stack) bool {
 // failure describes a failed operation. in is nil if the stack has no plan. source is that plan before
 // redaction.
 func (o *outline) failure(in *scope, source *plan.Plan, f result.Failure) failure {
-	subject := o.quote(cmp.Or(ConstructName(f.Path), in.nameBelow(f.LogicalID))) + " (" + o.quote(f.Type) + ")"
+	subject := o.quote(cmp.Or(ConstructName(f.Path), in.nameBelow(f.LogicalID))) + " (" + o.typeName(f.Type) + ")"
 	// The subject already says what was tried.
 	message := strings.TrimPrefix(f.Message, string(f.Action)+" "+f.LogicalID+" ("+f.Type+"): ")
 	out := failure{problem: problem{subject: subject, message: in.message(message), remedy: f.Remedy}, verb: f.Verb(), action: f.Action, physicalID: f.PhysicalID}

@@ -8,8 +8,7 @@ import (
 // An aftermath holds what a run left in one stack and its nested stacks. Its text is not marked up.
 type aftermath struct {
 	stack     *result.Stack
-	outputs   [][2]string // names and values
-	generated int         // the outputs that the CDK generated, which are only counted
+	outputs   [][2]string // names and values, without those that the CDK generated
 	retained  []remainder // they still cost money, and are no longer managed
 	unawaited []remainder // they may not be ready yet
 }
@@ -21,9 +20,7 @@ func (o *outline) aftermaths() (all []aftermath) {
 	for _, s := range o.run.Stacks {
 		a := aftermath{stack: s}
 		for name, v := range s.Outputs.All() {
-			if madeByCDK(name) {
-				a.generated++
-			} else {
+			if !madeByCDK(name) {
 				a.outputs = append(a.outputs, [2]string{name, outputValue(v)})
 			}
 		}

@@ -74,7 +74,7 @@ func TestRoutineChangesShareRowsAndRaiseNoAlarm(t *testing.T) {
 		comment, _, _ := strings.Cut(Markdown(run), "<summary>Properties of new")
 		for _, got := range []string{comment, terminal.Text(run)} {
 			alarms := slices.ContainsFunc([]string{"delete", "replace", "gains access", "Access:", "**Access", assetHash(1), "```"}, func(word string) bool { return strings.Contains(got, word) })
-			if alarms || !strings.Contains(got, "update 20 resources and create 8") || strings.Count(got, "new code") != 2 || strings.Count(got, "uses the new revision") != 1 {
+			if alarms || !strings.Contains(got, "20 to update, 8 to create") || strings.Count(got, "new code") != 2 || strings.Count(got, "uses the new revision") != 1 {
 				t.Errorf("want one row for each kind, and no alarm:\n%s", got)
 			}
 		}
@@ -162,7 +162,7 @@ func TestNestedStackIsReportedOnce(t *testing.T) {
 	run := accessRun(parent)
 	run.Stacks[0].Plan.AddChild("Jobs", &plan.Plan{Stack: "Shop~Jobs", Changes: []*plan.Change{edited("Queue", "SQS::Queue", `{"DelaySeconds": %s}`, "1", "2")}})
 	for _, got := range []string{Markdown(run), terminal.Text(run)} {
-		if !strings.Contains(got, "update 1 resource") || strings.Contains(got, "CloudFormation") || strings.Contains(got, "Nested") || !strings.Contains(got, "Queue") {
+		if !strings.Contains(got, "Plan: 1 to update in") || strings.Contains(got, "CloudFormation") || strings.Contains(got, "Nested") || !strings.Contains(got, "Queue") {
 			t.Errorf("want only the queue, among the rows of the parent:\n%s", got)
 		}
 	}

@@ -55,6 +55,9 @@ type Section struct {
 // commit. The body omits the properties of new resources, which could overflow a shared comment.
 func NewSection(run *result.Run) Section {
 	o := outlineOf(ownPart(run), markdownStyle)
+	if run.Command == "destroy" && !planned(run) { // the job summary lists what is gone
+		o.listings = slices.DeleteFunc(o.listings, func(l *listing) bool { return l.stack.Outcome == result.Success })
+	}
 	title := o.headline
 	if run.CheckFailed { // a shared comment starts with its sections' titles
 		title += " · **the check failed**"
@@ -214,16 +217,15 @@ func compose(sections []Section, head string) string {
 		if s.Head != head {
 			b.WriteString("> [!NOTE]\n> This report is for an earlier commit, " + s.commit() + ".\n\n")
 		}
-		label := s.label()
-		if label != "" && !alone { // it tells the sections apart
+		if label := s.label(); label != "" && !alone { // it tells the sections apart
 			b.WriteString(label + "\n\n")
 		}
 		b.WriteString(s.start() + "\n" + s.Body + sectionEnd(s.Body) + "\n")
-		if label != "" && alone {
-			b.WriteString(withFooter("", label))
-		}
 	}
-	return b.String()
+	if alone {
+		return b.String() + withFooter("", signed(sections[0].label()))
+	}
+	return b.String() + withFooter("", signed(""))
 }
 
 // brief reports whether a section has only a title, as for unchanged stacks.
@@ -249,11 +251,11 @@ func headline(sections []Section) string {
 	case !all:
 		return fmt.Sprintf("%s %s done", amount.Of(len(sections), "job"), amount.Form(len(sections), "is", "are"))
 	}
-	if text := wouldDo(n, moves); text != "" {
-		return "This would " + text + " in " + amount.Of(stacks, "stack")
+	if text := toDo(n, moves); text != "" {
+		return planLead + text + " in " + amount.Of(stacks, "stack")
 	}
 	if slices.ContainsFunc(sections, func(s Section) bool { return s.Changed }) {
-		return "This would change outputs or resume pending operations in " + amount.Of(stacks, "stack")
+		return planLead + "change outputs or resume pending operations in " + amount.Of(stacks, "stack")
 	}
 	return "No changes in " + amount.Of(stacks, "stack")
 }

@@ -65,9 +65,9 @@ func TestHeadlineSummarizesAllJobs(t *testing.T) {
 		want     string // the comment's first line
 	}{
 		{"one job needs no headline", []Section{leg("a", "x\n")}, ""},
-		{"plans are added up", []Section{leg("a", "x\n"), leg("b", "x\n")}, "## This would delete 2 resources and create 4 in 2 stacks"},
+		{"plans are added up", []Section{leg("a", "x\n"), leg("b", "x\n")}, "## Plan: 2 to delete, 4 to create in 2 stacks"},
 		{"nothing changes", []Section{none, none}, "## No changes in 2 stacks"},
-		{"no resource changes", []Section{none, uncounted}, "## This would change outputs or resume pending operations in 2 stacks"},
+		{"no resource changes", []Section{none, uncounted}, "## Plan: change outputs or resume pending operations in 2 stacks"},
 		{"one failed", []Section{leg("a", "x\n"), failed}, "## 1 of 2 jobs did not succeed"},
 		{"a job deployed", []Section{leg("a", "x\n"), done}, "## 2 jobs are done"},
 	}

@@ -90,6 +90,9 @@ func (s Section) label() string {
 	return strings.Join(parts, " · ")
 }
 
+// signed puts the program's name before a label. GitHub shows only the token's account as a comment's author.
+func signed(label string) string { return strings.TrimSuffix("cdkd-action · "+label, " · ") }
+
 func (s Section) commit() string { return code(s.Head[:min(len(s.Head), 7)]) }
 
 // abridged joins the first few names and counts the rest.

@@ -26,6 +26,8 @@ type TextOptions struct {
 	Deploy string
 	// SameFlags names the flags that the next command lacks because their values may be secret.
 	SameFlags []string
+	// Rollback says that the plan given to [TextOptions.PlanText] is a rollback's.
+	Rollback bool
 }
 
 // DefaultWidth is the default of [TextOptions.Width].
@@ -89,7 +91,7 @@ type layout struct {
 func (opt TextOptions) layout(run *result.Run) *layout {
 	opt.Width = cmp.Or(opt.Width, DefaultWidth)
 	st := plainStyle
-	st.piped = !opt.Terminal
+	st.piped, st.terminal = !opt.Terminal, opt.Terminal
 	t := &layout{outline: outlineOf(run, st), TextOptions: opt}
 	if remedies := t.remedies(); len(remedies) == 1 && len(run.PossibleMoves) == 0 && t.nextSteps() == "" {
 		t.lastRemedy = remedies[0]
@@ -208,10 +210,10 @@ func (t *layout) results() string {
 			fmt.Fprintf(&b, "  %s = %s\n", oneLine(output[0]), oneLine(shorten(output[1], maxValueLength)))
 		}
 		for _, r := range a.retained {
-			fmt.Fprintf(&b, "%s: retained in AWS: %s (%s) %s\n", stackPlace(a.stack), oneLine(r.name), oneLine(r.typ), oneLine(r.detail))
+			fmt.Fprintf(&b, "%s: retained in AWS: %s (%s) %s\n", stackPlace(a.stack), oneLine(r.name), t.typeName(r.typ), oneLine(r.detail))
 		}
 		for _, r := range a.unawaited {
-			fmt.Fprintf(&b, "%s: not waited for: %s (%s); check it with:\n  %s\n", stackPlace(a.stack), oneLine(r.name), oneLine(r.typ), Line(r.detail))
+			fmt.Fprintf(&b, "%s: not waited for: %s (%s); check it with:\n  %s\n", stackPlace(a.stack), oneLine(r.name), t.typeName(r.typ), Line(r.detail))
 		}
 	}
 	for _, w := range t.warnings {
@@ -252,7 +254,7 @@ func (t *layout) errors() string {
 			b.WriteString(t.say("  ", "", l.message) + t.advise("  ", l.remedy))
 		}
 		b.WriteString(t.advise("", tr.leftRemedy))
-		b.WriteString(remainderText(name+"not rolled back yet:", tr.unreached) + remainderText(name+"still in AWS:", tr.remaining))
+		b.WriteString(t.remainderText(name+"not rolled back yet:", tr.unreached) + t.remainderText(name+"still in AWS:", tr.remaining))
 		for _, op := range tr.pending {
 			fmt.Fprintf(&b, "%spending: %s: %s; the next run resumes it\n", name, op.subject, oneLine(op.message))
 		}
@@ -260,13 +262,13 @@ func (t *layout) errors() string {
 	return b.String()
 }
 
-func remainderText(title string, all []remainder) string {
+func (t *layout) remainderText(title string, all []remainder) string {
 	if all == nil {
 		return ""
 	}
 	text := title + "\n"
 	for _, r := range all {
-		text += fmt.Sprintf("  %s (%s) %s\n", oneLine(r.name), oneLine(r.typ), oneLine(r.detail))
+		text += fmt.Sprintf("  %s (%s) %s\n", oneLine(r.name), t.typeName(r.typ), oneLine(r.detail))
 	}
 	return text
 }

@@ -37,13 +37,19 @@ func diagrams(run *result.Run) string {
 		p.line(text)
 	}
 	if g := o.gantt(run); g != "" {
-		p.folded("Timeline: failures in red, the critical path in blue", run.Outcome == result.Success, func() { p.line(g) })
+		legend := "Timeline: the critical path in blue"
+		if slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return slices.ContainsFunc(s.Timeline, failedItself) }) {
+			legend += ", failures in red"
+		}
+		p.folded(legend, false, func() { p.line(g) })
 	}
 	if p.b.Len() == 0 {
 		return ""
 	}
 	return "\n" + p.b.String()
 }
+
+func failedItself(span result.Span) bool { return span.Failed && !span.Stopped }
 
 // captions returns a function that labels a stack's resources with their construct paths within it.
 func (o *outline) captions(s *result.Stack) func(id string) string {

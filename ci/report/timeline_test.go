@@ -85,9 +85,13 @@ func TestTimelinePaintsOnlyFailuresRed(t *testing.T) {
 		{LogicalID: "Role", Action: plan.Delete, Rollback: true, Took: 3 * time.Second},
 	}
 	got := diagrams(run)
-	for _, want := range []string{"✗ create Jobs/Queue (1s) :crit", "stopped create Fn (1s) :done", "rollback delete Role (3s) :active", "tickInterval 1second"} {
+	for _, want := range []string{"✗ create Jobs/Queue (1s) :crit", "stopped create Fn (1s) :done", "rollback delete Role (3s) :active", "tickInterval 1second", "failures in red"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q in:\n%s", want, got)
 		}
+	}
+	s.Timeline, run.Outcome = s.Timeline[1:], result.Success
+	if got := diagrams(run); !strings.Contains(got, "<details><summary>Timeline: the critical path in blue</summary>") {
+		t.Errorf("want a folded timeline whose legend has no failures:\n%s", got)
 	}
 }

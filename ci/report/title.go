@@ -16,7 +16,7 @@ func planned(run *result.Run) bool {
 }
 
 // Title summarizes a plan or result in one line of plain text.
-func Title(run *result.Run) string { return title(run, oneLine) }
+func Title(run *result.Run) string { return plainStyle.title(run) }
 
 // subjectOf names the stacks of a run.
 func subjectOf(run *result.Run, name func(string) string) string {
@@ -31,7 +31,8 @@ func subjectOf(run *result.Run, name func(string) string) string {
 	return "the app"
 }
 
-func title(run *result.Run, name func(string) string) string {
+func (st style) title(run *result.Run) string {
+	name := st.quote
 	subject := subjectOf(run, name)
 	command, did := "Deploy", "Deployed"
 	switch run.Command {
@@ -89,14 +90,14 @@ func title(run *result.Run, name func(string) string) string {
 		return did + " " + affectedStacksText(run, name) + attentionSuffix(run)
 	}
 	if planned(run) {
-		return wouldChange(run, changedStacksText(run, subject, name), name)
+		return st.planTitle(run)
 	}
 	if undoesNothing(run) {
 		return "Nothing to undo in " + subject
 	}
 	c := deployedCounts(run)
 	c.Unchanged = 0
-	text := resultCountsText(c)
+	text := resultCountsText(run.Command, c)
 	if n := len(movesOf(run)); n > 0 {
 		text = strings.TrimPrefix(fmt.Sprintf("%s · %d moved", text, n), " · ")
 	}
@@ -110,7 +111,7 @@ func title(run *result.Run, name func(string) string) string {
 		return did + " " + subject + ": " + strings.ReplaceAll(text, " · ", ", ")
 	}
 	if run.Outcome == result.NoChange {
-		return capital(subject) + ": no changes"
+		return "No changes in " + subject
 	}
 	return did + " " + subject
 }
@@ -236,88 +237,6 @@ func notDestroyed(run *result.Run, name func(string) string) string {
 		n += len(s.Remaining)
 	}
 	return text + ": " + amount.Of(n, "resource") + amount.Form(n, " remains", " remain")
-}
-
-// changedStacksText names the stacks with changes in the title of a plan, as in "2 of 5 stacks".
-func changedStacksText(run *result.Run, all string, name func(string) string) string {
-	changed := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return !s.Changed })
-	switch {
-	case len(changed) == 0 || len(changed) == len(run.Stacks):
-		return all
-	case len(changed) == 1:
-		return fmt.Sprintf("%s, 1 of %s", name(changed[0].Name+run.Apart(changed[0])), all)
-	}
-	return fmt.Sprintf("%d of %s", len(changed), all)
-}
-
-// onlyResumes reports whether a stack's plan has no changes, but a deploy would resume operations
-// that an earlier run left pending.
-func onlyResumes(s *result.Stack) bool {
-	return s.Plan != nil && !s.Plan.Changed() && len(s.Pending) > 0
-}
-
-// undone counts the pending changes that a pull request takes back.
-func undone(run *result.Run) (n int) {
-	for _, s := range run.Stacks {
-		n += s.Undone
-	}
-	return n
-}
-
-func wouldChange(run *result.Run, subject string, name func(string) string) string {
-	text := wouldDo(headlineCounts(run), len(movesOf(run)))
-	switch templates := fromTemplates(run); {
-	case run.Inconclusive != "" && len(run.Stacks) == 0:
-		return "Nothing was compared"
-	case text == "" && slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return s.Incomplete }):
-		return "The changes in " + subject + " could not all be checked"
-	case undone(run) > 0 && !run.Changed():
-		some := stacksWhere(run, func(s *result.Stack) bool { return s.Undone > 0 })
-		return "This undoes " + amount.Of(undone(run), "undeployed change") + " of the base branch in " + namedStacks(run, some, name)
-	case run.Pending != nil && !run.Changed():
-		return "No new changes in " + subject
-	case text != "" && templates:
-		return "Compared with " + baseline(run) + ", this would " + text + " in " + subject
-	case text != "":
-		return "This would " + text + " in " + subject
-	case templates && run.Changed() && LikelyFailures(run) != nil:
-		return "Compared with " + baseline(run) + ", this is likely to fail in " + subject
-	case templates && run.Changed():
-		return "Compared with " + baseline(run) + ", this would change " + subject + ", but no resources"
-	case templates:
-		return "No changes in " + subject + " compared with " + baseline(run)
-	case slices.ContainsFunc(run.Stacks, onlyResumes):
-		return "This would resume pending operations in " + subject
-	case run.Command == "rollback":
-		return "This would change no resources in " + subject
-	case run.Changed():
-		return "This would change only outputs of " + subject
-	}
-	return "No changes in " + subject
-}
-
-// wouldDo returns a phrase such as "delete 1 resource, replace 2 and create 3", or "".
-func wouldDo(n plan.Counts, moves int) string {
-	var parts []string
-	for _, a := range actions {
-		switch {
-		case n[a] == 0:
-		case len(parts) == 0:
-			parts = append(parts, strings.Replace(verb(a, n[a]), fmt.Sprint(n[a]), amount.Of(n[a], "resource"), 1))
-		default:
-			parts = append(parts, verb(a, n[a]))
-		}
-	}
-	if moves > 0 && parts == nil {
-		return "move " + amount.Of(moves, "resource")
-	} else if moves > 0 {
-		parts = append(parts, fmt.Sprintf("move %d", moves))
-	}
-	if len(parts) < 2 {
-		return strings.Join(parts, "")
-	}
-	last := len(parts) - 1
-	return strings.Join(parts[:last], ", ") + " and " + parts[last]
 }
 
 // refused reports whether the command was rejected for every stack as a whole, rather than for

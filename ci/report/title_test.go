@@ -73,7 +73,7 @@ func TestTitleCountsFailedStacks(t *testing.T) {
 func TestTitleNamesTheStackThatBlockedOthers(t *testing.T) {
 	skipped := &result.Stack{Name: "B", Outcome: result.Failed, NotStarted: true}
 	run := &result.Run{Command: "deploy", Outcome: result.Failed, Stacks: []*result.Stack{{Name: "A", Outcome: result.Failed, RolledBack: true}, skipped}}
-	if got, want := title(run, code)+"; B"+outcomeSuffix(run, skipped), "Deploy of `A` failed and was rolled back; B was skipped"; got != want {
+	if got, want := markdownStyle.title(run)+"; B"+outcomeSuffix(run, skipped), "Deploy of `A` failed and was rolled back; B was skipped"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

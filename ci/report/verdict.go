@@ -23,19 +23,16 @@ func (o *outline) findHeadline() {
 			subject = fmt.Sprintf("each of %d Stages", n)
 		}
 	}
-	text := wouldDo(counts, len(movesOf(run)))
+	text := o.planCounts(run, counts)
 	if !onlyPlan(run) || text == "" {
-		o.headline, o.common = title(run, o.quote), nil
+		o.headline, o.common = o.title(run), nil
 		return
 	}
 	o.access.implied = o.common
-	switch {
-	case o.markdown:
-		o.headline = "This would " + text + " in " + subject + o.concerns()
-	case fromTemplates(run):
-		o.headline = "Compared with " + baseline(run) + ", this would " + text + " in " + subject
-	default:
-		o.headline = "This would " + text + " in " + subject
+	if o.markdown { // the footer has the baseline
+		o.headline = text + " in " + subject + o.concerns()
+	} else {
+		o.headline = text + " in " + subject + comparedWithBaseline(run)
 	}
 }
 
@@ -98,8 +95,8 @@ func (o *outline) no(what string) string {
 
 func (o *outline) sumUpPlan() {
 	run, counts := o.run, headlineCounts(o.run)
-	if text := wouldDo(counts, len(movesOf(run))); text != "" && !onlyPlan(run) {
-		o.notes = append(o.notes, "The plan would "+text+".")
+	if text := o.planCounts(run, counts); text != "" && !onlyPlan(run) {
+		o.notes = append(o.notes, text+".")
 	}
 	if run.NoneDeployed {
 		o.notes = append(o.notes, o.strong(noneDeployed(run))+", so every resource is shown as new.")
@@ -233,7 +230,7 @@ func (o *outline) sumUpResult() {
 			counts.Failed = 0
 		}
 	}
-	if text := resultCountsText(counts); text != "" {
+	if text := resultCountsText(o.run.Command, counts); text != "" {
 		o.figures = append(o.figures, text)
 	}
 	if n := retained(run); n > 0 && run.Command == "destroy" && run.Outcome != result.Success {
@@ -304,7 +301,7 @@ func (o *outline) noteProgress(one, many string, match func(*result.Stack) bool)
 	text := o.stackNames(stacks) + amount.Form(len(stacks), one, many)
 	counts := (&result.Run{Stacks: stacks}).Counts()
 	counts.Unchanged, counts.Failed, counts.Skipped = 0, 0, 0
-	if changes := resultCountsText(counts); changes != "" {
+	if changes := resultCountsText(o.run.Command, counts); changes != "" {
 		text += ": " + strings.ReplaceAll(changes, " · ", ", ")
 	}
 	o.notes = append(o.notes, text+".")

@@ -45,7 +45,7 @@ func (s *step) comment(run *result.Run) (done bool) {
 		own.Body, own.Review = report.Markdown(run), review.WithFingerprints(s.shown, run, s.scope())
 	default:
 		opt.Key, own.Planned = opt.Key+github.ResultKey, false
-		own.Body = s.environment.link() + own.Body + "\nSee " + s.summaryLink() + ".\n"
+		own.Body = s.environment.withLink(own, run) + "\nSee " + s.summaryLink() + ".\n"
 	}
 	return s.postSection(opt, own)
 }

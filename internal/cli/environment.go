@@ -68,12 +68,16 @@ func (e *environment) end(run *result.Run, end ci.Ending) {
 	e.step.endDeployment(e.id, status)
 }
 
-// link returns a line of Markdown with the deployment's URL, or "".
-func (e *environment) link() string {
-	if e == nil || !autolink.MatchString(e.url) {
-		return ""
+// withLink returns the body of a deploy's comment, after the deployment's URL if it has one. That URL is
+// the headline of a preview, which is a deploy whose data is disposable.
+func (e *environment) withLink(own report.Section, run *result.Run) string {
+	switch {
+	case e == nil || !autolink.MatchString(e.url):
+		return own.Body
+	case run.Mapping.Disposable && run.Outcome.ExitCode() == 0:
+		return "### Preview ready: <" + e.url + ">\n\n" + strings.TrimPrefix(own.Body, "### ")
 	}
-	return "**URL:** <" + e.url + ">\n\n"
+	return "**URL:** <" + e.url + ">\n\n" + own.Body
 }
 
 // autolink matches URLs that are safe to publish in a comment. They contain no password or query

@@ -44,7 +44,7 @@ func headlineCases() []headlineCase {
 	const update, remove, untouched = "SetQueueAttributes", "DeleteQueue", "a1 b1 c1"
 	all := []headlineCase{
 		{"deploy", "a2 b2 c2", "", "", 0, result.Success, "Deployed S: 3 updated", "a2 b2 c2"},
-		{"deploy", untouched, "", "", 0, result.NoChange, "S: no changes", untouched},
+		{"deploy", untouched, "", "", 0, result.NoChange, "No changes in S", untouched},
 		{"deploy", "a2", "deny", remove, 1, result.Partial, "Deployed S, with 1 resource needing attention", "a2 b1"},
 		{"deploy", "a2 b2 c2 ?1", "", "", 0, result.Failed, "Deploy of S failed and was rolled back", untouched},
 		{"deploy", "a1 b2 c2 ?1", "deny", update, 2, result.Failed, "Deploy of S failed, and its rollback is incomplete", "a1 b2 c1"},
@@ -54,7 +54,7 @@ func headlineCases() []headlineCase {
 		{"deploy", "a2 b2 c2", "require-approval=any-change", "", 0, result.ApprovalRequired, "Deploy of S needs approval", untouched},
 		{"deploy", "a2 b2 c2", "approved-plan=sha256:" + strings.Repeat("0", 64), "", 0, result.PlanChanged, "The plan for S differs from the reviewed plan", untouched},
 
-		{"rollback", "a2 b2 c2 ?1", "", "", 0, result.Success, "Rolled back S: 3 updated", untouched},
+		{"rollback", "a2 b2 c2 ?1", "", "", 0, result.Success, "Rolled back S: 3 restored", untouched},
 		{"rollback", "a1 b1 c1 ?1", "", "", 0, result.Success, "Nothing to undo in S", untouched},
 		{"rollback", "a1 b2 c1 ?1", "deny", update, 1, result.Partial, "Rollback of S is incomplete, with 1 resource needing attention", "a1 b2 c1"},
 		{"rollback", "a2 b2 c2 ?1", "state", "", 0, result.Failed, "Rollback of S failed", "a2 b2 c2"},

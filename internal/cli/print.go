@@ -58,7 +58,9 @@ func (s *step) printRun(run *result.Run) {
 
 // printPlan prints a stack's plan before a question.
 func (s *step) printPlan(p *plan.Plan) {
-	s.printColored(s.surface.TextOptions().PlanText(p))
+	opt := s.surface.TextOptions()
+	opt.Rollback = s.in.Command == ci.Rollback
+	s.printColored(opt.PlanText(p))
 }
 
 func (s *step) printColored(text string) {

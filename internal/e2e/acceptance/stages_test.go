@@ -47,7 +47,7 @@ func TestOrdinaryPullRequestSaysEachFactOnceForAllStages(t *testing.T) {
 			"`Api/OrdersFn/ServiceRole` **gains** `s3:GetBucket*, GetObject*, List*` on `Data/Receipts` and its objects.",
 			"| create | `Api/Http/Default/orders/GET`",
 			"`MemorySize`: `256` → `512`",
-			"`Environment.Variables.LOG_LEVEL`: hidden<br>",
+			"`Environment.Variables.LOG_LEVEL`: changed (value hidden)<br>",
 			"new code",
 			"`Api/Fulfilment/Jobs` <sub>SQS::Queue</sub> | `VisibilityTimeout`: `60` → `120`",
 			"4 routine changes in each Stage",

@@ -55,7 +55,7 @@ func testPipeline(t *testing.T) {
 	fails("is older than the latest deploy")
 	w.wantComment(t, 1, "Included in the deploy of a later commit")
 	for i := range commits {
-		w.wantComment(t, i+1, "This would create", "Deployed `Dev-Shop`", "Deployed `Prod-Shop`")
+		w.wantComment(t, i+1, " to create", "Deployed `Dev-Shop`", "Deployed `Prod-Shop`")
 	}
 	if slices.ContainsFunc(w.Log(), func(r sandbox.Request) bool { return r.Action == "DeleteQueue" }) {
 		t.Error("a queue was deleted")

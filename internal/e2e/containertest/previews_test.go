@@ -46,7 +46,7 @@ func testPreviews(t *testing.T) {
 	}
 	p.succeed(p.push(7, "opened", ""))
 	p.succeed(p.push(8, "opened", ""))
-	p.wantOnlyComment(8, "Deployed 3 stacks", "**URL:** <https://")
+	p.wantOnlyComment(8, "Deployed 3 stacks", "### Preview ready: <https://")
 	if commands := readTrimmed(t, filepath.Join(p.home, "npm.log")); commands != "ci --ignore-scripts" {
 		t.Errorf("want one install, and the second run to find its cache; npm ran:\n%s", commands)
 	}
@@ -56,7 +56,7 @@ func testPreviews(t *testing.T) {
 		}
 	}
 	p.succeed(p.push(7, "synchronize", "no-queue key"))
-	p.wantOnlyComment(7, "Deployed 3 stacks: 1 deleted, 1 replaced", "**URL:** <https://")
+	p.wantOnlyComment(7, "Deployed 3 stacks: 1 deleted, 1 replaced", "### Preview ready: <https://")
 
 	p.AddFault(sandbox.Fault{Action: "UpdateFunctionCode", Count: 1, Status: 400, Code: "CodeStorageExceededException"})
 	if log, err := p.push(8, "synchronize", "rename"); err == nil {
@@ -68,7 +68,7 @@ func testPreviews(t *testing.T) {
 
 	p.closeAtOnce(7, 8)
 	p.succeed(p.push(7, "reopened", "no-queue key"))
-	p.wantOnlyComment(7, "Deployed 3 stacks", "**URL:** <https://")
+	p.wantOnlyComment(7, "Deployed 3 stacks", "### Preview ready: <https://")
 	p.succeed(p.act(t, p.repo, previewWorkflow, "schedule", "{}"))
 	p.wantOnlyComment(7, "Deployed 3 stacks")
 	p.closeAtOnce(7)

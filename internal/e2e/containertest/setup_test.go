@@ -98,5 +98,5 @@ func testSetup(t *testing.T) {
 			t.Fatalf("%s: want %q, got %v\n%s", tt.name, tt.want, err, log)
 		}
 	}
-	w.wantComment(t, 7, "This would create 1 resource in `Alone`")
+	w.wantComment(t, 7, "Plan: 1 to create in `Alone`")
 }

@@ -60,7 +60,7 @@ func testWorkflows(t *testing.T) {
 	w.hub.Open(repository, 7, pullHead)
 
 	w.run(t, reviewed, "diff-on-pull-request.yml", "pull_request", pullRequest(7, "opened", repository))
-	w.wantComment(t, 7, `### This would create 23 resources in 2 stacks`)
+	w.wantComment(t, 7, `### Plan: 23 to create in 2 stacks`)
 
 	group := fmt.Sprintf(`{"merge_group": {"head_ref": "refs/heads/gh-readonly-queue/main/pr-7-%s"}}`, strings.Repeat("0", 40))
 	w.run(t, reviewed, "merge-queue.yml", "merge_group", group)
@@ -75,7 +75,7 @@ func testWorkflows(t *testing.T) {
 	w.run(t, reviewed, "deploy-reviewed.yml", "push", "{}")
 
 	w.run(t, w.repository(t, "three"), "diff-matrix.yml", "pull_request", pullRequest(8, "opened", repository))
-	w.wantComment(t, 8, `### This would create 1 resource`, "`Network`", "`Storage`", "`Orders`")
+	w.wantComment(t, 8, `### Plan: 1 to create`, "`Network`", "`Storage`", "`Orders`")
 
 	if _, err := cloudformation.NewFromConfig(w.Config()).CreateStack(t.Context(), &cloudformation.CreateStackInput{
 		StackName: new("Legacy"), TemplateBody: new(`{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "legacy"}}}}`),
@@ -88,7 +88,7 @@ func testWorkflows(t *testing.T) {
 
 	before := len(w.Log())
 	log := w.run(t, w.repository(t, "cdk.out", "cdk.out.changed"), "diff-of-forks.yml", "pull_request", pullRequest(10, "opened", "someone/shop"))
-	if !strings.Contains(log, "This would update 2 resources in `ShopOrders`, 1 of 2 stacks") {
+	if !strings.Contains(log, "Plan: 2 to update in `ShopOrders`") {
 		t.Errorf("want diff-of-forks.yml to report two updates:\n%s", log)
 	}
 	if after := len(w.Log()); after != before {

@@ -37,7 +37,7 @@ func InCell(comment, line string) bool {
 	} else {
 		forms = []string{"→ " + forms[0], "added " + forms[0]}
 	}
-	if strings.HasPrefix(text, "(hidden") && strings.Contains(comment, "`"+path+"`: hidden") {
+	if strings.HasPrefix(text, "(hidden") && strings.Contains(comment, "`"+path+"`: changed (value hidden)") {
 		return true
 	}
 	return slices.ContainsFunc(strings.Split(comment, "`"+path+"`: ")[1:], func(cell string) bool {

@@ -111,6 +111,7 @@ var resource = members(map[string]member{
 	"observedBaselineRefused":       opt(onlyTrue),
 	"observedBaselineRefusalReason": opt(oneOf("unverifiable-parameter", "incomplete-resolution")),
 	"noEchoLeaves":                  omitEmptyList(path), "noEchoAttributeNames": omitEmptyList(nonEmpty), "noEchoExactEchoLeaves": opt(list(nonEmpty)),
+	"constructPath":              opt(nonEmpty),
 	"acceptedCreateOnlyDrops":    opt(list(nonEmpty)),
 	"maskedPropertyFingerprints": opt(each(nonEmpty)), "maskedPropertyInputFingerprints": opt(each(nonEmpty)),
 })

@@ -82,6 +82,10 @@ type Resource struct {
 	// ProvisionedBy is "sdk", "cc-api" or "cloudformation"; "" in old records, meaning sdk.
 	ProvisionedBy string
 
+	// ConstructPath is the resource's aws:cdk:path when a deploy, import or move last saved the
+	// stack, or "". It may be outdated, so use it only for display.
+	ConstructPath string
+
 	// NoEchoLeaves lists the paths, as keys and indexes, at which Properties has a mask in place of
 	// a NoEcho value. NoEchoAttributes lists the masked attributes.
 	NoEchoLeaves     []any

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -88,6 +90,7 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 		DeletionPolicy:        in.text("deletionPolicy"),
 		UpdateReplacePolicy:   in.text("updateReplacePolicy"),
 		ProvisionedBy:         in.text("provisionedBy"),
+		ConstructPath:         parseConstructPath(o),
 		NoEchoLeaves:          in.list("noEchoLeaves"),
 		NoEchoAttributes:      in.texts("noEchoAttributeNames"),
 		Sources:               o.Object("metadata").Object(sourcesKey),
@@ -115,6 +118,15 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 		in.bad("properties", "an object")
 	}
 	return row
+}
+
+// parseConstructPath is lenient: a value that is not one line of text counts as absent.
+func parseConstructPath(row *value.Object) string {
+	path := row.String("constructPath")
+	if strings.TrimSpace(path) == "" || strings.ContainsFunc(path, unicode.IsControl) {
+		return ""
+	}
+	return path
 }
 
 func parseImports(in reader) (l []Import) {
@@ -320,6 +332,9 @@ func (r *Resource) object() *value.Object {
 	metadata.text(movePolicyKey, r.PolicyAfterMove)
 	if had != nil || metadata.o.Len() > 0 {
 		w.o.Set("metadata", metadata.o)
+	}
+	if r.ConstructPath != parseConstructPath(w.o) {
+		w.text("constructPath", r.ConstructPath)
 	}
 	return w.o
 }

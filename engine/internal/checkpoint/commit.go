@@ -2,14 +2,16 @@ package checkpoint
 
 import (
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // Commit applies changes to the in-memory inventory and starts saving the state file, without
 // waiting for the save. [State.Open] must have been called.
 func (s *Stack) Commit(transitions ...inventory.Transition) {
+	saver := s.State.saver.Load()
 	// Starting a save fails only if another run has written the state file, which CheckLock and
 	// Flush report.
-	_ = s.Inventory.Commit(s.State.saver.Load().SaveShared, transitions...)
+	_ = s.Inventory.Commit(func(r *state.Record) error { return saver.SaveShared(s.State.paths.addTo(r)) }, transitions...)
 }
 
 // Vacate removes deleted resources from state and waits for the save. Call it before creating them
@@ -35,7 +37,8 @@ func (s *Stack) Vacate(logicalIDs ...string) {
 // SaveFinal saves the state at the end of a successful deploy, unless the last
 // save already had the same content.
 func (s *Stack) SaveFinal() error {
-	if s.State.saver.Load().Says(s.Inventory.Record()) && s.State.Flush() == nil {
+	// Record copies the entries, so each path is checked again for the secrets that the run has since learned.
+	if s.State.saver.Load().Says(s.State.paths.addTo(s.Inventory.Record())) && s.State.Flush() == nil {
 		return nil
 	}
 	s.Commit()

@@ -97,6 +97,7 @@ func New(r *run.Run, t *app.Target, parent *Stack) *Stack {
 	s.Lock = &Lock{site: s.site}
 	s.Ledger = &Ledger{site: s.site, stack: s}
 	s.State = &State{site: s.site, lock: s.Lock, ledger: s.Ledger, inventory: s.Inventory, saves: make(chan struct{}, 1)}
+	s.State.paths.env = r.Env
 	s.Pending = &Pending{site: s.site, stack: s, running: map[operationKey]*Operation{}, nested: map[string]bool{}}
 	s.Journal = &Journal{site: s.site, lock: s.Lock, state: s.State, inventory: s.Inventory, live: &s.Top().phase.live}
 	s.Registry = &Registry{site: s.site, store: r.Store, marker: s.Objects.Registry()}

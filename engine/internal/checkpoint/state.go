@@ -39,6 +39,7 @@ type State struct {
 	lock      *Lock
 	ledger    *Ledger
 	inventory *inventory.Inventory
+	paths     constructPaths
 
 	saver      atomic.Pointer[state.Saver] // nil unless open
 	saves      chan struct{}               // signals that a save has completed
@@ -48,6 +49,7 @@ type State struct {
 // Open enables saving. etag and read are the ETag and the content of the state file as it was last
 // read. The first save is conditional on that ETag.
 func (st *State) Open(ctx context.Context, etag state.ETag, read *state.Record) {
+	st.paths.open(read)
 	st.saver.Store(state.NewSaver(ctx, st.objects, etag, state.SaverOptions{
 		Read: read, Gather: batchWindow, Patience: createWindow, Warn: st.warn,
 		Saved: func(state.ETag) {
@@ -137,7 +139,7 @@ func (st *State) FlushOrFail() error {
 // etag and read are the ETag and the content of the version to overwrite.
 func (st *State) Replace(ctx context.Context, etag state.ETag, read, next *state.Record) (state.ETag, error) {
 	saver := state.NewSaver(ctx, st.objects, etag, state.SaverOptions{Read: read, Warn: st.warn})
-	err := saveOnce(ctx, saver, next)
+	err := saveOnce(ctx, saver, st.paths.addTo(next))
 	return saver.ETag(), err
 }
 

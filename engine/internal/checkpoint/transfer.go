@@ -23,6 +23,7 @@ func (s *Stack) SaveImport(before Reading, next *state.Record, ids []string) err
 			return err
 		}
 	}
+	s.State.RecordPaths(s.Target.ConstructPath)
 	if _, err := s.State.Replace(ctx, before.ETag, before.Record, next); err != nil {
 		return err
 	}

@@ -56,6 +56,7 @@ func newDeployer(j *job, t *app.Target, parent *deployer) *deployer {
 	d := &deployer{job: j, stack: s, parent: parent, baselines: drifts.NewBaselines(s.cloud), assets: above.assets}
 	d.planner = planner.New(s.repairer, above.plan, planner.Options{Stacks: j.session.selected})
 	s.nested.deployer = d
+	s.checkpoint.State.RecordPaths(t.ConstructPath)
 	return d
 }
 

@@ -110,6 +110,9 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 	for _, name := range names {
 		s := newStack(shared, moveTarget(a, name, planned.App.Region), nil)
 		locked[name] = s
+		s.checkpoint.State.RecordPaths(func(id string) string {
+			return app.PathOf(planned.App.Declared[plan.Location{Stack: name, LogicalID: id}])
+		})
 		defer s.checkpoint.Release()
 		defer func() { s.checkpoint.Registry.ReleaseIfUnused(err) }()
 		if err := s.lockForMove(ctx, opt); err != nil {

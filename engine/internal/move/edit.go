@@ -135,6 +135,7 @@ func (e *Edit) addToDestination(m plan.Move, row *state.Resource) {
 		}
 	}
 	row.MovedFrom = m.From.String()
+	row.ConstructPath = "" // the save adds that of the destination
 	e.set(m.To, row)
 	r := e.After[m.To.Stack]
 	r.MovedFrom, r.MovedTo = with(r.MovedFrom, m.To.LogicalID, history), with(r.MovedTo, m.To.LogicalID, nil)

@@ -22,6 +22,8 @@ type Facts struct {
 	Reassigned bool
 	// Base is set if the base branch changes the resource too. It is a pointer so that Facts stay comparable.
 	Base *basebranch.Properties
+	// DisplayPath is the construct path by which reports name a change that has no Path.
+	DisplayPath string
 
 	Effects
 }
@@ -40,6 +42,9 @@ func (f Facts) BaseProperties() basebranch.Properties {
 	}
 	return *f.Base
 }
+
+// PathForDisplay implements resourcepath.Holder.
+func (f Facts) PathForDisplay() string { return f.DisplayPath }
 
 // Of returns the facts about a change.
 func Of(c *plan.Change) Facts {

@@ -94,6 +94,9 @@ func (s *scrubber) row(where string, row *state.Resource, known template.Resolve
 	if row == nil {
 		return
 	}
+	if s.secrets.Contains(row.ConstructPath) { // a literal of the template, so it is no finding and causes no save
+		row.ConstructPath = ""
+	}
 	row.Properties = s.clean(where+" properties", row.Properties, storedForm(row.Properties, known.Clear, known.Stored), written)
 	if leaves := staterow.MaskedLeaves(row.Properties, nil); len(leaves) > len(row.NoEchoLeaves) {
 		row.NoEchoLeaves = leaves

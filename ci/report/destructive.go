@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/resourcepath"
 )
 
 // Destructive counts the planned changes that can lose data or interrupt service.
@@ -27,7 +28,7 @@ func describeDestructive(run *result.Run, rule loss.Rule) (lines []string) {
 			destructive := loss.Destructive(p, rule)
 			for _, c := range p.AllChanges() {
 				if reasons, ok := destructive[c]; ok {
-					lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, c.Path), cmp.Or(strings.Join(reasons, "; "), string(c.Action)))))
+					lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, resourcepath.Of(c)), cmp.Or(strings.Join(reasons, "; "), string(c.Action)))))
 				}
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/resourcepath"
 )
 
 // nameOf names a resource by its construct path, or else its location. Without a logical ID, it names the stack.
@@ -21,7 +22,7 @@ func BroadeningChanges(run *result.Run) (lines []string) {
 	for _, s := range run.Stacks {
 		eachPlan(s.Plan, func(p *plan.Plan) {
 			for _, c := range broadening(p) {
-				lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, c.Path), c.Type)))
+				lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, resourcepath.Of(c)), c.Type)))
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/resourcepath"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -21,6 +22,7 @@ type scope struct {
 	changes map[string]*plan.Change
 	all     map[string][]*scope // the run's scopes, by stack name
 
+	cleanups  map[string]*plan.Change // only for names
 	byHash    map[string]*plan.Change // see [scope.behind]
 	revisions revisions               // set only in an outline's scopes
 }
@@ -39,6 +41,10 @@ func scopesOf(run *result.Run) (scopes []*scope) {
 			}
 			for _, c := range p.Changes {
 				in.changes[c.LogicalID] = c
+			}
+			in.cleanups = make(map[string]*plan.Change, len(p.Cleanup))
+			for _, c := range p.Cleanup {
+				in.cleanups[c.LogicalID] = c
 			}
 			all[p.Stack], scopes = append(all[p.Stack], in), append(scopes, in)
 		})
@@ -60,11 +66,14 @@ func ConstructName(path string) string {
 // hashedID matches a logical ID that the CDK derived from a construct path.
 var hashedID = regexp.MustCompile(`^(.+)[0-9A-F]{8}(?:[0-9a-f]{16}){0,2}$`)
 
-// name returns a resource's construct path. State stores no paths, so a removed resource is named
-// by its logical ID without the CDK's hash.
+// constructOf returns the construct path of a change's resource as reports show it, or "". c may be nil.
+func constructOf(c *plan.Change) string { return ConstructName(resourcepath.Of(c)) }
+
+// name returns a resource's construct path, from the app or else from state. If neither has one, the
+// resource is named by its logical ID without the CDK's hash.
 func (in *scope) name(logicalID string) string {
-	if c := in.changes[logicalID]; c != nil && c.Path != "" {
-		return ConstructName(c.Path)
+	if name := cmp.Or(constructOf(in.changes[logicalID]), constructOf(in.cleanups[logicalID])); name != "" {
+		return name
 	}
 	if m := hashedID.FindStringSubmatch(logicalID); m != nil {
 		if twice, nested := strings.CutSuffix(m[1], "NestedStackResource"); nested {

@@ -107,7 +107,7 @@ func (t *layout) pipeRows(b *strings.Builder, l *listing, rows []*row) {
 			if previous := l.revisions[c]; previous != nil && previous != c {
 				fmt.Fprintf(b, "  %s %s (%s)%s  previous revision\n", sign(previous.Action), oneLine(previous.LogicalID), oneLine(c.Type), annotation(previous))
 			}
-			more := ConstructName(c.Path)
+			more := constructOf(c)
 			if c.Action == plan.Replace || c.Action == plan.MayReplace {
 				more = labelsOf[c.Action] + " " + more
 			}

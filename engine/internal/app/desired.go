@@ -41,6 +41,7 @@ func Removal(t *Target, record *state.Record) *Desired {
 		if plan.Keeps(policy) {
 			c.Action = plan.Retain
 		}
+		t.NameChange(c, row)
 		p.Changes = append(p.Changes, c)
 	}
 	return &Desired{Plan: p}

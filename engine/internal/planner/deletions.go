@@ -93,6 +93,7 @@ func (p *Plan) addCleanup(in inventory.Instance, v inventory.Verdict, origin str
 	if v.Action() == inventory.Retain {
 		c.Action = plan.Retain
 	}
+	p.target.NameChange(c, in.Row)
 	p.Plan.Cleanup = append(p.Plan.Cleanup, c)
 	return c
 }

@@ -255,6 +255,7 @@ func (pl *Planner) compute(p *Plan) (err error) {
 	for _, c := range p.Plan.Changes {
 		c.MinimalUpdates, c.CorrectedRemovals = p.target.Features.MinimalUpdates, p.target.Features.CorrectedRemovals
 	}
+	p.nameChanges()
 	pl.routeReplacements(p)
 	p.findRefusals()
 	p.rehearse()

@@ -1,6 +1,7 @@
 package rollback
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -33,6 +34,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 			} else if c.Gone() && s.holdsLiveData(op.LogicalID, row) {
 				c.Action = plan.NoChange
 			}
+			s.stack.Target.NameChange(c, cmp.Or(record.Row(op.LogicalID), op.Previous, row))
 			addOlder(p, c)
 		}
 		for _, op := range slices.Backward(slices.Concat(segment.Failed, segment.Operations)) {
@@ -46,7 +48,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 			}
 		}
 		for _, op := range slices.Backward(segment.Operations) {
-			if row := record.Row(op.LogicalID); row != nil && op.ChangeType != state.OpDelete && !staterow.AlreadyUndone(op, row) {
+			if row := record.Row(op.LogicalID); staterow.AwaitsUndo(op, row) {
 				show(op, row)
 			} else if row == nil && s.restorableWithoutRow(op) {
 				show(op, rowAfter(op))

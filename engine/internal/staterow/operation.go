@@ -62,6 +62,12 @@ func AlreadyUndone(op *state.Operation, row *state.Resource) bool {
 		value.Equal(row.Properties, op.Previous.Properties) && !value.Equal(row.Properties, op.Properties)
 }
 
+// AwaitsUndo reports whether a rollback has yet to undo a completed operation. row is the resource's
+// current state entry, or nil.
+func AwaitsUndo(op *state.Operation, row *state.Resource) bool {
+	return row != nil && op.ChangeType != state.OpDelete && !AlreadyUndone(op, row)
+}
+
 // Previous returns the state entry from before an operation, with the resource's current id and
 // ownership tag.
 func Previous(op *state.Operation, physicalID, ownerTag string) *state.Resource {

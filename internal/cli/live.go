@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/resourcepath"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -87,17 +88,30 @@ func (s *step) key(ev engine.Event) progress.Key {
 // notePlanned remembers the construct paths in a stack's plan. It returns the table's names of
 // the resources that change.
 func (s *step) notePlanned(ev engine.Event) (names []string) {
-	taken := map[string]bool{} // resources that a macro expands share their path
+	s.notePaths(ev, ev.Plan)
 	for _, c := range ev.Plan.Changes {
-		if c.Action == plan.NoChange {
-			continue
+		if c.Action != plan.NoChange {
+			ev.LogicalID = c.LogicalID
+			names = append(names, s.key(ev).LogicalID)
 		}
-		ev.LogicalID = c.LogicalID
-		if path := report.ConstructName(c.Path); !taken[path] {
+	}
+	return names
+}
+
+// notePaths remembers the construct paths of the changes in a plan and its nested plans, which a
+// rollback does not announce separately.
+func (s *step) notePaths(ev engine.Event, p *plan.Plan) {
+	taken := map[string]bool{} // the resources that a macro expands share their path, as do a resource's revisions
+	for _, c := range p.AllChanges() {
+		path := report.ConstructName(resourcepath.Of(c))
+		if c.Action != plan.NoChange && path != "" && !taken[path] {
+			ev.LogicalID = c.LogicalID
 			s.paths.LoadOrStore(resourceKey(ev), path)
 			taken[path] = true
 		}
-		names = append(names, s.key(ev).LogicalID)
 	}
-	return names
+	for _, child := range p.Children {
+		ev.Stack = child.Stack
+		s.notePaths(ev, child)
+	}
 }

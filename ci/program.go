@@ -300,6 +300,8 @@ func (p Program) noArguments(c *cobra.Command, args []string) error {
 	hint := "see " + c.CommandPath() + " --help"
 	if meant := suggest(args[0], names); meant != "" {
 		hint = fmt.Sprintf("did you mean %q?", meant)
+	} else if foreignNames[fold(args[0])] == string(StateShow) {
+		hint = "to see a stack's outputs, run `" + c.Root().Name() + " state show STACK`"
 	}
 	return &InputError{[]Fault{{Want: fmt.Sprintf("unknown command %s; %s", quoteValue(args[0]), hint)}}}
 }

@@ -19,7 +19,7 @@ var foreignNames = map[string]string{
 	"awsregion": "region", "roletoassume": "role-arn", "stackname": "stacks", "cdkstack": "stacks",
 	"parameteroverrides": "parameters", "params": "parameters", "cdksubcommand": "command",
 	"workingdir": "working-directory", "workdir": "working-directory",
-	"plan": "diff", "apply": "deploy",
+	"plan": "diff", "apply": "deploy", "output": string(StateShow), "outputs": string(StateShow),
 }
 
 var separators = strings.NewReplacer("-", "", "_", "", " ", "")

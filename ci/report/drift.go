@@ -243,7 +243,7 @@ func showDifference(w view, r *result.DriftedResource, d drift.Difference) shown
 	onlyRemoved, onlyAdded := removed && d.Actual == nil, added && d.Expected == nil
 	s.entries = onlyRemoved || onlyAdded
 	if !d.Hidden {
-		red, at := w.resourceRedactor(&plan.Change{LogicalID: r.LogicalID, Type: r.Type, Path: r.Path}), members(d.Path)
+		red, at := w.driftRedactor(r), members(d.Path)
 		s.expected = red.at(r.Type, at, d.Expected)
 		s.actual = markChanged(s.expected, d.Expected != nil, red.at(r.Type, at, d.Actual))
 	}

@@ -36,6 +36,15 @@ func (w view) resourceRedactor(c *plan.Change) *redactor {
 	return w.redactor(c.LogicalID, c.Type, ConstructName(c.Path), c.Path)
 }
 
+// driftRedactor is resourceRedactor for a drifted resource. A path from state selects no values to show.
+func (w view) driftRedactor(r *result.DriftedResource) *redactor {
+	c := &plan.Change{LogicalID: r.LogicalID, Type: r.Type}
+	if !r.PathIsStored {
+		c.Path = r.Path
+	}
+	return w.resourceRedactor(c)
+}
+
 func (w view) run(run *result.Run) *result.Run {
 	out := *run
 	out.Stacks = make([]*result.Stack, len(run.Stacks))

@@ -161,6 +161,10 @@ func (s *DriftedStack) Incomparable() bool {
 type DriftedResource struct {
 	LogicalID, Type, PhysicalID string
 	Path                        string // the construct path, if the caller knows it
+	// StoredPath is the construct path in state, or "". It may be outdated. A caller that copies it to Path
+	// sets PathIsStored, so that [DriftRun.ShowValues] does not match it.
+	StoredPath   string
+	PathIsStored bool
 
 	Drift  Drift
 	Reason string // why it was not compared

@@ -276,7 +276,8 @@ func (s *step) stateShow(ctx context.Context) error {
 	if formErr != nil {
 		return s.refuse(formErr)
 	}
-	if end := s.show(form, format.ShownText(shown, time.Now())); end != nil || err == nil {
+	text := format.ShownText(shown, s.stateNames(), time.Now()) + s.adviceInputs("").Complete(format.ShownNext(shown, time.Now()))
+	if end := s.show(form, text); end != nil || err == nil {
 		return end
 	}
 	return s.endIncomplete(err)

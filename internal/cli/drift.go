@@ -7,13 +7,11 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -51,17 +49,17 @@ func (s *step) drift(ctx context.Context) error {
 			opt.App = &sel
 		}
 	}
-	app := sync.OnceValue(s.lastSynthesized)
+	paths := s.newPathFinder()
 	if !s.in.Yes {
 		opt.Consent = func(st *result.DriftedStack) bool {
-			s.nameConstructs(app, st)
+			s.nameConstructs(ctx, paths, st)
 			s.surface.Print(report.DriftedStackText(&result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}, st))
 			return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(cmp.Or(st.Path, st.Name))), false)
 		}
 	}
 	run := s.engine.Drift(ctx, opt)
 	for _, st := range run.Stacks {
-		s.nameConstructs(app, st)
+		s.nameConstructs(ctx, paths, st)
 		in := s.adviceInputs(st.Account)
 		hasBucket := slices.ContainsFunc(in.Flags, func(flag [2]string) bool { return flag[0] == "--state-bucket" })
 		if s.surface.InStep() && !hasBucket { // the reader's credentials may be those of another account
@@ -79,15 +77,23 @@ func (s *step) drift(ctx context.Context) error {
 }
 
 // nameConstructs sets the construct paths of a nested stack, and of the resources that a stack's report names.
-func (s *step) nameConstructs(app func() []*assembly.Stack, st *result.DriftedStack) {
+func (s *step) nameConstructs(ctx context.Context, paths *pathFinder, st *result.DriftedStack) {
 	if parent, id, nested := stackname.Parent(st.Name); nested {
-		st.Path = nestedStackPath(s.constructPath(app(), state.Ref{Stack: parent, Region: st.Region}, id))
+		ref := state.Ref{Stack: parent, Region: st.Region}
+		resource := paths.declared(ref, id)
+		if st.Account == "" { // find reads the state of the caller's account
+			resource = paths.find(ctx, ref, id)
+		}
+		paths.adviseIfUnknown(resource)
+		st.Path = nestedStackPath(resource)
 	}
 	for i := range st.Resources {
 		r := &st.Resources[i]
 		listed := r.Drifted() || r.Excused != nil || r.NotChecked != nil
 		if listed || s.in.DriftIssues { // an open issue may be about any resource
-			r.Path = s.constructPath(app(), state.Ref{Stack: st.Name, Region: st.Region}, r.LogicalID)
+			declared := paths.declared(state.Ref{Stack: st.Name, Region: st.Region}, r.LogicalID)
+			r.Path, r.PathIsStored = cmp.Or(declared, r.StoredPath), declared == ""
+			paths.adviseIfUnknown(r.Path)
 		}
 	}
 }

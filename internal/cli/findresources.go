@@ -13,7 +13,6 @@ import (
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -28,7 +27,7 @@ func (s *step) findResources(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	var text strings.Builder
-	table, list, app := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0), []any{}, s.lastSynthesized()
+	table, list, paths := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0), []any{}, s.newPathFinder()
 	for _, stack := range stacks {
 		top := stackname.Top(stack.Stack)
 		selected := s.in.Stacks == nil || slices.Contains(s.in.Stacks, top) || slices.Contains(s.in.Stacks, stack.Stack)
@@ -43,7 +42,8 @@ func (s *step) findResources(ctx context.Context) error {
 			if s.in.Resources != nil && !slices.ContainsFunc(s.in.Resources, func(given string) bool { return identifies(given, row) }) {
 				continue
 			}
-			path := s.constructPath(app, stack.Ref, id)
+			path := cmp.Or(paths.declared(stack.Ref, id), row.ConstructPath)
+			paths.adviseIfUnknown(path)
 			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", format.RefText(stack.Ref), report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID), report.Line(path))
 			list = append(list, value.NewObject("stackName", stack.Stack, "region", format.RegionJSON(stack.Ref), "logicalId", id,
 				"resourceType", row.ResourceType, "physicalId", row.PhysicalID, "constructPath", path))
@@ -75,36 +75,4 @@ func identifies(text string, row *state.Resource) bool {
 	}
 	// Many types, such as those of EC2, have no ARN among their attributes.
 	return strings.EqualFold(given.Service, parts[1]) && (strings.HasSuffix(text, "/"+name) || strings.HasSuffix(text, ":"+name))
-}
-
-// lastSynthesized returns the stacks of the assembly, if there is one. It does not run the app.
-func (s *step) lastSynthesized() []*assembly.Stack {
-	source, _ := s.resolveApp()
-	output, _ := s.project.OutputFolder("")
-	app, err := assembly.Read(cmp.Or(source.Assembly, output))
-	if err != nil {
-		s.log.Info().Msg("construct paths are not shown: synthesize the app, or set app to its assembly")
-		return nil
-	}
-	return app.Stacks
-}
-
-// constructPath looks up a resource's construct path in the app, because state does not store it.
-// It returns "" if the app lacks the resource.
-func (s *step) constructPath(app []*assembly.Stack, ref state.Ref, logicalID string) string {
-	names := stackname.Split(ref.Stack)
-	i := slices.IndexFunc(app, func(a *assembly.Stack) bool { return s.deployedAs(a, s.engine.KnownAccount(), names[0], ref.Region) })
-	if i < 0 {
-		return ""
-	}
-	stack := &assembly.Nested{Template: app[i].Template, Nested: app[i].Nested}
-	for _, id := range names[1:] {
-		if stack = stack.Nested[id]; stack == nil {
-			return ""
-		}
-	}
-	if r := stack.Template.Resource(logicalID); r != nil {
-		return r.Metadata.String("aws:cdk:path")
-	}
-	return ""
 }

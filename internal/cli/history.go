@@ -26,7 +26,11 @@ func (s *step) events(ctx context.Context) error {
 		if err != nil {
 			return s.refuse(err)
 		}
-		return s.show(value.NewObject("stackName", h.Stack, "region", h.Region, "runId", h.RunID, "events", events), format.EventsText(h.Events))
+		if s.in.JSON {
+			return s.printJSON(value.NewObject("stackName", h.Stack, "region", h.Region, "runId", h.RunID, "events", events))
+		}
+		s.surface.Print(format.EventsText(h, s.historyNames(ctx)))
+		return nil
 	}
 	h, err := s.engine.Events(ctx, stack, region)
 	if err != nil {
@@ -45,7 +49,11 @@ func (s *step) events(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	form.Set("changes", changes)
-	return s.show(form, format.HistoryText(h))
+	if s.in.JSON {
+		return s.printJSON(form)
+	}
+	s.surface.Print(format.HistoryText(h, s.historyNames(ctx)))
+	return nil
 }
 
 func (s *step) pruneEvents(ctx context.Context) error {

@@ -68,11 +68,11 @@ func (s *step) stateResources(ctx context.Context) error {
 	if r == nil {
 		return s.refuse(err)
 	}
-	text := format.RowsText(r)
+	layout := format.RowsText
 	if s.in.Long {
-		text = format.RowsLongText(r)
+		layout = format.RowsLongText
 	}
-	if shown := s.show(format.RowsJSON(r), text); shown != nil || err == nil {
+	if shown := s.show(format.RowsJSON(r), layout(r, s.stateNames())); shown != nil || err == nil {
 		return shown
 	}
 	return s.endIncomplete(err)

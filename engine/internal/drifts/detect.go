@@ -176,6 +176,7 @@ func (c *comparison) compare(ctx context.Context, record *state.Record, pending 
 
 func (c *comparison) compareResource(ctx context.Context, logicalID string, row *state.Resource, pending bool) (result.DriftedResource, *inspection) {
 	r := result.DriftedResource{LogicalID: logicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID, Observed: row.Observed != nil}
+	r.StoredPath = row.ConstructPath
 	switch {
 	case pending:
 		r.Drift, r.Reason = result.DriftOpen, reasonPending

@@ -27,6 +27,10 @@ type Shown struct {
 	Handover *checkpoint.HandoverError
 	// Deployments lists the stack's recent deploys. It is empty if the list cannot be read.
 	Deployments state.Deployments
+	// Undoable counts the completed changes that a rollback would undo, including those in nested stacks.
+	// JournalErr says why that number is unknown. Neither is set in the elements of Nested.
+	Undoable   int
+	JournalErr error
 
 	Nested []*Shown // set only by ShowNested
 }
@@ -44,6 +48,9 @@ func Show(ctx context.Context, env *run.Env, stack, region string) (*Shown, erro
 	shown, err := show(ctx, place)
 	if err == nil && shown.Record == nil {
 		err = notFoundIn(ctx, place.Name, place.Region, store)
+	}
+	if err == nil {
+		shown.Undoable, shown.JournalErr = countUndoable(ctx, store, state.Ref{Stack: place.Name, Region: place.Region})
 	}
 	return shown, err
 }

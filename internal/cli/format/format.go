@@ -45,11 +45,13 @@ func Round(d time.Duration) time.Duration {
 	return d.Round(100 * time.Millisecond)
 }
 
+// lineLimit is the number of lines that [TruncateLines] keeps.
+const lineLimit = 20
+
 // TruncateLines keeps the first lines of a long list, and counts the rest.
 func TruncateLines(lines []string) []string {
-	const limit = 20
-	if len(lines) <= limit {
+	if len(lines) <= lineLimit {
 		return lines
 	}
-	return append(slices.Clone(lines[:limit]), fmt.Sprintf("and %d more", len(lines)-limit))
+	return append(slices.Clone(lines[:lineLimit]), fmt.Sprintf("and %d more", len(lines)-lineLimit))
 }

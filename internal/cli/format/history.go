@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/awserror"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // SetDeployments adds a stack's deployment history to a JSON object. It omits the secret ReviewKey.
@@ -25,7 +27,7 @@ func SetDeployments(form *value.Object, d state.Deployments) error {
 
 // HistoryText formats a stack's history: a line for each command, followed by its caller and
 // resources.
-func HistoryText(h *engine.History) string {
+func HistoryText(h *engine.History, names Names) string {
 	details := map[string]string{} // by run ID
 	for _, r := range h.Runs {
 		took := ""
@@ -48,16 +50,34 @@ func HistoryText(h *engine.History) string {
 			fmt.Fprintf(&b, "  by %s\n", report.Line(c.Caller))
 		}
 		if c.Resources != nil {
-			fmt.Fprintf(&b, "  resources: %s\n", report.Line(strings.Join(TruncateLines(c.Resources), ", ")))
+			fmt.Fprintf(&b, "  resources: %s\n", resourcesText(h, c.Resources, names))
 		}
 	}
 	return b.String()
 }
 
+// resourcesText lists the resources of a command, each given as Resource or Nested/Resource.
+func resourcesText(h *engine.History, ids []string, names Names) string {
+	entries := slices.Clone(TruncateLines(ids))
+	var constructs []string
+	for i, id := range ids[:min(len(ids), lineLimit)] {
+		stack, logicalID, _ := stackname.Parent(stackname.FromSlash(stackname.Top(h.Stack) + "/" + id))
+		construct := names.construct(state.Ref{Stack: stack, Region: h.Region}, logicalID, "")
+		switch {
+		case construct == "":
+		case names.Terminal:
+			entries[i] = construct + " (" + id + ")"
+		default:
+			constructs = append(constructs, construct)
+		}
+	}
+	return columns(report.Line(strings.Join(entries, ", ")), strings.Join(constructs, ", "))
+}
+
 // EventsText lists a run's events.
-func EventsText(events []state.Event) string {
+func EventsText(h *engine.RunHistory, names Names) string {
 	var b strings.Builder
-	for _, e := range events {
+	for _, e := range h.Events {
 		words := []string{e.Timestamp, e.EventType}
 		if e.Command != "" {
 			words = append(words, e.Command+" of "+e.StackName+" in "+e.Region+" by "+e.EngineVersion)
@@ -65,8 +85,15 @@ func EventsText(events []state.Event) string {
 		if e.Operation != "" {
 			words = append(words, e.Operation)
 		}
+		trailing := ""
 		if e.LogicalID != "" {
-			words = append(words, e.StackName+"/"+e.LogicalID, "("+e.ResourceType+")", e.PhysicalID)
+			construct := names.construct(state.Ref{Stack: e.StackName, Region: h.Region}, e.LogicalID, "")
+			if names.Terminal && construct != "" {
+				words = append(words, subject(construct, e.ResourceType), stackname.Path(stackname.Child(e.StackName, e.LogicalID)), e.PhysicalID)
+			} else {
+				words = append(words, e.StackName+"/"+e.LogicalID, "("+e.ResourceType+")", e.PhysicalID)
+				trailing = construct
+			}
 		}
 		if e.Result != "" {
 			words = append(words, e.Result)
@@ -84,7 +111,7 @@ func EventsText(events []state.Event) string {
 		if f := e.Error; f != nil {
 			line += ": " + f.Message
 		}
-		b.WriteString(report.Line(awserror.Shorten(line)) + "\n")
+		b.WriteString(columns(report.Line(awserror.Shorten(line)), trailing) + "\n")
 	}
 	return b.String()
 }

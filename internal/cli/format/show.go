@@ -3,6 +3,7 @@ package format
 import (
 	"fmt"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"github.com/org/cdkd-action/ci/report"
@@ -10,6 +11,9 @@ import (
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/awserror"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // ShownJSON builds the output of state show --json. If nested is true, each stack has a possibly
@@ -74,7 +78,7 @@ func milliseconds(t time.Time) any {
 }
 
 // ShownText builds the text output of state show. Properties appear only in the JSON output.
-func ShownText(shown *engine.Shown, now time.Time) string {
+func ShownText(shown *engine.Shown, names Names, now time.Time) string {
 	var b strings.Builder
 	r := shown.Record
 	fmt.Fprintf(&b, "%s in %s, saved %s (version %d)\n", report.Line(r.StackName), report.Line(r.Region),
@@ -83,10 +87,12 @@ func ShownText(shown *engine.Shown, now time.Time) string {
 		b.WriteString(text + "\n")
 	}
 	b.WriteString(lockText(shown.Lock, now) + "\n")
+	b.WriteString(journalText(shown))
 	if h := shown.Handover; h != nil {
 		fmt.Fprintf(&b, "%s; %s\n", report.Line(h.Error()), report.Line(h.Remedy()))
 	}
 	fmt.Fprintf(&b, "%s\n", amount.Of(len(r.Resources), "resource"))
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, id := range r.LogicalIDs() {
 		row := r.Row(id)
 		via := ""
@@ -95,33 +101,56 @@ func ShownText(shown *engine.Shown, now time.Time) string {
 		} else if row.ProvisionedBy == state.ByCloudFormation {
 			via = ", through CloudFormation"
 		}
-		fmt.Fprintf(&b, "  %s (%s%s) %s\n", report.Line(id), report.Line(row.ResourceType), via, report.Line(row.PhysicalID))
+		fmt.Fprintf(table, "  %s\n", strings.Join(names.cells(r, id, row.ResourceType+via, row.PhysicalID), "\t"))
 	}
-	b.WriteString(pendingText(shown.Pending, now))
-	if names := r.Outputs.Keys(); len(names) > 0 {
+	table.Flush() // cannot fail on a strings.Builder
+	b.WriteString(pendingText(shown.Pending, r, names, now))
+	if outputs := r.Outputs.Keys(); len(outputs) > 0 {
 		b.WriteString("outputs\n")
-		for _, n := range names {
+		for _, n := range outputs {
 			fmt.Fprintf(&b, "  %s = %s\n", report.Line(n), report.Line(value.JSON(r.Outputs.Value(n))))
 		}
 	}
 	for _, n := range shown.Nested {
-		b.WriteString("\n" + ShownText(n, now))
+		b.WriteString("\n" + ShownText(n, names, now))
 	}
 	return b.String()
 }
 
+// journalText says whether a rollback would undo anything. Its silence does not mean that the stack is
+// healthy, because a killed run writes no journal.
+func journalText(shown *engine.Shown) string {
+	if shown.JournalErr != nil {
+		return "could not check for changes to roll back: " + report.Line(awserror.Shorten(shown.JournalErr.Error())) + "\n"
+	}
+	if shown.Undoable == 0 {
+		return ""
+	}
+	return "a deploy did not finish: a rollback would undo " + amount.Of(shown.Undoable, "completed change") + "\n"
+}
+
+// ShownNext returns the last line of state show, or "". It has no advice while a run holds the lock.
+func ShownNext(shown *engine.Shown, now time.Time) string {
+	locked := shown.Lock != nil && !shown.Lock.Expired(now)
+	if shown.Undoable == 0 || locked {
+		return ""
+	}
+	rollback := advice.Command("rollback", stackname.Top(shown.Record.StackName), "--stack-region", shown.Record.Region)
+	return "\nNext: deploy again to finish, or undo the changes with " + advice.Code(report.Line(rollback)) + "\n"
+}
+
 // pendingText lists the pending operations and deletes.
-func pendingText(p *state.Pending, now time.Time) string {
+func pendingText(p *state.Pending, r *state.Record, names Names, now time.Time) string {
 	if p == nil {
 		return ""
 	}
 	var b strings.Builder
 	b.WriteString("pending, to be reconciled by the next run\n")
 	for _, op := range p.Operations {
-		fmt.Fprintf(&b, "  %s (%s) %s\n", report.Line(op.LogicalID), report.Line(op.ResourceType), report.Line(engine.PendingText(op, now)))
+		fmt.Fprintf(&b, "  %s\n", names.line(r, op.LogicalID, op.ResourceType, engine.PendingText(op, now)))
 	}
 	for _, l := range p.Leftovers {
-		fmt.Fprintf(&b, "  %s (%s) %s is to be deleted (%s)\n", report.Line(l.LogicalID), report.Line(l.ResourceType), report.Line(l.PhysicalID), report.Line(l.Reason))
+		fmt.Fprintf(&b, "  %s\n", names.line(r, l.LogicalID, l.ResourceType, l.PhysicalID+" is to be deleted ("+l.Reason+")"))
 	}
 	return b.String()
 }

@@ -95,24 +95,29 @@ func SurveyJSON(all []state.Surveyed, now time.Time) []any {
 	return list
 }
 
-// RowsText lists resources in three columns without a header, for scripts to parse.
-func RowsText(r *state.Record) string {
+// RowsText lists resources in columns without a header, for scripts to parse. The last column is the
+// construct path, if it is known.
+func RowsText(r *state.Record, names Names) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, id := range SortedIDs(r) {
 		row := r.Row(id)
-		fmt.Fprintf(w, "%s\t%s\t%s\n", report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID))
+		line := fmt.Sprintf("%s\t%s\t%s", report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID))
+		if construct := names.constructIn(r, id); construct != "" {
+			line += "\t" + construct
+		}
+		fmt.Fprintln(w, line)
 	}
 	w.Flush() // cannot fail on a strings.Builder
 	return b.String()
 }
 
 // RowsLongText lists resources with their dependencies and attributes.
-func RowsLongText(r *state.Record) string {
+func RowsLongText(r *state.Record, names Names) string {
 	var b strings.Builder
 	for _, id := range SortedIDs(r) {
 		row := r.Row(id)
-		fmt.Fprintf(&b, "%s (%s) %s\n", report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID))
+		b.WriteString(names.line(r, id, row.ResourceType, row.PhysicalID) + "\n")
 		if len(row.Dependencies) > 0 {
 			fmt.Fprintf(&b, "  depends on %s\n", report.Line(strings.Join(row.Dependencies, ", ")))
 		}

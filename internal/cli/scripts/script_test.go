@@ -130,6 +130,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"repeat-as":           repeatAs,
 	"run-advice":          runAdvice,
 	"answer-advice":       answerAdvice,
+	"exec-on-terminal":    execOnTerminal,
 	"put":                 put,
 	"push":                push,
 	"rewrite":             rewrite,

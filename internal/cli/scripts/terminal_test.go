@@ -43,3 +43,19 @@ func answerAdvice(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("%s: ended with %v after %d questions", line, err, answered)
 	}
 }
+
+// exec-on-terminal COMMAND runs a shell command that asks nothing on a terminal. The screen becomes stdout.
+func execOnTerminal(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(ts.Exec("env", "-0"))
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", "-c", args[0])
+	cmd.Dir, cmd.Env = ts.MkAbs("."), strings.Split(strings.TrimSuffix(ts.ReadFile("stdout"), "\x00"), "\x00")
+	cmd.Env = append(cmd.Env, "NO_COLOR=1")
+	screen, err := pty.StartWithSize(cmd, &pty.Winsize{Cols: 100, Rows: 50})
+	ts.Check(err)
+	defer screen.Close()
+	shown, _ := io.ReadAll(screen) // Linux reports the end of the output as an error
+	_, err = ts.Stdout().Write(bytes.ReplaceAll(shown, []byte("\r"), nil))
+	ts.Check(errors.Join(err, cmd.Wait()))
+}

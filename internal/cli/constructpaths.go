@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/cli/format"
+	"github.com/org/cdkd-action/internal/stackname"
+)
+
+// A pathFinder looks up construct paths for the commands that work on state. The path in the app's last
+// assembly comes first, and then the stored one. It never runs the app.
+type pathFinder struct {
+	step    *step
+	app     func() (*assembly.Assembly, error)
+	records map[state.Ref]*state.Record // nil for state that is absent or unreadable
+	advised bool
+}
+
+func (s *step) newPathFinder() *pathFinder {
+	return &pathFinder{step: s, records: map[state.Ref]*state.Record{}, app: sync.OnceValues(func() (*assembly.Assembly, error) {
+		source, _ := s.resolveApp()
+		output, _ := s.project.OutputFolder("")
+		return assembly.Read(cmp.Or(source.Assembly, output))
+	})}
+}
+
+// declared returns a resource's path in the assembly, or "".
+func (f *pathFinder) declared(ref state.Ref, logicalID string) string {
+	app, err := f.app()
+	if err != nil {
+		return ""
+	}
+	names := stackname.Split(ref.Stack)
+	i := slices.IndexFunc(app.Stacks, func(a *assembly.Stack) bool {
+		return f.step.deployedAs(a, f.step.engine.KnownAccount(), names[0], ref.Region)
+	})
+	if i < 0 {
+		return ""
+	}
+	stack := &assembly.Nested{Template: app.Stacks[i].Template, Nested: app.Stacks[i].Nested}
+	for _, id := range names[1:] {
+		stack = stack.Nested[id]
+		if stack == nil {
+			return ""
+		}
+	}
+	if r := stack.Template.Resource(logicalID); r != nil {
+		return r.Metadata.String("aws:cdk:path")
+	}
+	return ""
+}
+
+// find returns a resource's path, or "". It reads the stack's state if the assembly has none.
+func (f *pathFinder) find(ctx context.Context, ref state.Ref, logicalID string) string {
+	if path := f.declared(ref, logicalID); path != "" {
+		return path
+	}
+	if _, read := f.records[ref]; !read {
+		f.records[ref], _ = f.step.engine.StateResources(ctx, ref.Stack, ref.Region) // paths are optional
+	}
+	if row := f.records[ref].Row(logicalID); row != nil {
+		return row.ConstructPath
+	}
+	return ""
+}
+
+// adviseIfUnknown says once how to get the paths, if one is missing and there is no assembly.
+func (f *pathFinder) adviseIfUnknown(path string) {
+	if path != "" || f.advised {
+		return
+	}
+	f.advised = true
+	if _, err := f.app(); err != nil {
+		f.step.log.Info().Msg("some construct paths are not shown: synthesize the app, or set app to its assembly")
+	}
+}
+
+// stateNames returns the names for a view of state that has already been read.
+func (s *step) stateNames() format.Names {
+	return format.Names{Path: s.newPathFinder().declared, Terminal: s.surface.Terminal()}
+}
+
+// historyNames returns the names for a view of a stack's history.
+func (s *step) historyNames(ctx context.Context) format.Names {
+	paths := s.newPathFinder()
+	return format.Names{Path: func(ref state.Ref, id string) string { return paths.find(ctx, ref, id) }, Terminal: s.surface.Terminal()}
+}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 )
@@ -33,12 +34,12 @@ func (s *Surface) ask(ctx context.Context, question, choice, defaultAnswer strin
 		choice, defaultAnswer = "[y/n]", ""
 	}
 	answered := false
-	release := s.live.hold()
-	defer func() { release(answered) }()
+	terminal, end := s.openPrompt()
+	defer func() { end(answered) }()
 	in := bufio.NewReader(s.in)
 	for {
-		line, err := s.readLine(ctx, in, question+" "+choice)
-		answered = ctx.Err() == nil
+		line, err := s.readLine(ctx, terminal, in, question+" "+choice)
+		answered = err == nil
 		if err != nil {
 			return false
 		}
@@ -57,15 +58,15 @@ func (s *Surface) Prompt(ctx context.Context, question string) string {
 	if !s.Interactive() {
 		return ""
 	}
-	release := s.live.hold()
-	line, err := s.readLine(ctx, bufio.NewReader(s.in), question)
-	release(err == nil)
+	terminal, end := s.openPrompt()
+	line, err := s.readLine(ctx, terminal, bufio.NewReader(s.in), question)
+	end(err == nil)
 	return line
 }
 
-func (s *Surface) readLine(ctx context.Context, in *bufio.Reader, prompt string) (string, error) {
+func (s *Surface) readLine(ctx context.Context, terminal io.Writer, in *bufio.Reader, prompt string) (string, error) {
 	s.mu.Lock()
-	fmt.Fprintf(s.err, "%s ", s.scrubAndEscape(prompt))
+	fmt.Fprintf(terminal, "%s ", s.scrubAndEscape(prompt))
 	s.mu.Unlock()
 	// A terminal read cannot be cancelled. After a signal the process is about to exit, so leaking
 	// the goroutine is harmless.

@@ -53,12 +53,12 @@ func TestConfirmDoesNotPromptWithoutATerminal(t *testing.T) {
 }
 
 func TestPromptReturnsOnlyACompleteLine(t *testing.T) {
-	for typed, want := range map[string]string{" 123456\r\n": "123456", "123": ""} {
+	for _, tt := range []struct{ typed, want, printed string }{{" 123456\r\n", "123456", "Code: "}, {"123", "", "Code: \n"}} {
 		var out strings.Builder
 		s := New(nil, io.Discard, &out)
-		s.in = strings.NewReader(typed)
-		if got := s.Prompt(t.Context(), "Code:"); got != want || out.String() != "Code: " {
-			t.Errorf("got %q after the prompt %q, want %q", got, out.String(), want)
+		s.in = strings.NewReader(tt.typed)
+		if got := s.Prompt(t.Context(), "Code:"); got != tt.want || out.String() != tt.printed {
+			t.Errorf("got %q after the prompt %q, want %q after %q", got, out.String(), tt.want, tt.printed)
 		}
 	}
 }

@@ -33,8 +33,9 @@ type Surface struct {
 	mu      sync.Mutex
 	step    bool
 	written map[Level]int
-	resume  string // the token that ends ::stop-commands::, or "" if not stopped
-	child   int    // number of open Child writers
+	resume  string      // the token that ends ::stop-commands::, or "" if not stopped
+	child   int         // number of open Child writers
+	held    *heldOutput // nil unless a prompt is open
 	masks   *secret.Set
 	outputs map[string]string // the latest value of each step output
 
@@ -97,6 +98,11 @@ func New(environ []string, out, err io.Writer) *Surface {
 
 // Close flushes the output, waiting only briefly after a cancel. Later output is discarded.
 func (s *Surface) Close() {
+	if s.Interactive() { // the process may end during a prompt
+		s.mu.Lock()
+		s.releaseOutput(false)
+		s.mu.Unlock()
+	}
 	if s.outlet != nil {
 		s.outlet.close()
 	}

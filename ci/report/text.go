@@ -169,6 +169,9 @@ func (t *layout) likelyProblems() string {
 
 // destructive lists the dangers. Those with the same action and reason share an entry.
 func (t *layout) destructive() string {
+	if t.run.Command == "destroy" && planned(t.run) {
+		return t.destroyedStores()
+	}
 	dangers := t.allowedDangers()
 	if len(dangers) == 0 {
 		return ""

@@ -139,7 +139,7 @@ func (s *step) destroy(ctx context.Context) error {
 	}
 	opt := s.destroyOptions(ctx)
 	opt.Selection = sel
-	run, _ := s.engine.Destroy(ctx, opt)
+	run, _ := s.engine.Destroy(s.withOverview(ctx, askedInTurn), opt)
 	return s.finish(run)
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cli/format"
+	"github.com/org/cdkd-action/internal/overview"
 )
 
 func (s *step) stateInfo(ctx context.Context) error {
@@ -100,7 +101,11 @@ func (s *step) stateOrphan(ctx context.Context) error {
 }
 
 func (s *step) stateDestroy(ctx context.Context) error {
-	return s.destroyFromState(ctx, engine.RecordSelection{Stacks: s.in.Stacks, All: s.in.All, Region: strings.ToLower(s.in.StackRegion)}, s.in.All)
+	note := askedInTurn
+	if s.in.All {
+		note = ""
+	}
+	return s.destroyFromState(s.withOverview(ctx, note), engine.RecordSelection{Stacks: s.in.Stacks, All: s.in.All, Region: strings.ToLower(s.in.StackRegion)}, s.in.All)
 }
 
 // destroyFromState destroys stacks using only their state, without the CDK app. If together is
@@ -110,8 +115,10 @@ func (s *step) destroyFromState(ctx context.Context, stacks engine.RecordSelecti
 	if together && opt.Consent != nil {
 		opt.Consent, opt.StackConcurrency = nil, s.in.StackConcurrency
 		stacks.Agree = func(refs []state.Ref) bool {
-			for _, r := range refs {
-				s.surface.Print(format.RefText(r))
+			if overview.Of(ctx) == nil {
+				for _, r := range refs {
+					s.surface.Print(format.RefText(r))
+				}
 			}
 			return s.confirm(ctx, fmt.Sprintf("Destroy %s?", amount.Form(len(refs), "this stack", fmt.Sprintf("these %d stacks", len(refs)))), false)
 		}

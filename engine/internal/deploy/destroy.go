@@ -91,6 +91,9 @@ func Destroy(ctx context.Context, env *run.Env, opt DestroyOptions) (*result.Run
 		if err := stacks.OrderAsDeployed(reads); err != nil {
 			return err
 		}
+		if opt.Consent != nil && !opt.DryRun {
+			showOverview(ctx, env, stacks, opt, 2)
+		}
 		destroyAll(ctx, stacks, opt, res)
 		env.Config.Window.Seal()
 		return nil
@@ -128,11 +131,14 @@ func StateDestroy(ctx context.Context, env *run.Env, selection app.RecordSelecti
 			return err
 		}
 		if selection.Agree != nil && !opt.DryRun && len(refs) > 0 {
+			showOverview(ctx, env, stacks, opt, 1) // no plan precedes this question
 			warnBeforeDestroyPrompt(reads, env, stacks.Nodes())
 			if !selection.Agree(refs) {
 				env.Observe(run.Event{Kind: run.Notice, Text: "not destroyed: declined"})
 				return nil
 			}
+		} else if opt.Consent != nil && !opt.DryRun {
+			showOverview(ctx, env, stacks, opt, 2)
 		}
 		destroyAll(ctx, stacks, opt, res)
 		env.Config.Window.Seal()
@@ -154,6 +160,15 @@ func destroyAll(ctx context.Context, stacks *app.Stacks, opt DestroyOptions, res
 	// The next stacks may start as soon as a stack's state file is deleted. finalWrites lets only
 	// one stack at a time make the writes that remain after that, such as releasing its lock.
 	var finalWrites iosync.Mutex
+	consent := opt.Consent
+	if consent != nil {
+		// Ask only when the previous stack has reported its result.
+		consent = func(stack string, p *plan.Plan) bool {
+			finalWrites.Lock()
+			defer finalWrites.Unlock()
+			return opt.Consent(stack, p)
+		}
+	}
 	stacks.Run(app.DestroyOrder, opt.StackConcurrency, res, func(t *app.Target, yield func()) *result.Stack {
 		unlock := func() {}
 		defer func() { unlock() }()
@@ -164,16 +179,19 @@ func destroyAll(ctx context.Context, stacks *app.Stacks, opt DestroyOptions, res
 		// of a create whose result was never saved.
 		s.prover.SetPlanner(planner.New(s.repairer, nil, planner.Options{}))
 		d := &destroyer{stack: s, stateDeleted: func() {
-			yield()
+			if consent == nil {
+				yield()
+			}
 			finalWrites.Lock()
 			unlock = finalWrites.Unlock
+			yield()
 		}}
 		s.report.Observe(run.Event{Kind: run.StackStarted})
 		err := s.timed(func() error {
 			if opt.DryRun {
 				return d.preview(ctx)
 			}
-			if ok, err := d.obtainConsent(ctx, opt.Consent); !ok {
+			if ok, err := d.obtainConsent(ctx, consent); !ok {
 				return err
 			}
 			return d.destroy(ctx)

@@ -60,7 +60,7 @@ func (p project) render(name string) (string, error) {
 	if p.Dir != "." {
 		title = " (" + p.Dir + ")"
 	}
-	if len(p.opt.Stacks) == 0 && slices.Contains(allStacks, "**") {
+	if len(p.opt.Stacks) == 0 && slices.Contains(allStacks, "**") && !p.facts["stageless"] {
 		stageNote = "\nFound no Stages. If the app has some, run cdk synth, delete these files and run init again.\n"
 	}
 	awsPartition, audience := partition.Of(p.opt.Region), "sts.amazonaws.com"

@@ -23,6 +23,9 @@ type stage struct {
 	stacks   []*assembly.Stack // with their dependencies; nil without an assembly
 }
 
+// isWholeApp reports whether an assembly was read, and s selects all of its stacks.
+func (s stage) isWholeApp() bool { return len(s.stacks) > 0 && slices.Contains(s.patterns, "**") }
+
 var (
 	// These characters are safe in a double-quoted YAML string and cannot start a ${{ }}
 	// expression.

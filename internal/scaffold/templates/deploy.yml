@@ -41,8 +41,8 @@ jobs:
           app: cdk.out
           stacks: "[[Stacks]]"
           image-cache: true # cached layers also keep their package versions
-          # If true, deploy only changes that a pull request showed before its merge.
-          require-reviewed-plan: [[RequireReview]]
+          comment: changes # EDIT: delete to also comment on deploys that change nothing
+          require-reviewed-plan: [[RequireReview]] # if true, deploy only changes that a pull request showed before its merge
           role-arn: [[DeployRoles]]
         id: deploy
 [[Include keep-plan.yml]]

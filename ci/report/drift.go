@@ -3,79 +3,13 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/internal/awserror"
 )
-
-// DriftTitle summarizes a drift result in one line.
-func DriftTitle(run *result.DriftRun) string { return driftTitle(run, oneLine) }
-
-func driftTitle(run *result.DriftRun, name func(string) string) string {
-	stacks := run.Stacks
-	if run.Drifted() {
-		stacks = slices.DeleteFunc(slices.Clone(stacks), func(s *result.DriftedStack) bool { return !s.Drifted() })
-	}
-	subject := amount.Of(len(stacks), "stack")
-	if len(stacks) == 1 {
-		subject = "stack " + name(driftedStackName(stacks[0]))
-	}
-	found := run.Count(result.DriftFound, result.DriftDeleted)
-	settled, partly := 0, 0
-	for _, s := range run.Stacks {
-		settled += s.Settled()
-		partly += len(driftedWhere(s, func(r *result.DriftedResource) bool { return r.Partly }))
-	}
-	verb := map[result.DriftMode]string{result.DriftAccept: "accepted", result.DriftRevert: "reverted"}[run.Mode]
-	changed, rest := settled+partly, ""
-	if partly > 0 && settled == 0 {
-		verb = "partly " + verb
-	} else if partly > 0 {
-		rest = fmt.Sprintf(", %d of them only partly", partly)
-	}
-	if found > changed {
-		rest += fmt.Sprintf("; %d unresolved", found-changed)
-	}
-	switch {
-	case run.Outcome == result.Cancelled && run.Mode == result.DriftRevert && found > 0:
-		return fmt.Sprintf("Drift revert of %s was cancelled after %d of %s%s", subject, changed, amount.Of(found, "resource"), driftLockSuffix(run))
-	case run.Message != "" && run.Outcome == result.Cancelled:
-		return "Drift detection was cancelled" + driftLockSuffix(run)
-	case run.Message != "":
-		return "Drift detection failed"
-	case len(run.Stacks) == 0:
-		return "No stacks to check for drift"
-	case found == 0 && noStackCompared(run.Stacks):
-		return strings.ToUpper(subject[:1]) + subject[1:] + " could not be compared"
-	case found == 0 && run.Outcome == result.NoChange:
-		return "No drift in " + subject
-	case found == 0:
-		return "No drift was found in " + subject + ", but some resources could not be compared"
-	case verb != "" && run.DryRun:
-		return fmt.Sprintf("Drift would be %s for %d of %s in %s%s", verb, changed, amount.Of(found, "resource"), subject, rest)
-	case verb != "":
-		return fmt.Sprintf("Drift %s for %d of %s in %s%s", verb, changed, amount.Of(found, "resource"), subject, rest)
-	}
-	return fmt.Sprintf("%s %s drifted in %s", amount.Of(found, "resource"), amount.Form(found, "has", "have"), subject)
-}
-
-// driftLockSuffix says whether a cancelled run has released its lock. It holds one at a time.
-func driftLockSuffix(run *result.DriftRun) string {
-	i := slices.IndexFunc(run.Stacks, func(s *result.DriftedStack) bool { return s.LockReleased != nil })
-	switch {
-	case i < 0:
-		return ""
-	case *run.Stacks[i].LockReleased:
-		return "; the lock was released"
-	}
-	return "; the stack " + stillLocked
-}
 
 // driftedWhere returns some of a stack's resources, those with changed security settings first.
 func driftedWhere(s *result.DriftedStack, keep func(*result.DriftedResource) bool) []*result.DriftedResource {
@@ -163,12 +97,6 @@ func skippedChecks(s *result.DriftedStack, name, text func(string) string) (all 
 
 const maxSkippedNames = 3
 
-func (p *page) notChecked(items []string) {
-	if len(items) > 0 {
-		p.line("Not checked:\n\n- " + strings.Join(items, "\n- "))
-	}
-}
-
 // driftNotes returns the remarks that follow a resource's differences.
 func driftNotes(run *result.DriftRun, r *result.DriftedResource) (notes []string) {
 	if r.Unverified != "" && run.Mode == result.DriftDetect {
@@ -183,9 +111,29 @@ func driftNotes(run *result.DriftRun, r *result.DriftedResource) (notes []string
 	return distinct(append(notes, driftAction(run, r)))
 }
 
-// noStackCompared reports whether no stack could be compared.
-func noStackCompared(stacks []*result.DriftedStack) bool {
-	return len(stacks) > 0 && !slices.ContainsFunc(stacks, func(s *result.DriftedStack) bool { return s.Message == "" || s.Resources != nil })
+// driftAction describes whether a resource's drift was accepted or reverted. It returns "" if neither was
+// attempted.
+func driftAction(run *result.DriftRun, r *result.DriftedResource) string {
+	if run.Mode == result.DriftDetect {
+		return ""
+	}
+	verb := "reverted"
+	if run.Mode == result.DriftAccept {
+		verb = "accepted"
+	}
+	switch {
+	case r.Settled && run.DryRun:
+		return "would be " + verb
+	case r.Settled:
+		return verb
+	case r.Partly && run.DryRun:
+		return "would be " + verb + ", except " + r.Left
+	case r.Partly:
+		return verb + ", except " + r.Left
+	case r.Left != "":
+		return "not " + verb + ": " + r.Left
+	}
+	return ""
 }
 
 // driftCounts formats the number of resources with each drift result.
@@ -258,249 +206,4 @@ func members(p drift.Path) (names []string) {
 		}
 	}
 	return names
-}
-
-// DriftText renders a drift result for the end of a log.
-func DriftText(run *result.DriftRun) string {
-	var t lines
-	for i, change := range securityDrift(run, oneLine) {
-		if i == 0 {
-			t.add("\nSecurity settings changed:")
-		}
-		t.add("  %s", change)
-	}
-	for _, s := range run.Stacks {
-		t.add("")
-		t.driftedStack(run, s)
-	}
-	b := string(t)
-	if text := messageText(run.Message, run.Remedy, "") + seeText(driftPages(run)); text != "" {
-		b += "\n" + text
-	}
-	b += "\n" + DriftTitle(run)
-	if run.Duration > 0 {
-		b += fmt.Sprintf(" (%s)", run.Duration.Round(100*time.Millisecond))
-	}
-	b += "\n"
-	if acceptedDeclared(run) {
-		b += changedBack + "\n"
-	}
-	for _, s := range run.Stacks {
-		b += driftRemediesText(s)
-	}
-	return b
-}
-
-// DriftedStackText renders one stack's drift for a confirmation prompt.
-func DriftedStackText(run *result.DriftRun, s *result.DriftedStack) string {
-	var t lines
-	t.driftedStack(run, s)
-	return string(t)
-}
-
-func (t *lines) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
-	name := oneLine(driftedStackName(s)) + " in " + oneLine(s.Place())
-	if s.Message != "" {
-		*t = append(*t, messageText(s.Message, s.Remedy, "Stack "+name+": ")...)
-		if s.Resources == nil {
-			return
-		}
-	}
-	t.add("Stack %s: %s", name, driftCounts(s))
-	for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return r.Drift != result.InSync }) {
-		t.driftedResource(run, r)
-	}
-	t.driftList("not checked", skippedChecks(s, oneLine, oneLine))
-	t.driftList("not drift", excusedChanges(s, oneLine))
-}
-
-func (t *lines) driftList(heading string, items []string) {
-	if items != nil {
-		t.add("  %s:\n    %s", heading, strings.Join(items, "\n    "))
-	}
-}
-
-func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource) {
-	what := fmt.Sprintf("%s (%s)", oneLine(r.LogicalID), oneLine(r.Type))
-	where := oneLine(r.PhysicalID)
-	if r.Path != "" {
-		where += " at " + oneLine(ConstructName(r.Path))
-	}
-	switch r.Drift {
-	case result.DriftDeleted:
-		t.add("  [-] %s %s: deleted", what, where)
-	case result.DriftFound:
-		t.add("  [~] %s %s", what, where)
-	default:
-		t.add("  [?] %s: %s", what, awserror.Shorten(oneLine(r.Reason)))
-		return
-	}
-	for _, d := range differences(view{show: run.ShowValues}, r) {
-		if d.hidden {
-			t.add("      - %s: %s", d.path, hiddenChanged)
-			continue
-		}
-		t.add("      - %s:", d.path)
-		t.driftedValues(d)
-		if d.undeclared {
-			t.add("          not declared in the app")
-		}
-	}
-	for _, g := range r.Gaps {
-		t.add("      - %s: not compared: %s", oneLine(g.Path.String()), g.Why)
-	}
-	for _, text := range driftNotes(run, r) {
-		t.add("      %s", awserror.Shorten(oneLine(text)))
-	}
-}
-
-func (t *lines) driftedValues(d shownDifference) {
-	edits := d.edits()
-	switch {
-	case d.entries:
-		t.edits(d.path, edits, "removed: ", "added:   ")
-	case d.expected == nil:
-		t.add("          expected: undefined")
-		t.edits(d.path, edits, "expected:", "actual:  ")
-	case d.actual == nil:
-		t.edits(d.path, edits, "expected:", "actual:  ")
-		t.add("          actual:   undefined")
-	case edits == nil:
-		t.add("          %s", noVisibleDifference)
-	default:
-		t.edits(d.path, edits, "expected:", "actual:  ")
-	}
-}
-
-// driftAction describes whether a resource's drift was accepted or reverted. It returns "" if neither was
-// attempted.
-func driftAction(run *result.DriftRun, r *result.DriftedResource) string {
-	if run.Mode == result.DriftDetect {
-		return ""
-	}
-	verb := "reverted"
-	if run.Mode == result.DriftAccept {
-		verb = "accepted"
-	}
-	switch {
-	case r.Settled && run.DryRun:
-		return "would be " + verb
-	case r.Settled:
-		return verb
-	case r.Partly && run.DryRun:
-		return "would be " + verb + ", except " + r.Left
-	case r.Partly:
-		return verb + ", except " + r.Left
-	case r.Left != "":
-		return "not " + verb + ": " + r.Left
-	}
-	return ""
-}
-
-// DriftMarkdown renders a full drift result for the step summary or a comment.
-func DriftMarkdown(run *result.DriftRun) string {
-	p := &page{}
-	p.line("### " + sentence(driftTitle(run, code)))
-	p.message(run.Message, run.Remedy)
-	if acceptedDeclared(run) {
-		p.line(changedBack)
-	}
-	p.securityDrift(run)
-	if len(run.Omissions) > 0 {
-		p.alert("WARNING", omissionItems(run.Omissions))
-	}
-	for _, s := range run.Stacks {
-		if s.Drifted() || s.Incomparable() || len(run.Stacks) > 1 {
-			p.line("#### " + code(driftedStackName(s)) + " in " + placeMarkdown(s.Region, s.Account))
-		}
-		p.driftedStack(run, s)
-		p.driftRemedies(run, s)
-	}
-	p.see(driftPages(run))
-	return p.b.String()
-}
-
-func (p *page) securityDrift(run *result.DriftRun) {
-	if changes := securityDrift(run, code); changes != nil {
-		p.alert("CAUTION", "Security settings changed:\n\n- "+strings.Join(changes, "\n- ")+"\n")
-	}
-}
-
-// NewDriftSection renders a drift result as a comment section.
-func NewDriftSection(run *result.DriftRun) Section {
-	return Section{
-		Title: sentence(driftTitle(run, code)), Outcome: run.Outcome, Changed: run.Drifted(),
-		Stacks: len(run.Stacks), Body: DriftMarkdown(run),
-	}
-}
-
-func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
-	p.message(s.Message, s.Remedy)
-	if s.Message == "" || s.Resources != nil {
-		p.line(driftCounts(s))
-	}
-	var gone, found, other []*result.DriftedResource
-	for _, r := range driftedWhere(s, func(r *result.DriftedResource) bool { return r.Drift != result.InSync }) {
-		switch r.Drift {
-		case result.DriftDeleted:
-			gone = append(gone, r)
-		case result.DriftFound:
-			found = append(found, r)
-		default:
-			other = append(other, r)
-		}
-	}
-	if len(gone) > 0 {
-		var rows [][]string
-		for _, r := range gone {
-			rows = append(rows, []string{code(driftedName(r)), code(r.Type), code(r.PhysicalID), prose(driftAction(run, r))})
-		}
-		p.alert("CAUTION", "Deleted outside of a deploy:\n\n"+table([]string{"Resource", "Type", "Physical ID", ""}, rows))
-	}
-	if len(found) > 0 {
-		p.line("Changed outside of a deploy, expected (−) and actual (+):")
-	}
-	for _, r := range found {
-		name := "**" + code(r.LogicalID) + "** ("
-		if r.Path != "" {
-			name = "**" + code(ConstructName(r.Path)) + "** (" + code(r.LogicalID) + ", "
-		}
-		p.line(name + code(r.Type) + physical(r.PhysicalID) + ")")
-		p.line(fence("diff", driftLines(run, r)))
-		for _, text := range driftNotes(run, r) {
-			p.line(prose(sentence(text)))
-		}
-	}
-	p.notChecked(skippedChecks(s, code, prose))
-	if excused := excusedChanges(s, code); excused != nil {
-		p.folded("Not drift: "+amount.Of(len(excused), "change"), false, func() { p.line("- " + strings.Join(excused, "\n- ")) })
-	}
-	if len(other) > 0 {
-		p.folded(amount.Of(len(other), "resource")+" not compared", !slices.ContainsFunc(other, func(r *result.DriftedResource) bool { return r.Drift == result.DriftUnsupported }), func() {
-			var rows [][]string
-			for _, r := range other {
-				rows = append(rows, []string{code(r.LogicalID), code(r.Type), prose(shorten(r.Reason, maxCellLength))})
-			}
-			p.line(table([]string{"Resource", "Type", "Reason"}, rows))
-		})
-	}
-}
-
-// driftLines renders the differences as diff lines, from expected to actual.
-func driftLines(run *result.DriftRun, r *result.DriftedResource) string {
-	var b strings.Builder
-	for _, d := range differences(view{show: run.ShowValues}, r) {
-		if d.hidden {
-			fmt.Fprintf(&b, "! %s: %s\n", d.path, hiddenChanged)
-		} else {
-			b.WriteString(diffOf(d.path, d.edits()))
-		}
-		if d.undeclared {
-			fmt.Fprintf(&b, "# %s: not declared in the app\n", d.path)
-		}
-	}
-	for _, g := range r.Gaps {
-		fmt.Fprintf(&b, "# %s: not compared: %s\n", oneLine(g.Path.String()), g.Why)
-	}
-	return b.String()
 }

@@ -34,6 +34,13 @@ var palette = []struct {
 	{regexp.MustCompile(`^ {4,}(- .*)`), red},
 	{regexp.MustCompile(`^ {4,}(! .*)`), boldRed},
 	{regexp.MustCompile(`^(See: https://.*|Not shown: .*)`), faint},
+	// Drift
+	{regexp.MustCompile(`^(Security settings changed:)`), boldRed},
+	{regexp.MustCompile(`^(\d+ resources? ha(?:s|ve) drifted in .*|No drift .*|Drift .*)`), bold},
+	{regexp.MustCompile(`^  (deleted|not reverted|not accepted)  `), boldRed},
+	{regexp.MustCompile(`^  (changed|partly reverted|partly accepted)  `), yellow},
+	{regexp.MustCompile(`^  (reverted|accepted)  `), green},
+	{regexp.MustCompile(`^ {4,}(physical ID: .*)`), faint},
 }
 
 // Colored adds terminal colors to a text report. Call it last, after secrets are masked and control

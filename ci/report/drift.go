@@ -29,6 +29,10 @@ func driftedWhere(s *result.DriftedStack, keep func(*result.DriftedResource) boo
 // driftedStackName returns a nested stack's construct path, or else the stack's name.
 func driftedStackName(s *result.DriftedStack) string { return cmp.Or(s.Path, s.Name) }
 
+func driftedStackPlace(s *result.DriftedStack) string {
+	return oneLine(driftedStackName(s)) + " in " + oneLine(s.Place())
+}
+
 // driftedName returns a resource's construct path, or else its logical ID.
 func driftedName(r *result.DriftedResource) string { return cmp.Or(ConstructName(r.Path), r.LogicalID) }
 
@@ -97,8 +101,8 @@ func skippedChecks(s *result.DriftedStack, name, text func(string) string) (all 
 
 const maxSkippedNames = 3
 
-// driftNotes returns the remarks that follow a resource's differences.
-func driftNotes(run *result.DriftRun, r *result.DriftedResource) (notes []string) {
+// driftNotes returns the remarks that follow a resource's differences. Each risk starts with riskMark.
+func driftNotes(run *result.DriftRun, r *result.DriftedResource, riskMark string) (notes []string) {
 	if r.Unverified != "" && run.Mode == result.DriftDetect {
 		notes = append(notes, "may not be drift: "+r.Unverified)
 	}
@@ -106,9 +110,14 @@ func driftNotes(run *result.DriftRun, r *result.DriftedResource) (notes []string
 		notes = append(notes, r.Advice)
 	}
 	for _, risk := range r.Risks {
-		notes = append(notes, "risk of the revert: "+risk)
+		notes = append(notes, riskMark+"risk of the revert: "+risk)
 	}
 	return distinct(append(notes, driftAction(run, r)))
+}
+
+// driftVerb returns what a run does to drift, or "" if it only detects it.
+func driftVerb(run *result.DriftRun) string {
+	return map[result.DriftMode]string{result.DriftAccept: "accepted", result.DriftRevert: "reverted"}[run.Mode]
 }
 
 // driftAction describes whether a resource's drift was accepted or reverted. It returns "" if neither was
@@ -117,10 +126,7 @@ func driftAction(run *result.DriftRun, r *result.DriftedResource) string {
 	if run.Mode == result.DriftDetect {
 		return ""
 	}
-	verb := "reverted"
-	if run.Mode == result.DriftAccept {
-		verb = "accepted"
-	}
+	verb := driftVerb(run)
 	switch {
 	case r.Settled && run.DryRun:
 		return "would be " + verb

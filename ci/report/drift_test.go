@@ -63,7 +63,7 @@ func TestDriftReportShowsDifferencesAndHidesSecrets(t *testing.T) {
 	golden(t, "drift.json", json)
 	golden(t, "drift.md", markdown)
 	golden(t, "drift-issue.md", issue)
-	for _, sink := range []string{text, json, markdown, issue} {
+	for _, sink := range []string{text, driftOnTerminal(run), json, markdown, issue} {
 		if strings.Contains(sink, "hunter") || strings.Contains(sink, "orders") {
 			t.Errorf("an environment variable's value leaked:\n%s", sink)
 		}
@@ -81,7 +81,7 @@ func TestDriftReportRevealsOnlyValuesListedInTheShowValuesInput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, sink := range []string{DriftText(run), json, DriftMarkdown(run), DriftIssue(run, run.Stacks[0], "")} {
+	for _, sink := range []string{DriftText(run), driftOnTerminal(run), json, DriftMarkdown(run), DriftIssue(run, run.Stacks[0], "")} {
 		if !strings.Contains(sink, "orders") || !strings.Contains(sink, "other") {
 			t.Errorf("the values that were asked for are hidden:\n%s", sink)
 		}
@@ -97,7 +97,7 @@ func TestShowValuesNamesADriftedResourceAsInAPlan(t *testing.T) {
 	for subject, want := range map[string]bool{"Api/Fn": true, "Api/Other": false, "Api": false} {
 		run.ShowValues = []string{subject + ":Environment.Variables.TABLE", subject + ":Environment.Variables.DB"}
 		json, _ := DriftJSON(run)
-		for _, sink := range []string{DriftText(run), json, DriftMarkdown(run), DriftIssue(run, run.Stacks[0], "")} {
+		for _, sink := range []string{DriftText(run), driftOnTerminal(run), json, DriftMarkdown(run), DriftIssue(run, run.Stacks[0], "")} {
 			if strings.Contains(sink, "orders") != want || strings.Contains(sink, "hunter") {
 				t.Errorf("%s: want TABLE shown: %t, and the others hidden:\n%s", subject, want, sink)
 			}
@@ -191,7 +191,7 @@ func TestDriftReportEscapesUntrustedText(t *testing.T) {
 					unescapedMarkdown(t, Fit(markdown, limit, "See there."))
 				}
 			}
-			for line := range strings.Lines(DriftText(run) + DriftIssueTitle(run.Stacks[0])) {
+			for line := range strings.Lines(DriftText(run) + driftOnTerminal(run) + DriftIssueTitle(run.Stacks[0])) {
 				if strings.ContainsAny(line, "\x1b\x00\r") {
 					t.Errorf("control characters: %q", line)
 				}
@@ -204,7 +204,7 @@ func TestDriftReportEscapesUntrustedText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, sink := range []string{json, DriftText(run), DriftMarkdown(run), DriftIssue(run, run.Stacks[0], ""), DriftIssueTitle(run.Stacks[0]), NewDriftSection(run).Title} {
+	for _, sink := range []string{json, DriftText(run), driftOnTerminal(run), DriftMarkdown(run), DriftIssue(run, run.Stacks[0], ""), DriftIssueTitle(run.Stacks[0]), NewDriftSection(run).Title} {
 		if strings.Contains(sink, secret) {
 			t.Errorf("a credential leaked:\n%s", sink)
 		}

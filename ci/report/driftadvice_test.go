@@ -62,7 +62,7 @@ func TestAcceptingSaysThatADeployChangesDeclaredValuesBack(t *testing.T) {
 			if tt.want && mode != result.DriftRevert {
 				want = 1
 			}
-			for _, report := range []string{DriftText(run), DriftMarkdown(run), DriftIssue(run, stack, "")} {
+			for _, report := range []string{DriftText(run), driftOnTerminal(run), DriftMarkdown(run), DriftIssue(run, stack, "")} {
 				if got := strings.Count(report, "the next deploy changes the declared values back"); got != want {
 					t.Errorf("%s in mode %d: the sentence appears %d times, want %d:\n%s", name, mode, got, want, report)
 				}

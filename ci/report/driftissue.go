@@ -16,7 +16,7 @@ import (
 // DriftIssueTitle returns the title of the issue for a stack's drift. It mentions the security changes
 // and deletions that remain.
 func DriftIssueTitle(s *result.DriftedStack) string {
-	title := "Drift: " + oneLine(driftedStackName(s)) + " in " + oneLine(s.Place()) + " has drifted"
+	title := "Drift: " + driftedStackPlace(s) + " has drifted"
 	var urgent []string
 	if driftedWhere(s, func(r *result.DriftedResource) bool { return !r.Settled && securityChanges(r) != nil }) != nil {
 		urgent = append(urgent, "security settings changed")

@@ -79,7 +79,7 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 		}
 		p.line(name + code(r.Type) + physical(r.PhysicalID) + ")")
 		p.line(fence("diff", driftLines(run, r)))
-		for _, text := range driftNotes(run, r) {
+		for _, text := range driftNotes(run, r, "") {
 			p.line(prose(sentence(text)))
 		}
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -60,18 +61,23 @@ func offeredRemedy(remedy result.DriftRemedy) string {
 }
 
 func driftRemediesText(s *result.DriftedStack) string {
-	var t lines
-	for i, remedy := range s.Remedies {
-		if i == 0 {
-			t.add("\nWhat to do for stack %s in %s:", oneLine(driftedStackName(s)), oneLine(s.Place()))
-		}
-		t.add("  %s:", oneLine(remedy.Purpose))
-		for _, risk := range remedyRisks(s, remedy, oneLine, oneLine) {
-			t.add("    ! %s", risk)
-		}
-		t.add("    %s", Line(offeredRemedy(remedy)))
+	if len(s.Remedies) == 0 {
+		return ""
 	}
-	return string(t)
+	text := "\nWhat to do for stack " + driftedStackPlace(s) + ":\n"
+	for _, remedy := range s.Remedies {
+		text += remedyText(s, remedy, math.MaxInt)
+	}
+	return text
+}
+
+// remedyText returns a remedy's purpose and risks, wrapped at width, and then its command.
+func remedyText(s *result.DriftedStack, remedy result.DriftRemedy, width int) string {
+	text := fill("  ", "  ", oneLine(remedy.Purpose)+":", width)
+	for _, risk := range remedyRisks(s, remedy, oneLine, oneLine) {
+		text += fill("    ! ", "      ", risk, width)
+	}
+	return text + "    " + Line(offeredRemedy(remedy)) + "\n"
 }
 
 func (p *page) driftRemedies(run *result.DriftRun, s *result.DriftedStack) {

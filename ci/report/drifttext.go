@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/awserror"
@@ -26,11 +25,7 @@ func DriftText(run *result.DriftRun) string {
 	if text := messageText(run.Message, run.Remedy, "") + seeText(driftPages(run)); text != "" {
 		b += "\n" + text
 	}
-	b += "\n" + DriftTitle(run)
-	if run.Duration > 0 {
-		b += fmt.Sprintf(" (%s)", run.Duration.Round(100*time.Millisecond))
-	}
-	b += "\n"
+	b += "\n" + timedDriftTitle(run) + "\n"
 	if acceptedDeclared(run) {
 		b += changedBack + "\n"
 	}
@@ -48,7 +43,7 @@ func DriftedStackText(run *result.DriftRun, s *result.DriftedStack) string {
 }
 
 func (t *lines) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
-	name := oneLine(driftedStackName(s)) + " in " + oneLine(s.Place())
+	name := driftedStackPlace(s)
 	if s.Message != "" {
 		*t = append(*t, messageText(s.Message, s.Remedy, "Stack "+name+": ")...)
 		if s.Resources == nil {
@@ -98,7 +93,7 @@ func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource)
 	for _, g := range r.Gaps {
 		t.add("      - %s: not compared: %s", oneLine(g.Path.String()), g.Why)
 	}
-	for _, text := range driftNotes(run, r) {
+	for _, text := range driftNotes(run, r, "") {
 		t.add("      %s", awserror.Shorten(oneLine(text)))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/result"
@@ -11,6 +12,13 @@ import (
 
 // DriftTitle summarizes a drift result in one line.
 func DriftTitle(run *result.DriftRun) string { return driftTitle(run, oneLine) }
+
+func timedDriftTitle(run *result.DriftRun) string {
+	if run.Duration <= 0 {
+		return DriftTitle(run)
+	}
+	return fmt.Sprintf("%s (%s)", DriftTitle(run), run.Duration.Round(100*time.Millisecond))
+}
 
 func driftTitle(run *result.DriftRun, name func(string) string) string {
 	stacks := run.Stacks
@@ -27,7 +35,7 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 		settled += s.Settled()
 		partly += len(driftedWhere(s, func(r *result.DriftedResource) bool { return r.Partly }))
 	}
-	verb := map[result.DriftMode]string{result.DriftAccept: "accepted", result.DriftRevert: "reverted"}[run.Mode]
+	verb := driftVerb(run)
 	changed, rest := settled+partly, ""
 	if partly > 0 && settled == 0 {
 		verb = "partly " + verb

@@ -142,22 +142,27 @@ func (t *layout) terminalRows(b *strings.Builder, l *listing, rows []*row) {
 	for _, r := range rows {
 		width = max(width, len(labelsOf[r.action]))
 	}
-	indent := strings.Repeat(" ", width+4)
-	write := func(action, text string) { b.WriteString(t.fill(fmt.Sprintf("  %-*s  ", width, action), indent, text)) }
-	shortType := func(typ string) string { return " (" + t.typeName(typ) + ")" }
 	for _, m := range l.moves() {
 		from, to := l.move(m)
-		write("move", oneLine(from)+" → "+oneLine(to)+shortType(m.Type))
+		b.WriteString(t.terminalRow(width, "move", oneLine(from)+" → "+oneLine(to)+shortType(m.Type), nil))
 	}
 	for _, r := range rows {
 		text := t.each(r.names()) + shortType(r.members[0].Type)
 		if len(r.members) > 1 {
 			text = amount.Of(len(r.members), "resource") + ": " + t.each(r.names())
 		}
-		write(labelsOf[r.action], text+r.annotation)
-		b.WriteString(t.detailLines(indent+"  ", r.textDetails()))
+		b.WriteString(t.terminalRow(width, labelsOf[r.action], text+r.annotation, r.textDetails()))
 	}
 }
+
+// terminalRow returns a row with its details. width is that of the column of actions.
+func (t *layout) terminalRow(width int, action, text string, details []detail) string {
+	return t.fill(fmt.Sprintf("  %-*s  ", width, action), rowIndent(width), text) + t.detailLines(rowIndent(width)+"  ", details)
+}
+
+func rowIndent(width int) string { return strings.Repeat(" ", width+4) }
+
+func shortType(typ string) string { return " (" + oneLine(strings.TrimPrefix(typ, "AWS::")) + ")" }
 
 // textDetails returns the details of a row, with its note.
 func (r *row) textDetails() []detail {

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
+	"github.com/org/cdkd-action/internal/driftview"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -50,10 +51,16 @@ func (s *step) drift(ctx context.Context) error {
 		}
 	}
 	paths := s.newPathFinder()
+	terminal := driftview.New(s.surface.TextOptions().Width)
 	if !s.in.Yes {
 		opt.Consent = func(st *result.DriftedStack) bool {
 			s.nameConstructs(ctx, paths, st)
-			s.surface.Print(report.DriftedStackText(&result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}, st))
+			unfinished := &result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}
+			if s.surface.Terminal() {
+				s.printColored(terminal.Prompt(unfinished, st))
+			} else {
+				s.surface.Print(report.DriftedStackText(unfinished, st))
+			}
 			return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(cmp.Or(st.Path, st.Name))), false)
 		}
 	}
@@ -73,7 +80,7 @@ func (s *step) drift(ctx context.Context) error {
 			}
 		}
 	}
-	return s.finishDrift(ctx, run)
+	return s.finishDrift(ctx, run, terminal)
 }
 
 // nameConstructs sets the construct paths of a nested stack, and of the resources that a stack's report names.
@@ -108,15 +115,18 @@ func nestedStackPath(resource string) string {
 }
 
 // finishDrift reports a drift check. GitHub is updated last, after the locks are released.
-func (s *step) finishDrift(ctx context.Context, run *result.DriftRun) error {
+func (s *step) finishDrift(ctx context.Context, run *result.DriftRun, terminal driftview.Terminal) error {
 	run.ShowValues, run.Omissions = s.in.ShowValues, s.omissions.texts()
 	s.check(s.surface.SetDrift(run))
 	s.check(s.surface.SetSummary(report.DriftMarkdown(run)))
-	if s.in.JSON {
+	switch {
+	case s.in.JSON:
 		text, err := report.DriftJSON(run)
 		s.check(err)
 		s.surface.Print(text)
-	} else {
+	case s.surface.Terminal():
+		s.printColored(terminal.Report(run))
+	default:
 		s.surface.Print(report.DriftText(run))
 	}
 	// On a terminal, the text report has already shown the errors.

@@ -1,0 +1,129 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/drift"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// driftOnTerminal returns the report of a run that asked no question.
+func driftOnTerminal(run *result.DriftRun) string { return newDriftTerminal(DefaultWidth).Report(run) }
+
+// revertOf returns driftRun's first stack as a revert finds it, and a function that finishes the revert.
+func revertOf(dryRun bool) (run *result.DriftRun, finish func()) {
+	s := driftRun().Stacks[0]
+	queue, handler, policy, uploads := &s.Resources[0], &s.Resources[1], &s.Resources[2], &s.Resources[4]
+	remedies := s.Remedies
+	s.Outcome, s.Remedies = "", nil
+	queue.Left = "Tags.owner: not declared, and declared-only is set"
+	uploads.Left = "the resource was deleted: remove it from state, and the next deploy recreates it"
+	policy.Risks = []string{"no longer allows s3:* on *"}
+	run = &result.DriftRun{Mode: result.DriftRevert, DryRun: dryRun, Stacks: []*result.DriftedStack{s}}
+	return run, func() {
+		run.Outcome, s.Outcome, queue.Partly, policy.Settled = result.Partial, result.Partial, true, true
+		if dryRun {
+			handler.Settled, s.Remedies = true, remedies
+		} else {
+			handler.Left = "access denied"
+		}
+	}
+}
+
+func TestDriftOnATerminalReadsLikeAPlan(t *testing.T) {
+	sessions := "$ drift\n" + driftOnTerminal(driftRun())
+
+	run, finish := revertOf(true)
+	finish()
+	sessions += "\n$ drift --revert --declared-only --dry-run\n" + driftOnTerminal(run)
+
+	run, finish = revertOf(false)
+	terminal := newDriftTerminal(DefaultWidth)
+	sessions += "\n$ drift --revert --declared-only\n" + terminal.Prompt(run, run.Stacks[0]) + "Revert? y\n"
+	finish()
+	golden(t, "drift.terminal.txt", sessions+terminal.Report(run))
+}
+
+func TestDriftOnATerminalSaysEachFactOnce(t *testing.T) {
+	for name, tt := range map[string]struct {
+		mode                     result.DriftMode
+		dryRun, prompt, declined bool
+		want                     []string
+	}{
+		"check":            {want: []string{"value in AWS now", "may not be drift: doubt", "delete the policy", "loses messages"}},
+		"dry run":          {mode: result.DriftRevert, dryRun: true, want: []string{"value in AWS now", "loses messages", "Risk to Shop/Jobs: see above"}},
+		"revert with yes":  {mode: result.DriftRevert, want: []string{"value in AWS before the revert", "loses messages"}},
+		"confirmed revert": {mode: result.DriftRevert, prompt: true, want: []string{"value in AWS now", "loses messages", "  reverted  Shop/Jobs (SQS::Queue) [JobsDF1CC2D4]\n"}},
+		"declined revert":  {mode: result.DriftRevert, prompt: true, declined: true, want: []string{"not confirmed, so nothing was reverted"}},
+		"accept with yes":  {mode: result.DriftAccept, want: []string{"value in AWS now", changedBack}},
+		"confirmed accept": {mode: result.DriftAccept, prompt: true, want: []string{changedBack, "  accepted  Shop/Jobs"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := driftResult("JobsDF1CC2D4", "AWS::SQS::Queue", `{"VisibilityTimeout":30}`, `{"VisibilityTimeout":120}`)
+			r.Path, r.Unverified, r.Advice = "Shop/Jobs/Resource", "doubt", "delete the policy"
+			r.Differences = append(r.Differences, drift.Difference{Path: drift.Path{"Policy"}, Hidden: true, Security: true})
+			r.NotChecked = &result.SkippedCheck{Check: "policies", Reason: "no baseline yet"}
+			r.Excused = []drift.Excused{
+				{Difference: drift.Difference{Path: drift.Path{"Tags"}}},
+				{Difference: drift.Difference{Path: drift.Path{"RedrivePolicy"}}, Kind: drift.Owned, Owner: "Other"},
+			}
+			if tt.mode == result.DriftRevert {
+				r.Risks = []string{"loses messages"}
+			}
+			s := &result.DriftedStack{Name: "Shop", Resources: []result.DriftedResource{r, {LogicalID: "Key", Drift: result.DriftFailed, Reason: "read denied"}}}
+			run := &result.DriftRun{Mode: tt.mode, DryRun: tt.dryRun, Stacks: []*result.DriftedStack{s}}
+			terminal, got := newDriftTerminal(DefaultWidth), ""
+			if tt.prompt {
+				got = terminal.Prompt(run, s)
+			}
+			s.Outcome, s.Declined = result.Partial, tt.declined
+			s.Resources[0].Settled = tt.mode != result.DriftDetect && !tt.declined
+			if tt.mode == result.DriftDetect || tt.dryRun {
+				risks := []result.DriftRisk{{LogicalID: r.LogicalID, Message: "loses messages"}}
+				s.Remedies = []result.DriftRemedy{{Purpose: "Revert", Effect: &result.DriftEffect{Risks: risks}}}
+			}
+			got += terminal.Report(run)
+			for _, fact := range append(tt.want, "  changed  Shop/Jobs (SQS::Queue) [JobsDF1CC2D4]\n", "VisibilityTimeout: 30 → 120", "Policy: "+hiddenChanged,
+				r.PhysicalID, "Security settings changed:", "no baseline yet", "read denied", "Tags (ignored)", "(changed by Other)") {
+				if n := strings.Count(got, fact); n != 1 {
+					t.Errorf("%q appears %d times in:\n%s", fact, n, got)
+				}
+			}
+		})
+	}
+}
+
+func TestDriftOnATerminalShowsAnErrorAfterThePrompt(t *testing.T) {
+	run, _ := revertOf(false)
+	run.Mode = result.DriftAccept
+	s, terminal := run.Stacks[0], newDriftTerminal(DefaultWidth)
+	terminal.Prompt(run, s)
+	s.Outcome, s.Message, s.Remedy = result.Failed, "cannot save state", "try again"
+	got := terminal.Report(run)
+	if strings.Count(got, "  not accepted  ") != 4 || !strings.Contains(got, ": cannot save state\nNext: try again\n") {
+		t.Errorf("want four resources that were not accepted, and the error:\n%s", got)
+	}
+}
+
+func TestDriftOnATerminalIsColoredAndWrapped(t *testing.T) {
+	run, finish := revertOf(false)
+	terminal := newDriftTerminal(60)
+	text := terminal.Prompt(run, run.Stacks[0])
+	finish()
+	text += terminal.Report(run)
+	for start, color := range map[string]string{
+		"changed": yellow, "deleted": boldRed, "! risk": boldRed, "Security": boldRed, "Not checked:": boldAmber,
+		"reverted": green, "partly reverted": yellow, "not reverted": boldRed, "Drift reverted": bold,
+	} {
+		if !strings.Contains(Colored(text), "\x1b["+color+"m"+start) {
+			t.Errorf("%q lacks the color %s", start, color)
+		}
+	}
+	for line := range strings.SplitSeq(text, "\n") {
+		isValue := strings.Contains(line, `"`) || strings.Contains(line, "(hidden")
+		if columns(line) > 60 && !isValue {
+			t.Errorf("not wrapped: %s", line)
+		}
+	}
+}

@@ -65,19 +65,15 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 	if len(gone) > 0 {
 		var rows [][]string
 		for _, r := range gone {
-			rows = append(rows, []string{code(driftedName(r)), code(r.Type), code(r.PhysicalID), prose(driftAction(run, r))})
+			rows = append(rows, []string{code(driftedName(r)) + otherIDs(r, ""), code(r.Type), code(r.PhysicalID), prose(driftAction(run, r))})
 		}
 		p.alert("CAUTION", "Deleted outside of a deploy:\n\n"+table([]string{"Resource", "Type", "Physical ID", ""}, rows))
 	}
 	if len(found) > 0 {
-		p.line("Changed outside of a deploy, expected (−) and actual (+):")
+		p.line("Changed outside of a deploy, from the deployed value (−) to the value found in AWS (+):")
 	}
 	for _, r := range found {
-		name := "**" + code(r.LogicalID) + "** ("
-		if r.Path != "" {
-			name = "**" + code(ConstructName(r.Path)) + "** (" + code(r.LogicalID) + ", "
-		}
-		p.line(name + code(r.Type) + physical(r.PhysicalID) + ")")
+		p.line("**" + code(driftedName(r)) + "** (" + code(r.Type) + ")" + otherIDs(r, r.PhysicalID))
 		p.line(fence("diff", driftLines(run, r)))
 		for _, text := range driftNotes(run, r, "") {
 			p.line(prose(sentence(text)))
@@ -91,11 +87,24 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 		p.folded(amount.Of(len(other), "resource")+" not compared", !slices.ContainsFunc(other, func(r *result.DriftedResource) bool { return r.Drift == result.DriftUnsupported }), func() {
 			var rows [][]string
 			for _, r := range other {
-				rows = append(rows, []string{code(r.LogicalID), code(r.Type), prose(shorten(r.Reason, maxCellLength))})
+				rows = append(rows, []string{code(driftedName(r)) + otherIDs(r, ""), code(r.Type), prose(shorten(r.Reason, maxCellLength))})
 			}
 			p.line(table([]string{"Resource", "Type", "Reason"}, rows))
 		})
 	}
+}
+
+// otherIDs returns the small print below a resource's name: its logical ID, unless that is the name,
+// and physicalID.
+func otherIDs(r *result.DriftedResource, physicalID string) string {
+	ids := []string{code(physicalID)}
+	if r.Path != "" {
+		ids = []string{code(r.LogicalID), code(physicalID)}
+	}
+	if ids = distinct(ids); ids == nil {
+		return ""
+	}
+	return "<br><sub>" + strings.Join(ids, " · ") + "</sub>"
 }
 
 // driftLines renders the differences as diff lines, from expected to actual.

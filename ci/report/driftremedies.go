@@ -31,7 +31,7 @@ func acceptedDeclared(run *result.DriftRun) bool {
 	})
 }
 
-// remedyRisks describes the risks of a remedy: those of each resource, and then that of accepting.
+// remedyRisks describes the risks of a remedy to each resource.
 func remedyRisks(s *result.DriftedStack, remedy result.DriftRemedy, name, text func(string) string) (all []string) {
 	if remedy.Effect == nil {
 		return nil
@@ -43,13 +43,17 @@ func remedyRisks(s *result.DriftedStack, remedy result.DriftRemedy, name, text f
 	for _, risk := range remedy.Effect.Risks {
 		all = append(all, "Risk to "+name(names[risk.LogicalID])+": "+text(risk.Message))
 	}
-	declared := func(r result.DriftedResource) bool {
-		return slices.Contains(remedy.Effect.Resources, r.LogicalID) && hasDeclaredDrift(r)
-	}
-	if remedy.Effect.Action == result.AcceptDrift && slices.ContainsFunc(s.Resources, declared) {
-		all = append(all, changedBack)
-	}
 	return all
+}
+
+// acceptsDeclared reports whether a remedy accepts a value that the app declares.
+func acceptsDeclared(s *result.DriftedStack, remedy result.DriftRemedy) bool {
+	if remedy.Effect == nil || remedy.Effect.Action != result.AcceptDrift {
+		return false
+	}
+	return slices.ContainsFunc(s.Resources, func(r result.DriftedResource) bool {
+		return slices.Contains(remedy.Effect.Resources, r.LogicalID) && hasDeclaredDrift(r)
+	})
 }
 
 // offeredRemedy returns a remedy's command, or describes it if pasting it would do something else.
@@ -74,7 +78,11 @@ func driftRemediesText(s *result.DriftedStack) string {
 // remedyText returns a remedy's purpose and risks, wrapped at width, and then its command.
 func remedyText(s *result.DriftedStack, remedy result.DriftRemedy, width int) string {
 	text := fill("  ", "  ", oneLine(remedy.Purpose)+":", width)
-	for _, risk := range remedyRisks(s, remedy, oneLine, oneLine) {
+	risks := remedyRisks(s, remedy, oneLine, oneLine)
+	if acceptsDeclared(s, remedy) {
+		risks = append(risks, changedBack)
+	}
+	for _, risk := range risks {
 		text += fill("    ! ", "      ", risk, width)
 	}
 	return text + "    " + Line(offeredRemedy(remedy)) + "\n"
@@ -88,18 +96,23 @@ func (p *page) driftRemedies(run *result.DriftRun, s *result.DriftedStack) {
 	if s.Account != "" {
 		role += " in account " + code(s.Account)
 	}
+	p.line("#### What to do")
 	if run.ManualWorkflowURL == "" {
-		p.line("**What to do**, with " + role + ":")
+		p.line("Use a terminal with " + role + ".")
 	} else {
-		p.line("**What to do**, in the [manual workflow](" + run.ManualWorkflowURL + ") or in a terminal with " + role + ":")
+		p.line("Use the [manual workflow](" + run.ManualWorkflowURL + "), or a terminal with " + role + ".")
 	}
 	for _, remedy := range s.Remedies {
-		p.line(prose(remedy.Purpose) + ":")
+		purpose := "**" + prose(remedy.Purpose) + ".**"
+		if acceptsDeclared(s, remedy) {
+			purpose += " " + changedBack
+		}
+		p.line(purpose)
 		if risks := remedyRisks(s, remedy, code, prose); risks != nil {
 			p.alert("WARNING", "- "+strings.Join(risks, "\n- ")+"\n")
 		}
 		if run.ManualWorkflowURL != "" && remedy.Effect != nil {
-			p.line("- Workflow: " + manualForm(s, remedy.Effect))
+			p.line("In the workflow: " + manualForm(s, remedy.Effect))
 		}
 		p.line(adviceBlocks("", offeredRemedy(remedy)))
 	}

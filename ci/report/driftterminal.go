@@ -3,6 +3,7 @@ package report
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/driftview"
@@ -42,7 +43,11 @@ func (t driftTerminal) Report(run *result.DriftRun) string {
 	}
 	t.paragraph(t.security(unprompted))
 	t.paragraph(t.say("", "", run.Message) + t.say("", whatToDo, run.Remedy) + seeText(driftPages(run)))
-	t.paragraph(t.fill("", "  ", timedDriftTitle(run)))
+	title := DriftTitle(run)
+	if d := run.Duration.Round(100 * time.Millisecond); d > 0 {
+		title += " (" + d.String() + ")"
+	}
+	t.paragraph(t.fill("", "  ", title))
 	if acceptedDeclared(run) {
 		t.b.WriteString(t.fill("", "  ", changedBack))
 	}
@@ -117,16 +122,12 @@ func driftedSubject(r *result.DriftedResource) string {
 // driftDetails returns a resource's differences, and the properties that could not be compared.
 func driftDetails(run *result.DriftRun, r *result.DriftedResource) (all []detail) {
 	for _, shown := range differences(view{show: run.ShowValues}, r) {
-		d := detail{path: shown.path, edits: shown.edits()}
+		d := detail{path: shown.path, edits: shown.terminalEdits()}
 		switch {
 		case shown.hidden:
 			d.marks = " " + hiddenChanged
 		case d.edits == nil:
 			d.marks = " " + noVisibleDifference
-		case shown.entries && shown.actual == nil:
-			d.marks = " [removed from the list]"
-		case shown.entries:
-			d.marks = " [added to the list]"
 		}
 		if shown.undeclared {
 			d.marks += " [not declared in the app]"
@@ -135,6 +136,22 @@ func driftDetails(run *result.DriftRun, r *result.DriftedResource) (all []detail
 	}
 	for _, g := range r.Gaps {
 		all = append(all, detail{path: oneLine(g.Path.String()), marks: " not compared: " + string(g.Why)})
+	}
+	return all
+}
+
+// terminalEdits gives each added or removed entry its own edit, so that none reads as the whole list.
+func (d shownDifference) terminalEdits() (all []edit) {
+	removed, _ := d.expected.([]any)
+	added, _ := d.actual.([]any)
+	if !d.entries || len(removed)+len(added) == 0 {
+		return d.edits()
+	}
+	for _, entry := range removed {
+		all = append(all, shownDifference{path: d.path + " entry", expected: entry}.edits()...)
+	}
+	for _, entry := range added {
+		all = append(all, shownDifference{path: d.path + " entry", actual: entry}.edits()...)
 	}
 	return all
 }
@@ -210,7 +227,10 @@ func (t driftTerminal) nextCommands(run *result.DriftRun) string {
 			continue
 		}
 		text := t.fill("", "  ", whatToDo+"resolve the drift of stack "+driftedStackPlace(s))
-		for _, remedy := range s.Remedies {
+		for i, remedy := range s.Remedies {
+			if i > 0 {
+				text += "\n"
+			}
 			if run.DryRun {
 				remedy = withoutRowRisks(s, remedy)
 			}

@@ -94,6 +94,20 @@ func TestDriftOnATerminalSaysEachFactOnce(t *testing.T) {
 	}
 }
 
+func TestDriftOnATerminalDoesNotShowAnEntryAsTheWholeList(t *testing.T) {
+	const one, two = `{"Targets":[{"Id":"a"}]}`, `{"Targets":[{"Id":"a"},{"Id":"b"}]}`
+	for want, resource := range map[string]result.DriftedResource{
+		`- Targets entry: {"Id":"b"}`:         driftResult("Rule", "AWS::Events::Rule", two, one),
+		`+ Targets entry: {"Id":"b"}`:         driftResult("Rule", "AWS::Events::Rule", one, two),
+		"Description: " + noVisibleDifference: driftResult("Rule", "AWS::Events::Rule", `{"Description":"[1]"}`, `{"Description":"[ 1 ]"}`),
+	} {
+		got := driftOnTerminal(&result.DriftRun{Stacks: []*result.DriftedStack{{Resources: []result.DriftedResource{resource}}}})
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in:\n%s", want, got)
+		}
+	}
+}
+
 func TestDriftOnATerminalShowsAnErrorAfterThePrompt(t *testing.T) {
 	run, _ := revertOf(false)
 	run.Mode = result.DriftAccept

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/awserror"
@@ -25,7 +26,11 @@ func DriftText(run *result.DriftRun) string {
 	if text := messageText(run.Message, run.Remedy, "") + seeText(driftPages(run)); text != "" {
 		b += "\n" + text
 	}
-	b += "\n" + timedDriftTitle(run) + "\n"
+	b += "\n" + DriftTitle(run)
+	if run.Duration > 0 {
+		b += fmt.Sprintf(" (%s)", run.Duration.Round(100*time.Millisecond))
+	}
+	b += "\n"
 	if acceptedDeclared(run) {
 		b += changedBack + "\n"
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/result"
@@ -12,13 +11,6 @@ import (
 
 // DriftTitle summarizes a drift result in one line.
 func DriftTitle(run *result.DriftRun) string { return driftTitle(run, oneLine) }
-
-func timedDriftTitle(run *result.DriftRun) string {
-	if run.Duration <= 0 {
-		return DriftTitle(run)
-	}
-	return fmt.Sprintf("%s (%s)", DriftTitle(run), run.Duration.Round(100*time.Millisecond))
-}
 
 func driftTitle(run *result.DriftRun, name func(string) string) string {
 	stacks := run.Stacks

@@ -1,7 +1,7 @@
 // Renders reports as GitHub would: GitHub Flavored Markdown with alerts, and
 // Mermaid diagrams, in Chromium. An .ansi file is rendered as a terminal.
 //
-//   apt-get install chromium
+//   apt-get install chromium fonts-noto-core fonts-liberation
 //   npm install --no-save --prefix docs/pictures marked@18.2.1 marked-alert@2.1.2 \
 //     github-markdown-css@5.9.0 mermaid@11.17.2 puppeteer-core@25.16.0
 //   node docs/pictures/render.mjs                               # all pictures in README.md's table

@@ -14,7 +14,7 @@ import (
 )
 
 // answer-advice ANSWER START is like run-advice on a terminal. The command must ask for a
-// confirmation, which gets the answer.
+// confirmation, which gets the answer. The screen becomes the script's stdout.
 func answerAdvice(ts *testscript.TestScript, neg bool, args []string) {
 	line := advisedCommand(ts, args[1])
 	ts.Check(ts.Exec("env", "-0"))
@@ -39,6 +39,8 @@ func answerAdvice(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	ts.Logf("$ %s\n%s", line, shown)
+	_, err = ts.Stdout().Write(bytes.ReplaceAll(shown, []byte("\r\n"), []byte("\n")))
+	ts.Check(err)
 	if err := cmd.Wait(); (err != nil) != neg || answered == 0 {
 		ts.Fatalf("%s: ended with %v after %d questions", line, err, answered)
 	}

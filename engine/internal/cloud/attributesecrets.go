@@ -3,6 +3,7 @@ package cloud
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/secret"
@@ -31,14 +32,14 @@ func (c *Client) PublicNames(row *state.Resource, secretIDs ...string) secretsea
 	return append(names, row.PhysicalID)
 }
 
-// mayInheritSecret reports whether a secret in id may come from the name of another resource. Ref, imports and
-// SSM pass such a name on in plain text, as to a function's version, whose properties then show no secret.
+// mayInheritSecret reports whether a secret in id may come from the name of another resource. Ref, imports, SSM
+// and parameters pass such a name on in plain text, as to a function's version, whose properties then show no secret.
 func (c *Client) mayInheritSecret(id string, secretIDs []string) bool {
 	all := c.env.Config.Secrets
 	if !all.Contains(id) {
 		return false
 	}
-	sources := slices.Clone(secretIDs)
+	sources := slices.Concat(secretIDs, plainParameters(c.stack.Target))
 	for stack := c.stack; stack != nil; stack = stack.Parent {
 		sources = append(sources, stack.ValuesRead.Keys()...)
 		for _, row := range stack.Inventory.All() {
@@ -49,6 +50,23 @@ func (c *Client) mayInheritSecret(id string, secretIDs []string) bool {
 	}
 	outsideID := secretsearch.Narrow(all, secretsearch.PublicNames{id})
 	return slices.ContainsFunc(sources, func(source string) bool { return all.Mask(source) != outsideID.Mask(source) })
+}
+
+// plainParameters returns the values that t's top-level stack was given for parameters that are not NoEcho.
+// A nested stack's own values come from its parent's template and resources, where a match can be chance.
+func plainParameters(t *app.Target) (values []string) {
+	for t.Parent != nil {
+		t = t.Parent
+	}
+	if t.Template == nil {
+		return nil
+	}
+	for _, p := range t.Template.Parameters {
+		if text, given := t.Parameters[p.Name]; given && !t.IsSecret(p) {
+			values = append(values, text)
+		}
+	}
+	return values
 }
 
 // NamedAfterSecret reports whether a secret in row's properties may have become part of its physical ID.

@@ -3,6 +3,7 @@ package commands_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/secret"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -230,6 +232,44 @@ func TestSecretStaysHiddenInAnIDThatIsTakenFromAnotherResource(t *testing.T) {
 	if found := s.scrub().Found; !slices.Contains(found, "resource User properties.Value") {
 		t.Errorf("scrub found only %q", found)
 	}
+}
+
+// deployWithPlain deploys only the given resources, and passes text to the parameter It, which is not NoEcho.
+func (s *shortSecretStack) deployWithPlain(text string, resources ...string) {
+	s.T.Helper()
+	s.DeclareNoEcho(resources...)
+	s.Edit(`"Parameters": {"Hidden"`, `"Parameters": {"It": {"Type": "String"}, "Hidden"`)
+	parameters := map[string]string{"It": text}
+	maps.Copy(parameters, s.parameters)
+	s.Want(s.Process().DeployWith(engine.DeployOptions{Parameters: parameters}), result.Success)
+}
+
+func TestSecretStaysHiddenInAnIDThatIsTakenFromAPlainParameter(t *testing.T) {
+	named := strings.Replace(alertsTopic, `"shop-admin-alerts"`, `{"Ref": "It"}`, 1)
+	forEachSource(t, "admin", func(t *testing.T, s *shortSecretStack) {
+		s.deployWithPlain("shop-admin-alerts", named, linkedParameter("Login", "/login", s.expression))
+		if got := s.SavedState().Row("Alerts").Attributes.String("TopicArn"); got == "" || strings.Contains(got, "admin") {
+			t.Errorf("state has the ARN %q, want it without the secret", got)
+		}
+	})
+	// Only the nested stack reads the secret, so its parent passes the name on in plain text.
+	t.Run("in a nested stack", func(t *testing.T) {
+		s := startShortSecret(t, referencedSecret, "admin")
+		s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+named+", "+linkedParameter("Login", "/login", s.expression)+`}}`)
+		s.deployWithPlain("shop-admin-alerts", enginetest.ChildStack)
+		const key = "cdkd/Slow~Child/us-east-1/state.json"
+		got := enginetest.Must(state.ParseRecord(key, []byte(s.Object(key)))).Row("Alerts").Attributes.String("TopicArn")
+		if want := strings.Replace(alertsARN, "admin", shortReference, 1); got != want {
+			t.Errorf("state has the ARN %q, want %q", got, want)
+		}
+	})
+}
+
+func TestARNIsIntactBesideAPlainParameterWithoutTheSecret(t *testing.T) {
+	forEachSource(t, "admin", func(_ *testing.T, s *shortSecretStack) {
+		s.deployWithPlain("shop", alertsTopic, linkedParameter("Login", "/login", s.expression))
+		s.wantAttribute("Alerts", "TopicArn", alertsARN)
+	})
 }
 
 // The parameter's name contains the secret by chance, and its attribute Value repeats the secret.

@@ -27,9 +27,14 @@ func parametersOf(s *stack, reset bool) (all stackdiff.Parameters) {
 			}
 		}
 	}
+	all.Defaults = map[string]string{}
 	for _, p := range s.parameters() {
 		before := old[p.Name]
 		next, passed := s.Parameters[p.Name]
+		takesDefault := before == nil && !passed && p.Default != nil
+		if takesDefault && !stackdiff.IsStored(p) {
+			all.Defaults[p.Name] = defaultText(p)
+		}
 		deployed, returned := s.deployedValue(before)
 		if !passed && reset && before != nil {
 			next, passed = value.Text(p.Default)

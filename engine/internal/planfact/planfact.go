@@ -16,6 +16,8 @@ type Facts struct {
 	// NewDefaults has, by changed property, the defaults of its parameters that differ from the deployed
 	// template's. Only a comparison of templates sets it. The values must not be displayed.
 	NewDefaults *value.Object
+	// Defaulted is set with NewDefaults. The values must not be displayed.
+	Defaulted *Defaulted
 	// Follows is the property of a secret that differs only where it reads Parameter Store or another stack.
 	Follows string
 	// Reassigned is true of a deleted backup selection if the plan creates an equal one, in any stack.
@@ -27,6 +29,9 @@ type Facts struct {
 
 	Effects
 }
+
+// Defaulted has a resource's properties before and after a deploy that applies the defaults of parameters.
+type Defaulted struct{ Old, New *value.Object }
 
 // Effects are what a change does to the data of other resources.
 type Effects struct {

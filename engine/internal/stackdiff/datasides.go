@@ -3,6 +3,7 @@ package stackdiff
 import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/dataedit"
+	"github.com/org/cdkd-action/engine/internal/losses"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -10,6 +11,19 @@ import (
 // DataSides describes the stack's own templates to package dataedit.
 func (c *Comparison) DataSides() (before, after dataedit.Side) {
 	return c.base.dataSide(), c.head.dataSide()
+}
+
+// EditLosesData reports whether data-loss counts an update of one property of c's resource. old and new
+// are evaluated properties. It does not ask whether the edit replaces the resource.
+func EditLosesData(c *plan.Change, property string, old, new *value.Object) bool {
+	was, is := old.Value(property), new.Value(property)
+	if sameText(was, is) {
+		return false
+	}
+	p := plan.PropertyChange{Path: property, Old: was, HasOld: was != nil, New: is, HasNew: is != nil, Unresolved: plan.Unresolved(is)}
+	p.Branches = branches(property, []*difference{{old: was, new: is}})
+	update := &plan.Change{LogicalID: c.LogicalID, Type: c.Type, Action: plan.Update, Desired: new, Properties: []plan.PropertyChange{p}}
+	return losses.For(&plan.Plan{FromTemplates: true, Changes: []*plan.Change{update}}, losses.DataLoss) != nil
 }
 
 func (s *side) dataSide() dataedit.Side {

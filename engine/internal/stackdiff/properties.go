@@ -2,10 +2,12 @@ package stackdiff
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
@@ -180,6 +182,16 @@ func (c *Comparison) newDefaults(change *plan.Change, r *resource) (byProperty *
 		}
 	}
 	return byProperty
+}
+
+// defaulted returns [planfact.Facts.Defaulted].
+func (c *Comparison) defaulted(old, new *resource) *planfact.Defaulted {
+	parameters, values := c.update.Parameters, map[string]string{}
+	last := len(parameters.Scenarios) - 1 // a changed default counts as applied
+	maps.Copy(values, parameters.Defaults)
+	maps.Copy(values, parameters.Scenarios[last].Head)
+	head := newEvaluator(c.head.template, c.head.shown.scope, values)
+	return &planfact.Defaulted{Old: c.base.scenarios[last].properties(old), New: head.properties(new)}
 }
 
 // defaultIn returns the default of a template's parameter, or nil.

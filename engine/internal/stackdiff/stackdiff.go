@@ -42,6 +42,8 @@ type Parameters struct {
 	Scenarios []Values
 	Changed   []string // the parameters whose unknown values may change
 	Hidden    []string // the parameters that are given NoEcho values
+	// Defaults has the defaults of the new parameters that are not passed. The plan treats their values as unknown.
+	Defaults map[string]string
 }
 
 // sides returns the values of each scenario before and after the deploy.
@@ -162,7 +164,9 @@ func (c *Comparison) complete(change *plan.Change) {
 	if old == nil || change.Retyped != "" {
 		return
 	}
-	planfact.Edit(change, func(f *planfact.Facts) { f.NewDefaults = c.newDefaults(change, new) })
+	if defaults := c.newDefaults(change, new); defaults != nil {
+		planfact.Edit(change, func(f *planfact.Facts) { f.NewDefaults, f.Defaulted = defaults, c.defaulted(old, new) })
+	}
 	for i := range change.Properties {
 		c.completeProperty(change, &change.Properties[i], old, new)
 	}

@@ -78,6 +78,57 @@ func TestOnlyNewChangesHidesNothingThatThePullRequestDoes(t *testing.T) {
 	}
 }
 
+// The base branch adds the parameter P, and the pull request changes only its default.
+func TestPendingDefaultCountsOnlyIfItLosesData(t *testing.T) {
+	t.Parallel()
+	const p = `{"Ref": "P"}`
+	bucket := func(days, more string) string {
+		return declaration("Files", "AWS::S3::Bucket", `"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "ExpirationInDays": `+days+more+`}]}`)
+	}
+	logs := func(days string) string {
+		return declaration("Logs", "AWS::Logs::LogGroup", `"RetentionInDays": `+days)
+	}
+	table := func(more string) string { return declaration("Extra", "AWS::DynamoDB::Table", tableKey+more) }
+	protected := func(v string) string { return table(`, "DeletionProtectionEnabled": ` + v) }
+	tagged := func(resource string) string {
+		return strings.Replace(resource, `"Properties": {`, `"Properties": {"Tags": [{"Key": "team", "Value": `+p+`}], `, 1)
+	}
+	year := bucket("365", "")
+	for name, c := range map[string]struct {
+		deployed, pending, base, head string
+		passed                        map[string]string
+		fails                         bool
+	}{
+		"an expiry drops":                 {year, bucket(p, ""), "400", "1", nil, true},
+		"a pending expiry drops further":  {year, bucket(p, ""), "30", "1", nil, true},
+		"a retention drops":               {logs("365"), logs(p), "400", "1", nil, true},
+		"a protection ends":               {protected("true"), protected(p), `"true"`, `"false"`, nil, true},
+		"a tag beside a pending expiry":   {year, tagged(bucket("1", "")), `"a"`, `"b"`, nil, false},
+		"a tag beside a pending key":      {table(""), tagged(strings.ReplaceAll(table(""), `"id"`, `"pk"`)), `"a"`, `"b"`, nil, false},
+		"the ID of a pending rule":        {year, bucket("1", `, "Id": `+p), `"a"`, `"b"`, nil, false},
+		"a pending expiry is repaired":    {year, bucket(p, ""), "1", "365", nil, false},
+		"a pending expiry grows":          {year, bucket(p, ""), "30", "60", nil, false},
+		"a pending retention grows":       {logs("365"), logs(p), "30", "60", nil, false},
+		"it stays above the deployed one": {year, bucket(p, ""), "500", "400", nil, false},
+		"a number becomes a string":       {year, bucket(p, ""), "1", `"1"`, nil, false},
+		"a passed value overrides it":     {year, bucket(p, ""), "400", "1", map[string]string{"P": "30"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			branch := func(standard string) string {
+				declared := `"Parameters": {"P": {"Type": "String", "Default": ` + standard + `}, "Version"`
+				return writeModesApp(t, append(inData(c.pending), `"Parameters": {"Version"`, declared)...)
+			}
+			a := newModesAccount(t, inData(c.deployed)...)
+			run := enginetest.Must(engine.New(engine.Config{AWS: a.Config()}).DiffCloudFormation(t.Context(), engine.CloudFormationDiffOptions{
+				Selection: engine.Selection{Assembly: branch(c.head), Selection: a.selection}, Base: branch(c.base), Parameters: c.passed,
+			}))
+			if found := ci.FailCondition("data-loss").Findings(run); (found != nil) != c.fails {
+				t.Errorf("got the findings %q:\n%s", found, report.Text(run))
+			}
+		})
+	}
+}
+
 func TestEditsThatBothBranchesMakeAreMarked(t *testing.T) {
 	t.Parallel()
 	const mark = "not from this pull request"

@@ -94,7 +94,7 @@ func (t *layout) storesOf(s *result.Stack) (stores []danger) {
 
 func (t *layout) storeRow(store danger, more string) string {
 	c := store.change
-	text := oneLine(store.in.path(c.LogicalID)) + " (" + oneLine(strings.TrimPrefix(c.Type, "AWS::")) + ")" + more
+	text := oneLine(store.in.path(c.LogicalID)) + shortType(c.Type) + more
 	switch {
 	case c.Action == plan.Retain && c.Type == nestedStackType:
 		text += ": stays in AWS, with its resources"

@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/resourcepath"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // confirmDeletion returns the prompt to delete data stores that were removed from the app, or nil
@@ -18,7 +21,7 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 	return func(preview *result.Run, stores []plan.Location) bool {
 		var names []string
 		for _, l := range stores {
-			names = append(names, report.Line(l.String()))
+			names = append(names, report.Line(storeName(preview, l)))
 		}
 		note := ""
 		if report.PlannedCounts(preview)[plan.Retain] > 0 {
@@ -30,4 +33,16 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 		}
 		return s.confirm(ctx, "Delete "+strings.Join(names, ", ")+", including the data?"+note, false)
 	}
+}
+
+// storeName names a data store as its row in the plan does, or else by its location.
+func storeName(preview *result.Run, l plan.Location) string {
+	ids := append(stackname.Split(l.Stack)[1:], l.LogicalID)
+	path := ""
+	for _, st := range preview.Stacks {
+		if st.Name == stackname.Top(l.Stack) {
+			path = cmp.Or(path, resourcepath.In(st.Plan, strings.Join(ids, "/")))
+		}
+	}
+	return cmp.Or(report.ConstructName(path), l.String())
 }

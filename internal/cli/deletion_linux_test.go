@@ -18,7 +18,7 @@ func TestRemovedDataStoreIsDeletedOnlyAfterConfirmation(t *testing.T) {
 	}
 	write("manifest.json", `{"version": "48.0.0", "artifacts": {"S": {"type": "aws:cloudformation:stack",
 		"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "S.json"}}}}`)
-	write("S.json", `{"Resources": {"Orders": {"Type": "AWS::SQS::Queue"}}}`)
+	write("S.json", `{"Resources": {"Orders": {"Type": "AWS::SQS::Queue", "Metadata": {"aws:cdk:path": "S/Shop/Orders/Resource"}}}}`)
 	deploy := []string{"deploy", "--app", app, "--behavior-version", "2"}
 	first := watch(t, nil, deploy...)
 	first.ends(0)
@@ -31,7 +31,7 @@ func TestRemovedDataStoreIsDeletedOnlyAfterConfirmation(t *testing.T) {
 	}{{flags: []string{"--yes"}, code: 1}, {answer: "\n", code: 1}, {answer: "y\n"}} {
 		w := watchOn(t, first.aws, nil, slices.Concat(deploy, tt.flags)...)
 		if tt.answer != "" {
-			w.sees(`Delete S.Orders, including the data\? \[y/N\]`)
+			w.sees(`Delete S/Shop/Orders, including the data\? \[y/N\]`)
 			w.types(tt.answer)
 		}
 		screen := w.ends(tt.code)

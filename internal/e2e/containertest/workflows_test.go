@@ -84,7 +84,7 @@ func testWorkflows(t *testing.T) {
 	}
 	w.assembly(t, "legacy", "Legacy")
 	w.run(t, w.repository(t, "legacy"), "diff-against-cloudformation.yml", "pull_request", pullRequest(9, "opened", repository))
-	w.wantComment(t, 9, "CloudFormation", "replace 1 resource", "QueueName")
+	w.wantComment(t, 9, "CloudFormation", "1 to replace", "QueueName")
 
 	before := len(w.Log())
 	log := w.run(t, w.repository(t, "cdk.out", "cdk.out.changed"), "diff-of-forks.yml", "pull_request", pullRequest(10, "opened", "someone/shop"))

@@ -95,15 +95,15 @@ func SurveyJSON(all []state.Surveyed, now time.Time) []any {
 	return list
 }
 
-// RowsText lists resources in columns without a header, for scripts to parse. The last column is the
-// construct path, if it is known.
+// RowsText lists resources in three columns without a header, for scripts to parse. Only a terminal gets the
+// construct path too, because a shell's read would take it for part of the physical ID.
 func RowsText(r *state.Record, names Names) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, id := range SortedIDs(r) {
 		row := r.Row(id)
 		line := fmt.Sprintf("%s\t%s\t%s", report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID))
-		if construct := names.constructIn(r, id); construct != "" {
+		if construct := names.constructIn(r, id); names.Terminal && construct != "" {
 			line += "\t" + construct
 		}
 		fmt.Fprintln(w, line)

@@ -19,7 +19,24 @@ import (
 // RedactAttributes returns the attributes that AWS returned for row's resource, without the run's
 // secrets. See [RedactAttributes] for what row must hold.
 func (c *Client) RedactAttributes(row *state.Resource, attributes *value.Object) *value.Object {
-	return RedactAttributes(c.env.Config.Secrets, c.PublicNames(row), row, attributes)
+	return c.RedactAttributesWith(c.env.Config.Secrets, row, attributes)
+}
+
+// RedactAttributesWith is [Client.RedactAttributes] for the given secrets.
+func (c *Client) RedactAttributesWith(secrets *secret.Set, row *state.Resource, attributes *value.Object) *value.Object {
+	public := c.PublicNames(row)
+	out := RedactAttributes(secrets, public, row, attributes)
+	if slices.Contains(public, row.PhysicalID) || c.idMayHoldSecret(row) {
+		return out
+	}
+	// Only another value of this run makes the ID suspect. An attribute that state already has in plain text
+	// keeps that form, because its readers would take another one for a change, which could replace them.
+	for name, plain := range RedactAttributes(secrets, append(public, row.PhysicalID), row, attributes).All() {
+		if value.Equal(plain, row.Attributes.Value(name)) {
+			out.Set(name, plain)
+		}
+	}
+	return out
 }
 
 // PublicNames returns the region and account of row's resource, and its physical ID unless that may

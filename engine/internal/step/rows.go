@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -124,7 +123,7 @@ func (x *Executor) maskEchoes(row *state.Resource, attributes *value.Object, res
 			sent.Add(text, secret.Masked)
 		}
 	}
-	return cloud.RedactAttributes(sent, x.cloud.PublicNames(row), row, attributes)
+	return x.cloud.RedactAttributesWith(sent, row, attributes)
 }
 
 // MarkDetached returns the transitions that mark everything attached to host, such as a role's

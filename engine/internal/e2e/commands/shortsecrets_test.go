@@ -272,6 +272,15 @@ func TestARNIsIntactBesideAPlainParameterWithoutTheSecret(t *testing.T) {
 	})
 }
 
+func TestStoredARNKeepsItsFormWhenAPlainParameterGainsTheSecret(t *testing.T) {
+	forEachSource(t, "admin", func(_ *testing.T, s *shortSecretStack) {
+		s.deployWithPlain("shop", alertsTopic, linkedParameter("Login", "/login", s.expression))
+		updated := strings.Replace(alertsTopic, `"one"`, `"two"`, 1)
+		s.deployWithPlain("admin-team", updated, linkedParameter("Login", "/login2", s.expression))
+		s.wantAttribute("Alerts", "TopicArn", alertsARN)
+	})
+}
+
 // The parameter's name contains the secret by chance, and its attribute Value repeats the secret.
 func TestAttributeThatRepeatsAShortSecretStaysHidden(t *testing.T) {
 	parameter := func(description string) string {

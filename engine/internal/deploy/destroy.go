@@ -132,6 +132,9 @@ func StateDestroy(ctx context.Context, env *run.Env, selection app.RecordSelecti
 		}
 		if selection.Agree != nil && !opt.DryRun && len(refs) > 0 {
 			showOverview(ctx, env, stacks, opt, 1) // no plan precedes this question
+			if err := reads.Err(); err != nil {
+				return err
+			}
 			warnBeforeDestroyPrompt(reads, env, stacks.Nodes())
 			if !selection.Agree(refs) {
 				env.Observe(run.Event{Kind: run.Notice, Text: "not destroyed: declined"})

@@ -220,6 +220,11 @@ func sameObjects(t *testing.T, aws *sandbox.Sandbox, app, bucket string, added m
 					was["outputs"].(map[string]any)[name] = v
 				}
 			}
+			if added != nil { // only a deploy that saves anyway adds the paths
+				for _, row := range is["resources"].(map[string]any) {
+					delete(row.(map[string]any), "constructPath")
+				}
+			}
 			delete(was, "lastModified")
 			delete(is, "lastModified")
 			if d := cmp.Diff(was, is); d != "" {

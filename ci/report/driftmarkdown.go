@@ -70,7 +70,7 @@ func (p *page) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
 		p.alert("CAUTION", "Deleted outside of a deploy:\n\n"+table([]string{"Resource", "Type", "Physical ID", ""}, rows))
 	}
 	if len(found) > 0 {
-		p.line("Changed outside of a deploy, from the deployed value (−) to the value found in AWS (+):")
+		p.line("Changed outside of a deploy, deployed (−) and in AWS (+):")
 	}
 	for _, r := range found {
 		p.line("**" + code(driftedName(r)) + "** (" + code(r.Type) + ")" + otherIDs(r, r.PhysicalID))
@@ -114,7 +114,7 @@ func driftLines(run *result.DriftRun, r *result.DriftedResource) string {
 		if d.hidden {
 			fmt.Fprintf(&b, "! %s: %s\n", d.path, hiddenChanged)
 		} else {
-			b.WriteString(diffOf(d.path, d.edits()))
+			b.WriteString(diffOf(d.path, d.editsByEntry()))
 		}
 		if d.undeclared {
 			fmt.Fprintf(&b, "# %s: not declared in the app\n", d.path)

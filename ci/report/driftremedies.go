@@ -98,9 +98,9 @@ func (p *page) driftRemedies(run *result.DriftRun, s *result.DriftedStack) {
 	}
 	p.line("#### What to do")
 	if run.ManualWorkflowURL == "" {
-		p.line("Use a terminal with " + role + ".")
+		p.line("Run a command with " + role + ".")
 	} else {
-		p.line("Use the [manual workflow](" + run.ManualWorkflowURL + "), or a terminal with " + role + ".")
+		p.line("Use the [manual workflow](" + run.ManualWorkflowURL + "), or run a command with " + role + ".")
 	}
 	for _, remedy := range s.Remedies {
 		purpose := "**" + prose(remedy.Purpose) + ".**"

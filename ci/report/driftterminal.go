@@ -93,7 +93,7 @@ func (t driftTerminal) stack(run *result.DriftRun, s *result.DriftedStack, askin
 func rowRemarks(run *result.DriftRun, r result.DriftedResource, asking bool) []string {
 	skipped := ""
 	if asking && r.Left != "" {
-		skipped, r.Left = "will not be "+driftVerb(run)+": "+r.Left, ""
+		skipped, r.Left = "drift that stays: "+r.Left, ""
 	}
 	return slices.Concat([]string{"physical ID: " + r.PhysicalID}, driftNotes(run, &r, "! "), []string{skipped})
 }
@@ -122,7 +122,7 @@ func driftedSubject(r *result.DriftedResource) string {
 // driftDetails returns a resource's differences, and the properties that could not be compared.
 func driftDetails(run *result.DriftRun, r *result.DriftedResource) (all []detail) {
 	for _, shown := range differences(view{show: run.ShowValues}, r) {
-		d := detail{path: shown.path, edits: shown.terminalEdits()}
+		d := detail{path: shown.path, edits: shown.editsByEntry()}
 		switch {
 		case shown.hidden:
 			d.marks = " " + hiddenChanged
@@ -140,8 +140,8 @@ func driftDetails(run *result.DriftRun, r *result.DriftedResource) (all []detail
 	return all
 }
 
-// terminalEdits gives each added or removed entry its own edit, so that none reads as the whole list.
-func (d shownDifference) terminalEdits() (all []edit) {
+// editsByEntry gives each added or removed entry its own edit, so that none reads as the whole list.
+func (d shownDifference) editsByEntry() (all []edit) {
 	removed, _ := d.expected.([]any)
 	added, _ := d.actual.([]any)
 	if !d.entries || len(removed)+len(added) == 0 {

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,12 @@ import (
 
 // DriftText renders a drift result for the end of a log.
 func DriftText(run *result.DriftRun) string {
+	piped := *run
+	piped.Stacks = nil
+	for _, s := range run.Stacks {
+		piped.Stacks = append(piped.Stacks, withoutStoredPaths(s))
+	}
+	run = &piped
 	var t lines
 	for i, change := range securityDrift(run, oneLine) {
 		if i == 0 {
@@ -43,8 +50,21 @@ func DriftText(run *result.DriftRun) string {
 // DriftedStackText renders one stack's drift for a confirmation prompt.
 func DriftedStackText(run *result.DriftRun, s *result.DriftedStack) string {
 	var t lines
-	t.driftedStack(run, s)
+	t.driftedStack(run, withoutStoredPaths(s))
 	return string(t)
+}
+
+// withoutStoredPaths returns a copy of s whose resources have only the app's paths. In the lines that
+// scripts read, a path from state may only be added at the end.
+func withoutStoredPaths(s *result.DriftedStack) *result.DriftedStack {
+	out := *s
+	out.Resources = slices.Clone(s.Resources)
+	for i, r := range out.Resources {
+		if r.PathIsStored {
+			out.Resources[i].Path, out.Resources[i].StoredPath = "", r.Path
+		}
+	}
+	return &out
 }
 
 func (t *lines) driftedStack(run *result.DriftRun, s *result.DriftedStack) {
@@ -71,15 +91,17 @@ func (t *lines) driftList(heading string, items []string) {
 
 func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource) {
 	what := fmt.Sprintf("%s (%s)", oneLine(r.LogicalID), oneLine(r.Type))
-	where := oneLine(r.PhysicalID)
+	where, stored := oneLine(r.PhysicalID), ""
 	if r.Path != "" {
 		where += " at " + oneLine(ConstructName(r.Path))
+	} else if r.PathIsStored && r.StoredPath != "" {
+		stored = " at " + oneLine(ConstructName(r.StoredPath))
 	}
 	switch r.Drift {
 	case result.DriftDeleted:
-		t.add("  [-] %s %s: deleted", what, where)
+		t.add("  [-] %s %s: deleted%s", what, where, stored)
 	case result.DriftFound:
-		t.add("  [~] %s %s", what, where)
+		t.add("  [~] %s %s%s", what, where, stored)
 	default:
 		t.add("  [?] %s: %s", what, awserror.Shorten(oneLine(r.Reason)))
 		return

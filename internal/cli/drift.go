@@ -10,6 +10,7 @@ import (
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
+	"github.com/org/cdkd-action/ci/progress"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/guide"
@@ -52,17 +53,19 @@ func (s *step) drift(ctx context.Context) error {
 	}
 	paths := s.newPathFinder()
 	terminal := driftview.New(s.surface.TextOptions().Width)
-	if !s.in.Yes {
-		opt.Consent = func(st *result.DriftedStack) bool {
-			s.nameConstructs(ctx, paths, st)
-			unfinished := &result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}
-			if s.surface.Terminal() {
-				s.printColored(terminal.Prompt(unfinished, st))
-			} else {
-				s.surface.Print(report.DriftedStackText(unfinished, st))
-			}
-			return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(cmp.Or(st.Path, st.Name))), false)
+	opt.Consent = func(st *result.DriftedStack) bool {
+		s.noteDriftedPaths(paths, st)
+		if s.in.Yes {
+			return true
 		}
+		s.nameConstructs(ctx, paths, st)
+		unfinished := &result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}
+		if s.surface.Terminal() {
+			s.printColored(terminal.Prompt(unfinished, st))
+		} else {
+			s.surface.Print(report.DriftedStackText(unfinished, st))
+		}
+		return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(cmp.Or(st.Path, st.Name))), false)
 	}
 	run := s.engine.Drift(ctx, opt)
 	for _, st := range run.Stacks {
@@ -83,12 +86,21 @@ func (s *step) drift(ctx context.Context) error {
 	return s.finishDrift(ctx, run, terminal)
 }
 
+// noteDriftedPaths lets the progress of a revert name a stack's resources by their paths.
+func (s *step) noteDriftedPaths(paths *pathFinder, st *result.DriftedStack) {
+	for _, r := range st.Resources {
+		path := cmp.Or(paths.declared(state.Ref{Stack: st.Name, Region: st.Region}, r.LogicalID), r.StoredPath)
+		s.paths.Store(progress.Key{Stack: st.Name, Region: st.Region, Account: st.Account, LogicalID: r.LogicalID}, report.ConstructName(path))
+	}
+}
+
 // nameConstructs sets the construct paths of a nested stack, and of the resources that a stack's report names.
 func (s *step) nameConstructs(ctx context.Context, paths *pathFinder, st *result.DriftedStack) {
 	if parent, id, nested := stackname.Parent(st.Name); nested {
 		ref := state.Ref{Stack: parent, Region: st.Region}
 		resource := paths.declared(ref, id)
-		if st.Account == "" { // find reads the state of the caller's account
+		// find reads the state of the caller's account. In a pipe, a stack keeps the name that scripts read.
+		if st.Account == "" && s.surface.Terminal() {
 			resource = paths.find(ctx, ref, id)
 		}
 		paths.adviseIfUnknown(resource)

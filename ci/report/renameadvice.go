@@ -379,10 +379,14 @@ func (a *renameAdvice) startEmpty() string {
 	case a.renamed.retained != nil:
 		fate = "retained stores stay in AWS, others are deleted"
 	}
-	if a.fold != nil {
-		return a.fold("Start empty instead ("+fate+")", a.consent("To start empty", a.renamed, a.run.Mapping.HasEntries))
+	exports := ""
+	if slices.ContainsFunc(a.run.Stacks, refusesExports) {
+		exports = "\n" + wrap("Then deploy the importing stacks in the same run, with "+a.prose(advice.AllowExportChanges)+".", a.width)
 	}
-	return a.consent("To start empty instead ("+fate+")", a.renamed, a.run.Mapping.HasEntries)
+	if a.fold != nil {
+		return a.fold("Start empty instead ("+fate+")", a.consent("To start empty", a.renamed, a.run.Mapping.HasEntries)+exports)
+	}
+	return a.consent("To start empty instead ("+fate+")", a.renamed, a.run.Mapping.HasEntries) + exports
 }
 
 // consent describes the edit that lets a deploy give up some data stores.

@@ -91,7 +91,12 @@ func (s Section) label() string {
 }
 
 // signed puts the program's name before a label. GitHub shows only the token's account as a comment's author.
-func signed(label string) string { return strings.TrimSuffix("cdkd-action · "+label, " · ") }
+func signed(label string) string {
+	if label == "" {
+		return "Posted by cdkd-action"
+	}
+	return "cdkd-action · " + label
+}
 
 func (s Section) commit() string { return code(s.Head[:min(len(s.Head), 7)]) }
 

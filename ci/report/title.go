@@ -110,10 +110,13 @@ func (st style) title(run *result.Run) string {
 	if text != "" {
 		return did + " " + subject + ": " + strings.ReplaceAll(text, " · ", ", ")
 	}
-	if run.Outcome == result.NoChange {
-		return "No changes in " + subject
+	switch {
+	case run.Outcome != result.NoChange:
+		return did + " " + subject
+	case run.Command == "destroy", run.Command == "rollback": // the user may have declined
+		return "Nothing was " + strings.ToLower(did) + " in " + subject
 	}
-	return did + " " + subject
+	return "No changes in " + subject
 }
 
 // onlyPlan reports whether the headline of a run says what it would change. A diff may have failed only

@@ -81,7 +81,11 @@ func (o *outline) sumUp() {
 	})
 	if len(idle) > 0 && len(idle) < len(o.run.Stacks) {
 		// Naming them tells readers that these stacks were checked, and not left out of the run.
-		o.figures = append(o.figures, o.no("changes in ")+o.stackNames(idle))
+		lead := o.no("changes in ")
+		if o.run.Command == "destroy" && !planned(o.run) { // the user may have declined
+			lead = "nothing destroyed in "
+		}
+		o.figures = append(o.figures, lead+o.stackNames(idle))
 	}
 }
 

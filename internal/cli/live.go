@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"github.com/org/cdkd-action/ci"
@@ -63,6 +64,19 @@ func (s *step) plannedPath(ev engine.Event) string {
 	return path
 }
 
+// mention matches a resource in a rollback's warning, as in "Nested/Table (AWS::".
+var mention = regexp.MustCompile(`\s[\w/]+ \((?:AWS|Custom)::`)
+
+// withPaths returns the text of an event, with planned resources named by their paths.
+func (s *step) withPaths(ev engine.Event) string {
+	return mention.ReplaceAllStringFunc(ev.Text, func(match string) string {
+		id, kind, _ := strings.Cut(match[1:], " ")
+		resource := ev
+		resource.Stack, resource.LogicalID, _ = stackname.Parent(stackname.FromSlash(ev.Stack + "/" + id))
+		return match[:1] + cmp.Or(s.plannedPath(resource), id) + " " + kind
+	})
+}
+
 // stackLabel returns the name of an event's stack, or the construct path of a nested one if it is known.
 func (s *step) stackLabel(ev engine.Event) string {
 	name := ev.Stack
@@ -90,8 +104,11 @@ func (s *step) key(ev engine.Event) progress.Key {
 func (s *step) notePlanned(ev engine.Event) (names []string) {
 	s.notePaths(ev, ev.Plan)
 	for _, c := range ev.Plan.Changes {
+		ev.LogicalID = c.LogicalID
+		if !c.Gone() {
+			s.staying.Store(resourceKey(ev), true)
+		}
 		if c.Action != plan.NoChange {
-			ev.LogicalID = c.LogicalID
 			names = append(names, s.key(ev).LogicalID)
 		}
 	}

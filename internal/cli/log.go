@@ -145,7 +145,10 @@ func (s *step) observe(ev engine.Event) {
 		s.surface.Error(appMessage(ev))
 		return
 	case engine.Warning:
-		s.warn(ev, s.logLine(ev, ev.Text))
+		if line = ev.Text; s.runs(ci.Rollback) {
+			line = s.withPaths(ev)
+		}
+		s.warn(ev, s.logLine(ev, line))
 		return
 	default:
 		log = s.log.Debug()

@@ -25,20 +25,30 @@ func (s *step) doneLine(ev engine.Event) string {
 	default:
 		name += s.stackQualifier(ev)
 	}
+	if _, stays := s.staying.Load(resourceKey(ev)); ev.Rollback && !isRestore(ev) {
+		facts = append(facts, "rollback")
+	} else if stays && ev.Action == plan.Delete {
+		facts = append(facts, "old resource")
+	}
 	facts = append(facts, fmt.Sprint(format.Round(ev.Elapsed)))
-	return fmt.Sprintf("%-8s %s", pastVerb(ev), report.Line(name+" ("+strings.Join(facts, ", ")+")"))
+	return fmt.Sprintf("%-8s %s", s.pastVerb(ev), report.Line(name+" ("+strings.Join(facts, ", ")+")"))
 }
 
-func pastVerb(ev engine.Event) string {
+// isRestore reports whether a rollback has updated a resource in place. One that it creates again is empty.
+func isRestore(ev engine.Event) bool { return ev.Rollback && ev.Action == plan.Update }
+
+func (s *step) pastVerb(ev engine.Event) string {
 	switch {
+	case isRestore(ev):
+		return "restored"
 	case ev.Action == plan.Delete:
 		return "deleted"
-	case ev.Rollback:
-		return "restored"
 	case ev.Action == plan.Create:
 		return "created"
 	case ev.Action == plan.Replace:
 		return "replaced"
+	case s.runs(ci.Drift):
+		return "reverted"
 	}
 	return "updated"
 }

@@ -66,7 +66,7 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 	kept.reported = kept.reported || main.reportedOutcome
 	message, remedy := "it was killed before reporting a result", "rerun the command"
 	if !kept.interrupted.IsZero() {
-		message = "interrupted by a signal before completion"
+		message = "cancelled before completion"
 	}
 	if len(kept.stacks) == 0 {
 		s.log.Info().Msg("the step requested no locks; nothing to release")

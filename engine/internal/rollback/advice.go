@@ -40,7 +40,7 @@ func (s *Stack) invocations(revertFailed bool) string {
 
 // KeptAdvice says how to go on after a failed deploy that was not rolled back.
 func (s *Stack) KeptAdvice(revertFailed bool) string {
-	return "deploy again to resume.\nTo undo the changes and delete the new resources instead, " + s.invocations(revertFailed)
+	return "deploy again to finish.\nTo undo the changes and delete the new resources instead, " + s.invocations(revertFailed)
 }
 
 // A retryRemedy advises continuing the rollback, without the command that does so.

@@ -63,12 +63,12 @@ func resourcesText(h *engine.History, ids []string, names Names) string {
 	for i, id := range ids[:min(len(ids), lineLimit)] {
 		stack, logicalID, _ := stackname.Parent(stackname.FromSlash(stackname.Top(h.Stack) + "/" + id))
 		construct := names.construct(state.Ref{Stack: stack, Region: h.Region}, logicalID, "")
-		switch {
+		switch named := construct + " (" + report.Line(id) + ")"; {
 		case construct == "":
 		case names.Terminal:
-			entries[i] = construct + " (" + id + ")"
+			entries[i] = named
 		default:
-			constructs = append(constructs, construct)
+			constructs = append(constructs, named)
 		}
 	}
 	return columns(report.Line(strings.Join(entries, ", ")), strings.Join(constructs, ", "))

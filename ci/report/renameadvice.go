@@ -380,13 +380,20 @@ func (a *renameAdvice) startEmpty() string {
 		fate = "retained stores stay in AWS, others are deleted"
 	}
 	exports := ""
-	if slices.ContainsFunc(a.run.Stacks, refusesExports) {
-		exports = "\n" + wrap("Then deploy the importing stacks in the same run, with "+a.prose(advice.AllowExportChanges)+".", a.width)
+	if slices.ContainsFunc(a.scopes, a.givesUpExports) {
+		exports = "\n" + wrap("Then deploy any importing stacks in the same run, with "+a.prose(advice.AllowExportChanges)+".", a.width)
 	}
 	if a.fold != nil {
 		return a.fold("Start empty instead ("+fate+")", a.consent("To start empty", a.renamed, a.run.Mapping.HasEntries)+exports)
 	}
 	return a.consent("To start empty instead ("+fate+")", a.renamed, a.run.Mapping.HasEntries) + exports
+}
+
+// givesUpExports reports whether a stack with a renamed data store removes or changes an export. A deploy
+// checks the importers only once it has consent.
+func (a *renameAdvice) givesUpExports(in *scope) bool {
+	hasStore := slices.ContainsFunc(a.renamed.all(), func(l plan.Location) bool { return l.TopStack() == in.plan.Stack })
+	return hasStore && slices.ContainsFunc(in.plan.Outputs, func(o plan.OutputChange) bool { return o.Export && o.Action != plan.Create })
 }
 
 // consent describes the edit that lets a deploy give up some data stores.

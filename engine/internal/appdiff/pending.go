@@ -210,21 +210,20 @@ func isPartOf(c, merged *plan.Change) bool {
 		return value.Equal(c.Desired, merged.Desired) && value.Equal(facts.Evaluated, mergedFacts.Evaluated)
 	}
 	newProperty := func(p plan.PropertyChange) bool {
-		return !slices.ContainsFunc(merged.Properties, func(m plan.PropertyChange) bool { return sameEdit(p, m) }) || defaultIsHarmful(c, merged, p.Path)
+		return !slices.ContainsFunc(merged.Properties, func(m plan.PropertyChange) bool { return sameEdit(p, m) }) || defaultLosesData(c, merged, p.Path)
 	}
 	newAttribute := func(a plan.AttributeChange) bool { return !slices.Contains(merged.Attributes, a) }
 	return !slices.ContainsFunc(c.Properties, newProperty) && !slices.ContainsFunc(c.Attributes, newAttribute)
 }
 
-// defaultIsHarmful reports whether c's defaults, written as literals, make a property lose data or grant
-// access, compared with both the deployed stack and the base branch. Any other default is no reason to count
-// a pending change.
-func defaultIsHarmful(c, merged *plan.Change, property string) bool {
+// defaultLosesData reports whether c's defaults, written as literals, make a property lose data that both
+// the deployed stack and the base branch keep. Any other default is no reason to count a pending loss.
+func defaultLosesData(c, merged *plan.Change, property string) bool {
 	head, base := planfact.Of(c).Defaulted, planfact.Of(merged).Defaulted
 	if head == nil || base == nil || sameDefaults(c, merged, property) {
 		return false
 	}
-	return stackdiff.EditIsHarmful(c, property, head.Old, head.New) && stackdiff.EditIsHarmful(c, property, base.New, head.New)
+	return stackdiff.EditLosesData(c, property, head.Old, head.New) && stackdiff.EditLosesData(c, property, base.New, head.New)
 }
 
 // sameDefaults reports whether the parameters that a property reads have the same defaults in both changes.

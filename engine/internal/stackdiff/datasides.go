@@ -1,7 +1,6 @@
 package stackdiff
 
 import (
-	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/dataedit"
 	"github.com/org/cdkd-action/engine/internal/losses"
@@ -14,9 +13,9 @@ func (c *Comparison) DataSides() (before, after dataedit.Side) {
 	return c.base.dataSide(), c.head.dataSide()
 }
 
-// EditIsHarmful reports whether an update of one property of c's resource can lose data or grants more
-// access. old and new are evaluated properties. It does not ask whether the edit replaces the resource.
-func EditIsHarmful(c *plan.Change, property string, old, new *value.Object) bool {
+// EditLosesData reports whether data-loss counts an update of one property of c's resource. old and new
+// are evaluated properties. It does not ask whether the edit replaces the resource.
+func EditLosesData(c *plan.Change, property string, old, new *value.Object) bool {
 	was, is := old.Value(property), new.Value(property)
 	if sameText(was, is) {
 		return false
@@ -24,8 +23,7 @@ func EditIsHarmful(c *plan.Change, property string, old, new *value.Object) bool
 	p := plan.PropertyChange{Path: property, Old: was, HasOld: was != nil, New: is, HasNew: is != nil, Unresolved: plan.Unresolved(is)}
 	p.Branches = branches(property, []*difference{{old: was, new: is}})
 	update := &plan.Change{LogicalID: c.LogicalID, Type: c.Type, Action: plan.Update, Desired: new, Properties: []plan.PropertyChange{p}}
-	alone := &plan.Plan{FromTemplates: true, Changes: []*plan.Change{update}}
-	return losses.For(alone, losses.DataLoss) != nil || exposure.Broadens(alone)
+	return losses.For(&plan.Plan{FromTemplates: true, Changes: []*plan.Change{update}}, losses.DataLoss) != nil
 }
 
 func (s *side) dataSide() dataedit.Side {

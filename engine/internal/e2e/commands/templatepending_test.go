@@ -79,7 +79,7 @@ func TestOnlyNewChangesHidesNothingThatThePullRequestDoes(t *testing.T) {
 }
 
 // The base branch adds the parameter P, and the pull request changes only its default.
-func TestPendingDefaultCountsOnlyIfItIsHarmful(t *testing.T) {
+func TestPendingDefaultCountsOnlyIfItLosesData(t *testing.T) {
 	t.Parallel()
 	const p = `{"Ref": "P"}`
 	bucket := func(days, more string) string {
@@ -93,11 +93,6 @@ func TestPendingDefaultCountsOnlyIfItIsHarmful(t *testing.T) {
 	tagged := func(resource string) string {
 		return strings.Replace(resource, `"Properties": {`, `"Properties": {"Tags": [{"Key": "team", "Value": `+p+`}], `, 1)
 	}
-	ssh := func(source string) string {
-		return declaration("Hosts", "AWS::EC2::SecurityGroup", `"GroupDescription": "Hosts",
-			"SecurityGroupIngress": [{"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": `+source+`}]`)
-	}
-	const office, world = `"10.0.0.0/8"`, `"0.0.0.0/0"`
 	year := bucket("365", "")
 	for name, c := range map[string]struct {
 		deployed, pending, base, head string
@@ -108,9 +103,6 @@ func TestPendingDefaultCountsOnlyIfItIsHarmful(t *testing.T) {
 		"a pending expiry drops further":  {year, bucket(p, ""), "30", "1", nil, true},
 		"a retention drops":               {logs("365"), logs(p), "400", "1", nil, true},
 		"a protection ends":               {protected("true"), protected(p), `"true"`, `"false"`, nil, true},
-		"a port opens":                    {ssh(office), ssh(p), office, world, nil, true},
-		"a pending opening is repaired":   {ssh(office), ssh(p), world, office, nil, false},
-		"a tag beside a pending opening":  {ssh(office), tagged(ssh(world)), `"a"`, `"b"`, nil, false},
 		"a tag beside a pending expiry":   {year, tagged(bucket("1", "")), `"a"`, `"b"`, nil, false},
 		"a tag beside a pending key":      {table(""), tagged(strings.ReplaceAll(table(""), `"id"`, `"pk"`)), `"a"`, `"b"`, nil, false},
 		"the ID of a pending rule":        {year, bucket("1", `, "Id": `+p), `"a"`, `"b"`, nil, false},
@@ -130,8 +122,7 @@ func TestPendingDefaultCountsOnlyIfItIsHarmful(t *testing.T) {
 			run := enginetest.Must(engine.New(engine.Config{AWS: a.Config()}).DiffCloudFormation(t.Context(), engine.CloudFormationDiffOptions{
 				Selection: engine.Selection{Assembly: branch(c.head), Selection: a.selection}, Base: branch(c.base), Parameters: c.passed,
 			}))
-			found := slices.Concat(ci.FailCondition("data-loss").Findings(run), ci.FailCondition("broadening").Findings(run))
-			if (found != nil) != c.fails {
+			if found := ci.FailCondition("data-loss").Findings(run); (found != nil) != c.fails {
 				t.Errorf("got the findings %q:\n%s", found, report.Text(run))
 			}
 		})

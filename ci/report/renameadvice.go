@@ -270,11 +270,17 @@ func (a *renameAdvice) showsEntries() bool {
 	return n > 0 && n <= maxExpandedLines
 }
 
+// name names a resource. Of several Stages whose stacks share a name, it prefers one that changes the resource.
 func (a *renameAdvice) name(l plan.Location) string {
-	if i := slices.IndexFunc(a.scopes, func(in *scope) bool { return in.plan.Stack == l.Stack }); i >= 0 {
-		return a.scopes[i].at(l)
+	named := slices.DeleteFunc(slices.Clone(a.scopes), func(in *scope) bool { return in.plan.Stack != l.Stack })
+	if len(named) == 0 {
+		return l.String()
 	}
-	return l.String()
+	changed := slices.IndexFunc(named, func(in *scope) bool {
+		c := in.changes[l.LogicalID]
+		return c != nil && c.Action != plan.NoChange
+	})
+	return named[max(changed, 0)].at(l)
 }
 
 func (a *renameAdvice) locations(all []plan.Location, name func(plan.Location) string) string {

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/ci/report"
@@ -35,14 +36,13 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 	}
 }
 
-// storeName names a data store as its row in the plan does, or else by its location.
+// storeName names a data store as its row in the plan does, or else by its location. A location
+// does not say which of several stacks with the same name it is in.
 func storeName(preview *result.Run, l plan.Location) string {
-	ids := append(stackname.Split(l.Stack)[1:], l.LogicalID)
-	path := ""
-	for _, st := range preview.Stacks {
-		if st.Name == stackname.Top(l.Stack) {
-			path = cmp.Or(path, resourcepath.In(st.Plan, strings.Join(ids, "/")))
-		}
+	named := slices.DeleteFunc(slices.Clone(preview.Stacks), func(st *result.Stack) bool { return st.Name != l.TopStack() })
+	if len(named) != 1 {
+		return l.String()
 	}
-	return cmp.Or(report.ConstructName(path), l.String())
+	id := strings.Join(append(stackname.Split(l.Stack)[1:], l.LogicalID), "/")
+	return cmp.Or(report.ConstructName(resourcepath.In(named[0].Plan, id)), l.String())
 }

@@ -95,7 +95,7 @@ func (t *lines) driftedResource(run *result.DriftRun, r *result.DriftedResource)
 	if r.Path != "" {
 		where += " at " + oneLine(ConstructName(r.Path))
 	} else if r.PathIsStored && r.StoredPath != "" {
-		stored = " at " + oneLine(ConstructName(r.StoredPath))
+		stored = "  " + oneLine(ConstructName(r.StoredPath))
 	}
 	switch r.Drift {
 	case result.DriftDeleted:

@@ -65,16 +65,16 @@ func (s *step) plannedPath(ev engine.Event) string {
 }
 
 // mention matches a resource in a rollback's warning, as in "Nested/Table (AWS::".
-var mention = regexp.MustCompile(`\s[\w/]+ \((?:AWS|Custom)::`)
+var mention = regexp.MustCompile(` [\w/]+ \((?:AWS|Custom)::`)
 
 // withPaths returns the text of an event, with planned resources named by their paths.
 func (s *step) withPaths(ev engine.Event) string {
-	return mention.ReplaceAllStringFunc(ev.Text, func(match string) string {
+	return mention.ReplaceAllStringFunc(" "+ev.Text, func(match string) string {
 		id, kind, _ := strings.Cut(match[1:], " ")
 		resource := ev
 		resource.Stack, resource.LogicalID, _ = stackname.Parent(stackname.FromSlash(ev.Stack + "/" + id))
-		return match[:1] + cmp.Or(s.plannedPath(resource), id) + " " + kind
-	})
+		return " " + cmp.Or(s.plannedPath(resource), id) + " " + kind
+	})[1:]
 }
 
 // stackLabel returns the name of an event's stack, or the construct path of a nested one if it is known.
@@ -105,7 +105,7 @@ func (s *step) notePlanned(ev engine.Event) (names []string) {
 	s.notePaths(ev, ev.Plan)
 	for _, c := range ev.Plan.Changes {
 		ev.LogicalID = c.LogicalID
-		if !c.Gone() {
+		if !c.Gone() && c.Action != plan.Create {
 			s.staying.Store(resourceKey(ev), true)
 		}
 		if c.Action != plan.NoChange {

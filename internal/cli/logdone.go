@@ -25,19 +25,23 @@ func (s *step) doneLine(ev engine.Event) string {
 	default:
 		name += s.stackQualifier(ev)
 	}
-	if _, stays := s.staying.Load(resourceKey(ev)); ev.Rollback && !isRestore(ev) {
-		facts = append(facts, "rollback")
-	} else if stays && ev.Action == plan.Delete {
+	_, stays := s.staying.Load(resourceKey(ev))
+	switch otherInstance := stays && ev.Action == plan.Delete; {
+	case otherInstance && ev.Rollback:
+		facts = append(facts, "rollback of its replacement")
+	case otherInstance:
 		facts = append(facts, "old resource")
+	case ev.Rollback && !isRestore(ev):
+		facts = append(facts, "rollback")
 	}
 	facts = append(facts, fmt.Sprint(format.Round(ev.Elapsed)))
-	return fmt.Sprintf("%-8s %s", s.pastVerb(ev), report.Line(name+" ("+strings.Join(facts, ", ")+")"))
+	return fmt.Sprintf("%-8s %s", pastVerb(ev), report.Line(name+" ("+strings.Join(facts, ", ")+")"))
 }
 
 // isRestore reports whether a rollback has updated a resource in place. One that it creates again is empty.
 func isRestore(ev engine.Event) bool { return ev.Rollback && ev.Action == plan.Update }
 
-func (s *step) pastVerb(ev engine.Event) string {
+func pastVerb(ev engine.Event) string {
 	switch {
 	case isRestore(ev):
 		return "restored"
@@ -47,8 +51,6 @@ func (s *step) pastVerb(ev engine.Event) string {
 		return "created"
 	case ev.Action == plan.Replace:
 		return "replaced"
-	case s.runs(ci.Drift):
-		return "reverted"
 	}
 	return "updated"
 }

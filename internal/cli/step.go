@@ -62,7 +62,7 @@ type step struct {
 	firstRegion  sync.Map
 	failedStacks sync.Map        // by ci.StackID; see [step.repeatsNestedFailure]
 	paths        sync.Map        // the construct path of each planned resource, by progress.Key
-	staying      sync.Map        // the planned resources that remain in their stacks, by progress.Key
+	staying      sync.Map        // the resources that exist before and after their plans, by progress.Key
 	table        *progress.Table // live progress; nil if not displayed
 }
 

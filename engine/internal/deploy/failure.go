@@ -104,7 +104,7 @@ func (d *deployer) suggestRollback() {
 	if partial {
 		command += " --revert-failed"
 	}
-	s.report.Notice("rollback is disabled, so completed changes remain. Deploy again to resume, or run `%s` to revert them", command)
+	s.report.Notice("rollback is disabled, so completed changes remain. Deploy again to finish, or run `%s` to revert them", command)
 	next := s.rollback.KeptAdvice(partial)
 	s.report.Edit(func(res *result.Stack) { res.NextStep = next })
 }

@@ -216,14 +216,14 @@ func isPartOf(c, merged *plan.Change) bool {
 	return !slices.ContainsFunc(c.Properties, newProperty) && !slices.ContainsFunc(c.Attributes, newAttribute)
 }
 
-// defaultLosesData reports whether c's defaults, written as literals, make a property lose data that both
-// the deployed stack and the base branch keep. Any other default is no reason to count a pending loss.
+// defaultLosesData reports whether c's defaults, written as literals, make a property lose data, and the
+// base branch's defaults do not. No default is a reason to count a loss that is already pending.
 func defaultLosesData(c, merged *plan.Change, property string) bool {
 	head, base := planfact.Of(c).Defaulted, planfact.Of(merged).Defaulted
 	if head == nil || base == nil || sameDefaults(c, merged, property) {
 		return false
 	}
-	return stackdiff.EditLosesData(c, property, head.Old, head.New) && stackdiff.EditLosesData(c, property, base.New, head.New)
+	return stackdiff.EditLosesData(c, property, head.Old, head.New) && !stackdiff.EditLosesData(merged, property, base.Old, base.New)
 }
 
 // sameDefaults reports whether the parameters that a property reads have the same defaults in both changes.

@@ -100,7 +100,7 @@ func TestPendingDefaultCountsOnlyIfItLosesData(t *testing.T) {
 		fails                         bool
 	}{
 		"an expiry drops":                 {year, bucket(p, ""), "400", "1", nil, true},
-		"a pending expiry drops further":  {year, bucket(p, ""), "30", "1", nil, true},
+		"a loss is pending beside it":     {year, bucket(p, `}, {"Status": "Enabled", "Prefix": "b/", "ExpirationInDays": 7`), "500", "400", nil, false},
 		"a retention drops":               {logs("365"), logs(p), "400", "1", nil, true},
 		"a protection ends":               {protected("true"), protected(p), `"true"`, `"false"`, nil, true},
 		"a tag beside a pending expiry":   {year, tagged(bucket("1", "")), `"a"`, `"b"`, nil, false},

@@ -20,7 +20,7 @@ func (a *renameAdvice) emptyStores() []string {
 		return slices.ContainsFunc(a.certain, func(m plan.PossibleMove) bool { return m.To[0] == l })
 	}
 	name := func(l plan.Location) string {
-		if path := a.name(l); path != l.String() {
+		if path := a.names(l)[0]; path != l.String() {
 			return path
 		}
 		return strings.TrimLeft(strings.TrimPrefix(l.String(), l.TopStack()), ".~")

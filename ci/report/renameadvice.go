@@ -171,7 +171,7 @@ func (a *renameAdvice) paragraphs() []string {
 	remedies, first := a.waysToKeep()
 	all = append(all, remedies...)
 	if a.deleted != nil {
-		all = append(all, wrap("Without a match, and deleted either way: "+a.locations(a.deleted, a.name)+".", a.width))
+		all = append(all, wrap("Without a match, and deleted either way: "+a.resources(a.deleted)+".", a.width))
 	}
 	if a.removed.all() != nil {
 		all = append(all, a.deletion())
@@ -208,10 +208,10 @@ func (a *renameAdvice) matches() (all []string) {
 func (a *renameAdvice) consequence() string {
 	var fates []string
 	if a.renamed.deleted != nil {
-		fates = append(fates, "delete "+a.locations(a.renamed.deleted, a.name))
+		fates = append(fates, "delete "+a.resources(a.renamed.deleted))
 	}
 	if a.renamed.retained != nil {
-		fates = append(fates, "leave "+a.locations(a.renamed.retained, a.name)+" unused in AWS")
+		fates = append(fates, "leave "+a.resources(a.renamed.retained)+" unused in AWS")
 	}
 	empty := amount.Form(len(a.renamed.all()), "an empty data store", "empty data stores")
 	return "As it is, the plan would " + a.strong("give the app "+empty) + " and " + strings.Join(fates, ", and ") + "."
@@ -270,17 +270,34 @@ func (a *renameAdvice) showsEntries() bool {
 	return n > 0 && n <= maxExpandedLines
 }
 
-// name names a resource. Of several Stages whose stacks share a name, it prefers one that changes the resource.
-func (a *renameAdvice) name(l plan.Location) string {
-	named := slices.DeleteFunc(slices.Clone(a.scopes), func(in *scope) bool { return in.plan.Stack != l.Stack })
-	if len(named) == 0 {
-		return l.String()
+// names names a resource in each Stage that removes or creates it. Stages can share a stack's name, and an
+// entry of the mapping file then applies to all of them.
+func (a *renameAdvice) names(l plan.Location) []string {
+	var concerned, others []string
+	for _, in := range a.scopes {
+		switch c := in.changes[l.LogicalID]; {
+		case in.plan.Stack != l.Stack:
+		case c != nil && (c.Gone() || c.Action == plan.Create):
+			concerned = append(concerned, in.at(l))
+		default:
+			others = append(others, in.at(l))
+		}
 	}
-	changed := slices.IndexFunc(named, func(in *scope) bool {
-		c := in.changes[l.LogicalID]
-		return c != nil && c.Action != plan.NoChange
-	})
-	return named[max(changed, 0)].at(l)
+	if concerned == nil {
+		return append(others, l.String())[:1]
+	}
+	return distinct(concerned)
+}
+
+// resources lists resources by all their names.
+func (a *renameAdvice) resources(all []plan.Location) string {
+	var names []string
+	for _, l := range all {
+		for _, name := range a.names(l) {
+			names = append(names, a.quote(name))
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 func (a *renameAdvice) locations(all []plan.Location, name func(plan.Location) string) string {
@@ -294,7 +311,7 @@ func (a *renameAdvice) locations(all []plan.Location, name func(plan.Location) s
 // describe lists about limit moves, data stores first, and counts the rest.
 func (a *renameAdvice) describe(moves []plan.PossibleMove, limit int) string {
 	pair := func(m plan.PossibleMove) (from, to string) {
-		from, to = a.name(m.From[0]), a.name(m.To[0])
+		from, to = a.names(m.From[0])[0], a.names(m.To[0])[0]
 		if strings.ReplaceAll(from, "/", ".") == strings.ReplaceAll(to, "/", ".") { // they would read as one name
 			from, to = m.From[0].String(), m.To[0].String()
 		}
@@ -359,7 +376,7 @@ func (a *renameAdvice) edit(environment string, hasEntries bool) (where, json st
 
 // deletion says how to confirm the deletion of the data stores that left the app without a possible move.
 func (a *renameAdvice) deletion() string {
-	stores := a.locations(a.removed.all(), a.name)
+	stores := a.resources(a.removed.all())
 	goal := "To delete " + stores + " with the data"
 	if a.removed.retained != nil {
 		goal = "To go on without the data in " + stores + " (retained stores stay in AWS, others are deleted)"
@@ -398,7 +415,7 @@ func (a *renameAdvice) startEmpty() string {
 // givesUpExports reports whether a stack with a renamed data store removes or changes an export. A deploy
 // checks the importers only once it has consent.
 func (a *renameAdvice) givesUpExports(in *scope) bool {
-	hasStore := slices.ContainsFunc(a.renamed.all(), func(l plan.Location) bool { return l.TopStack() == in.plan.Stack })
+	hasStore := slices.ContainsFunc(a.renamed.all(), func(l plan.Location) bool { return l.TopStack() == in.stack.Name })
 	return hasStore && slices.ContainsFunc(in.plan.Outputs, func(o plan.OutputChange) bool { return o.Export && o.Action != plan.Create })
 }
 

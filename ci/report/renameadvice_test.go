@@ -169,6 +169,21 @@ func TestTheEntryForARemovedStoreDoesNotGiveUpARenamedOne(t *testing.T) {
 	wantParts(t, Text(run), `{"delete": ["Shop.Carts"]}`, `{"delete": ["Shop.Orders"]}`, "Refused: delete Shop/Carts")
 }
 
+func TestADeletionNamesEachStageThatLosesTheStore(t *testing.T) {
+	run := &result.Run{Command: "diff"}
+	for i, stage := range []string{"Dev", "Test", "Prod"} {
+		orders := &plan.Change{LogicalID: "Orders", Type: "AWS::DynamoDB::Table", Path: stage + "/Shop/Orders/Resource", Action: plan.Delete, Needs: plan.ConsentToDelete}
+		if stage == "Dev" {
+			orders.Action, orders.Needs = plan.Update, ""
+		}
+		region := fmt.Sprint("eu-west-", i+1)
+		run.Stacks = append(run.Stacks, &result.Stack{Name: "Shop", Region: region, Plan: &plan.Plan{Stack: "Shop", Region: region, Changes: []*plan.Change{orders}}})
+	}
+	if got := MoveAdvice(run); !strings.HasPrefix(got, "To delete Test/Shop/Orders, Prod/Shop/Orders with the data") {
+		t.Errorf("want the two Stages that delete the table:\n%s", got)
+	}
+}
+
 func TestALongListOfEntriesIsFolded(t *testing.T) {
 	var moves []plan.PossibleMove
 	for i := range maxExpandedLines + 1 {

@@ -51,7 +51,7 @@ func testReleasedWorkflows(t *testing.T, release string) {
 	commit("alone")
 	w.hub.Open(repository, 7, pullHead)
 	run("diff", "pull_request", pullRequest(7, "opened", repository), "Alone")
-	w.wantComment(t, 7, "create 1 resource")
+	w.wantComment(t, 7, "1 to create")
 	run("deploy", "push", "{}", "Alone")
 	wantDeployed("Alone", true)
 	run("drift", "schedule", "{}", "No drift")

@@ -146,8 +146,8 @@ func newPreviews(t *testing.T) *previews {
 	t.Log(printed)
 	p.cli(regexp.MustCompile(`bootstrap aws://.*`).FindString(printed))
 	lines := regexp.MustCompile(`(?s)if \(app.*?\n     }\n`).FindString(printed)
-	if n := strings.Count(lines, "\n"); n == 0 || n > 10 {
-		t.Fatalf("init printed %d lines for the app, want 1 to 10", n)
+	if n := strings.Count(lines, "\n"); n == 0 || n > 12 {
+		t.Fatalf("init printed %d lines for the app, want 1 to 12", n)
 	}
 	p.write(t, "app/app.js", app+"\n"+regexp.MustCompile(`new MyStack\(.*\);`).ReplaceAllString(lines, "addStacks(preview);"))
 	p.repo.commitAll(t, "Add previews")

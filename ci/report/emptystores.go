@@ -19,16 +19,17 @@ func (a *renameAdvice) emptyStores() []string {
 	detected := func(l plan.Location) bool {
 		return slices.ContainsFunc(a.certain, func(m plan.PossibleMove) bool { return m.To[0] == l })
 	}
-	name := func(l plan.Location) string {
-		if path := a.names(l)[0]; path != l.String() {
-			return path
-		}
-		return strings.TrimLeft(strings.TrimPrefix(l.String(), l.TopStack()), ".~")
-	}
 	var lines []string
-	for _, s := range a.run.Stacks {
-		if s.Plan == nil {
+	for _, in := range a.scopes {
+		s := in.stack
+		if in.plan != s.Plan {
 			continue
+		}
+		name := func(l plan.Location) string {
+			if path := in.at(l); path != l.String() {
+				return path
+			}
+			return strings.TrimLeft(strings.TrimPrefix(l.String(), l.TopStack()), ".~")
 		}
 		if stores := slices.DeleteFunc(slices.Clone(s.Plan.EmptyStores), detected); len(stores) > 0 {
 			lines = append(lines, wrap("Stack "+a.quote(s.Name+a.run.Apart(s))+" is new, so these data stores start empty: "+a.locations(stores, name)+".", a.width))

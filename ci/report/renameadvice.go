@@ -92,21 +92,24 @@ type renameAdvice struct {
 
 	certain, guesses, ties []plan.PossibleMove
 	renamed, removed       refusedStores // with and without a possible move
-	deleted                []plan.Location
+	deleted                []string      // the names of the resources without a possible move
 }
 
-// refusedStores are data stores that left the app, and that a deploy gives up only with consent.
-type refusedStores struct{ deleted, retained []plan.Location }
+// refusedStores are data stores that left the app, and that a deploy gives up only with consent. Stages can
+// share a stack's name, so one location can have several names, each with its own removal policy.
+type refusedStores struct {
+	locations         []plan.Location
+	deleted, retained []string // names
+}
 
-func (s refusedStores) all() []plan.Location { return slices.Concat(s.deleted, s.retained) }
-
-func (s *refusedStores) add(l plan.Location, action plan.Action) {
-	switch {
-	case slices.Contains(s.deleted, l), slices.Contains(s.retained, l):
-	case action == plan.Retain:
-		s.retained = append(s.retained, l)
-	default:
-		s.deleted = append(s.deleted, l)
+func (s *refusedStores) add(l plan.Location, name string, action plan.Action) {
+	if !slices.Contains(s.locations, l) {
+		s.locations = append(s.locations, l)
+	}
+	if action == plan.Retain {
+		s.retained = append(s.retained, name)
+	} else {
+		s.deleted = append(s.deleted, name)
 	}
 }
 
@@ -134,14 +137,14 @@ func newRenameAdvice(run *result.Run, style adviceStyle) *renameAdvice {
 			switch {
 			case c.Needs != plan.ConsentToDelete:
 			case mayHaveMoved(run, l):
-				a.renamed.add(l, c.Action)
+				a.renamed.add(l, in.at(l), c.Action)
 			default:
-				a.removed.add(l, c.Action)
+				a.removed.add(l, in.at(l), c.Action)
 			}
 			// Old Lambda versions and API Gateway deployments are deleted on each release.
 			routine := plan.HasHashedLogicalID(c.Type) || c.Pending != ""
 			if c.Action == plan.Delete && sources[in.stack.Name] && !matched[l] && !routine {
-				matched[l], a.deleted = true, append(a.deleted, l)
+				a.deleted = append(a.deleted, in.at(l))
 			}
 		}
 	}
@@ -165,18 +168,18 @@ func (a *renameAdvice) paragraphs() []string {
 		all = a.emptyStores()
 	}
 	all = append(all, a.matches()...)
-	if a.renamed.all() != nil {
+	if a.renamed.locations != nil {
 		all = append(all, wrap(a.consequence(), a.width))
 	}
 	remedies, first := a.waysToKeep()
 	all = append(all, remedies...)
 	if a.deleted != nil {
-		all = append(all, wrap("Without a match, and deleted either way: "+a.resources(a.deleted)+".", a.width))
+		all = append(all, wrap("Without a match, and deleted either way: "+a.list(a.deleted)+".", a.width))
 	}
-	if a.removed.all() != nil {
+	if a.removed.locations != nil {
 		all = append(all, a.deletion())
 	}
-	if a.renamed.all() != nil {
+	if a.renamed.locations != nil {
 		all = append(all, a.startEmpty())
 	}
 	if !a.endsReport || first == "" {
@@ -208,12 +211,12 @@ func (a *renameAdvice) matches() (all []string) {
 func (a *renameAdvice) consequence() string {
 	var fates []string
 	if a.renamed.deleted != nil {
-		fates = append(fates, "delete "+a.resources(a.renamed.deleted))
+		fates = append(fates, "delete "+a.list(a.renamed.deleted))
 	}
 	if a.renamed.retained != nil {
-		fates = append(fates, "leave "+a.resources(a.renamed.retained)+" unused in AWS")
+		fates = append(fates, "leave "+a.list(a.renamed.retained)+" unused in AWS")
 	}
-	empty := amount.Form(len(a.renamed.all()), "an empty data store", "empty data stores")
+	empty := amount.Form(len(distinct(slices.Concat(a.renamed.deleted, a.renamed.retained))), "an empty data store", "empty data stores")
 	return "As it is, the plan would " + a.strong("give the app "+empty) + " and " + strings.Join(fates, ", and ") + "."
 }
 
@@ -265,39 +268,48 @@ func (a *renameAdvice) waysToKeep() (all []string, first string) {
 func (a *renameAdvice) showsEntries() bool {
 	n := len(a.certain) + len(a.guesses)
 	if a.fold == nil {
-		return n > 0 && n <= maxListedMoves && a.renamed.all() != nil
+		return n > 0 && n <= maxListedMoves && a.renamed.locations != nil
 	}
 	return n > 0 && n <= maxExpandedLines
 }
 
-// names names a resource in each Stage that removes or creates it. Stages can share a stack's name, and an
-// entry of the mapping file then applies to all of them.
-func (a *renameAdvice) names(l plan.Location) []string {
-	var concerned, others []string
+// ends names both ends of a move in one Stage. Of several Stages whose stacks share a name, it prefers one
+// that removes the source and creates the destination.
+func (a *renameAdvice) ends(m plan.PossibleMove) (from, to string) {
+	from, to = m.From[0].String(), m.To[0].String()
+	best := -1
 	for _, in := range a.scopes {
-		switch c := in.changes[l.LogicalID]; {
-		case in.plan.Stack != l.Stack:
-		case c != nil && (c.Gone() || c.Action == plan.Create):
-			concerned = append(concerned, in.at(l))
-		default:
-			others = append(others, in.at(l))
+		source, destination := in.other(m.From[0].Stack, in.plan.Region), in.other(m.To[0].Stack, in.plan.Region)
+		if in != source && in != destination {
+			continue
+		}
+		sourceName, removed := endOfMove(source, m.From[0], (*plan.Change).Gone)
+		destinationName, created := endOfMove(destination, m.To[0], func(c *plan.Change) bool { return c.Action == plan.Create })
+		if removed+created > best {
+			from, to, best = sourceName, destinationName, removed+created
 		}
 	}
-	if concerned == nil {
-		return append(others, l.String())[:1]
-	}
-	return distinct(concerned)
+	return from, to
 }
 
-// resources lists resources by all their names.
-func (a *renameAdvice) resources(all []plan.Location) string {
-	var names []string
-	for _, l := range all {
-		for _, name := range a.names(l) {
-			names = append(names, a.quote(name))
-		}
+// endOfMove names a resource of in, which may be nil. It also returns 1 if the resource has the expected change.
+func endOfMove(in *scope, l plan.Location, expected func(*plan.Change) bool) (string, int) {
+	if in == nil {
+		return l.String(), 0
 	}
-	return strings.Join(names, ", ")
+	if c := in.changes[l.LogicalID]; c != nil && expected(c) {
+		return in.at(l), 1
+	}
+	return in.at(l), 0
+}
+
+// list joins the names of resources.
+func (a *renameAdvice) list(names []string) string {
+	var quoted []string
+	for _, name := range distinct(names) {
+		quoted = append(quoted, a.quote(name))
+	}
+	return strings.Join(quoted, ", ")
 }
 
 func (a *renameAdvice) locations(all []plan.Location, name func(plan.Location) string) string {
@@ -311,7 +323,7 @@ func (a *renameAdvice) locations(all []plan.Location, name func(plan.Location) s
 // describe lists about limit moves, data stores first, and counts the rest.
 func (a *renameAdvice) describe(moves []plan.PossibleMove, limit int) string {
 	pair := func(m plan.PossibleMove) (from, to string) {
-		from, to = a.names(m.From[0])[0], a.names(m.To[0])[0]
+		from, to = a.ends(m)
 		if strings.ReplaceAll(from, "/", ".") == strings.ReplaceAll(to, "/", ".") { // they would read as one name
 			from, to = m.From[0].String(), m.To[0].String()
 		}
@@ -376,13 +388,13 @@ func (a *renameAdvice) edit(environment string, hasEntries bool) (where, json st
 
 // deletion says how to confirm the deletion of the data stores that left the app without a possible move.
 func (a *renameAdvice) deletion() string {
-	stores := a.resources(a.removed.all())
+	stores := a.list(slices.Concat(a.removed.deleted, a.removed.retained))
 	goal := "To delete " + stores + " with the data"
 	if a.removed.retained != nil {
 		goal = "To go on without the data in " + stores + " (retained stores stay in AWS, others are deleted)"
 	}
 	// A second whole file would replace the one that records the moves.
-	followsMoves := a.certain != nil || a.renamed.all() != nil
+	followsMoves := a.certain != nil || a.renamed.locations != nil
 	switch {
 	case a.run.Mapping.HasEntries:
 	case followsMoves:
@@ -415,14 +427,14 @@ func (a *renameAdvice) startEmpty() string {
 // givesUpExports reports whether a stack with a renamed data store removes or changes an export. A deploy
 // checks the importers only once it has consent.
 func (a *renameAdvice) givesUpExports(in *scope) bool {
-	hasStore := slices.ContainsFunc(a.renamed.all(), func(l plan.Location) bool { return l.TopStack() == in.stack.Name })
+	hasStore := slices.ContainsFunc(a.renamed.locations, func(l plan.Location) bool { return l.TopStack() == in.stack.Name })
 	return hasStore && slices.ContainsFunc(in.plan.Outputs, func(o plan.OutputChange) bool { return o.Export && o.Action != plan.Create })
 }
 
 // consent describes the edit that lets a deploy give up some data stores.
 func (a *renameAdvice) consent(goal string, stores refusedStores, hasEntries bool) string {
 	var entries []string
-	for _, l := range stores.all() {
+	for _, l := range stores.locations {
 		entries = append(entries, value.JSON(l.String()))
 	}
 	where, json := a.edit(`{"delete": [`+strings.Join(entries, ", ")+`]}`, hasEntries)

@@ -169,19 +169,62 @@ func TestTheEntryForARemovedStoreDoesNotGiveUpARenamedOne(t *testing.T) {
 	wantParts(t, Text(run), `{"delete": ["Shop.Carts"]}`, `{"delete": ["Shop.Orders"]}`, "Refused: delete Shop/Carts")
 }
 
-func TestADeletionNamesEachStageThatLosesTheStore(t *testing.T) {
+func TestAdviceGivesEachStageItsOwnNameAndFate(t *testing.T) {
+	type table struct {
+		id     string
+		action plan.Action
+		needs  plan.Consent
+	}
+	var (
+		deleted   = table{"Orders", plan.Delete, plan.ConsentToDelete}
+		abandoned = table{"Orders", plan.Retain, plan.ConsentToDelete}
+		retained  = table{"Orders", plan.Retain, ""}
+		updated   = table{"Orders", plan.Update, ""}
+		added     = table{"Orders", plan.Create, ""}
+		successor = table{"Sales", plan.Create, ""}
+	)
+	const mixed = "(retained stores stay in AWS, others are deleted)"
+	for name, c := range map[string]struct {
+		dev, prod []table
+		want      []string
+	}{
+		"both delete":    {[]table{deleted}, []table{deleted}, []string{"To delete Dev/Shop/Orders, Prod/Shop/Orders with the data", `{"delete": ["Shop.Orders"]}`}},
+		"one keeps it":   {[]table{updated}, []table{deleted}, []string{"To delete Prod/Shop/Orders with the data"}},
+		"one retains it": {[]table{deleted}, []table{retained}, []string{"To delete Dev/Shop/Orders with the data"}},
+		"one adds it":    {[]table{added}, []table{deleted}, []string{"To delete Prod/Shop/Orders with the data"}},
+		"a rename retains first": {[]table{abandoned, successor}, []table{deleted, successor},
+			[]string{"delete Prod/Shop/Orders, and leave Dev/Shop/Orders unused in AWS", mixed, `{"delete": ["Shop.Orders"]}`}},
+		"a rename deletes first": {[]table{deleted, successor}, []table{abandoned, successor},
+			[]string{"delete Dev/Shop/Orders, and leave Prod/Shop/Orders unused in AWS", mixed}},
+		"only one renames": {[]table{deleted}, []table{deleted, successor},
+			[]string{"Prod/Shop/Orders looks renamed to Prod/Shop/Sales", "delete Dev/Shop/Orders, Prod/Shop/Orders."}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run := &result.Run{Command: "diff"}
+			for i, tables := range [][]table{c.dev, c.prod} {
+				p := &plan.Plan{Stack: "Shop", Region: fmt.Sprint("eu-west-", i+1)}
+				for _, table := range tables {
+					path := []string{"Dev", "Prod"}[i] + "/Shop/" + table.id + "/Resource"
+					p.Changes = append(p.Changes, &plan.Change{LogicalID: table.id, Type: "AWS::DynamoDB::Table", Path: path, Action: table.action, Needs: table.needs})
+					if table == successor {
+						run.PossibleMoves = append(run.PossibleMoves, possibleMove("Orders", "Sales", false))
+					}
+				}
+				run.Stacks = append(run.Stacks, &result.Stack{Name: "Shop", Region: p.Region, Plan: p})
+			}
+			wantParts(t, strings.Join(strings.Fields(MoveAdvice(run)), " "), c.want...)
+		})
+	}
+}
+
+func TestEmptyStoresAreNamedInTheirOwnStage(t *testing.T) {
 	run := &result.Run{Command: "diff"}
-	for i, stage := range []string{"Dev", "Test", "Prod"} {
-		orders := &plan.Change{LogicalID: "Orders", Type: "AWS::DynamoDB::Table", Path: stage + "/Shop/Orders/Resource", Action: plan.Delete, Needs: plan.ConsentToDelete}
-		if stage == "Dev" {
-			orders.Action, orders.Needs = plan.Update, ""
-		}
-		region := fmt.Sprint("eu-west-", i+1)
-		run.Stacks = append(run.Stacks, &result.Stack{Name: "Shop", Region: region, Plan: &plan.Plan{Stack: "Shop", Region: region, Changes: []*plan.Change{orders}}})
+	for i, stage := range []string{"Dev", "Prod"} {
+		orders := &plan.Change{LogicalID: "Orders", Type: "AWS::DynamoDB::Table", Path: stage + "/Shop/Orders/Resource", Action: plan.Create}
+		p := &plan.Plan{Stack: "Shop", Region: fmt.Sprint("eu-west-", i+1), Changes: []*plan.Change{orders}, EmptyStores: []plan.Location{{Stack: "Shop", LogicalID: "Orders"}}}
+		run.Stacks = append(run.Stacks, &result.Stack{Name: "Shop", Region: p.Region, Plan: p})
 	}
-	if got := MoveAdvice(run); !strings.HasPrefix(got, "To delete Test/Shop/Orders, Prod/Shop/Orders with the data") {
-		t.Errorf("want the two Stages that delete the table:\n%s", got)
-	}
+	wantParts(t, MoveAdvice(run), "(eu-west-1) is new, so these data stores start empty: Dev/Shop/Orders.", "(eu-west-2) is new, so these data stores start empty: Prod/Shop/Orders.")
 }
 
 func TestALongListOfEntriesIsFolded(t *testing.T) {

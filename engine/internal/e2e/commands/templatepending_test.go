@@ -102,6 +102,7 @@ func TestPendingDefaultCountsOnlyIfItLosesData(t *testing.T) {
 		"an expiry drops":                 {year, bucket(p, ""), "400", "1", nil, true},
 		"a loss is pending beside it":     {year, bucket(p, `}, {"Status": "Enabled", "Prefix": "b/", "ExpirationInDays": 7`), "500", "400", nil, false},
 		"a retention drops":               {logs("365"), logs(p), "400", "1", nil, true},
+		"a replacement is pending":        {logs(`365, "LogGroupName": "x"`), logs(p + `, "LogGroupName": "y"`), "400", "30", nil, false},
 		"a protection ends":               {protected("true"), protected(p), `"true"`, `"false"`, nil, true},
 		"a tag beside a pending expiry":   {year, tagged(bucket("1", "")), `"a"`, `"b"`, nil, false},
 		"a tag beside a pending key":      {table(""), tagged(strings.ReplaceAll(table(""), `"id"`, `"pk"`)), `"a"`, `"b"`, nil, false},

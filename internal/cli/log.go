@@ -145,7 +145,8 @@ func (s *step) observe(ev engine.Event) {
 		s.surface.Error(appMessage(ev))
 		return
 	case engine.Warning:
-		if line = ev.Text; s.runs(ci.Rollback) {
+		line = ev.Text
+		if s.runs(ci.Rollback) {
 			line = s.withPaths(ev)
 		}
 		s.warn(ev, s.logLine(ev, line))

@@ -220,8 +220,11 @@ func isPartOf(c, merged *plan.Change) bool {
 // base branch's defaults do not. No default is a reason to count a loss that is already pending. In a
 // replacement, a default applies only to the new resource.
 func defaultLosesData(c, merged *plan.Change, property string) bool {
+	if c.Action == plan.Replace {
+		return false
+	}
 	head, base := planfact.Of(c).Defaulted, planfact.Of(merged).Defaulted
-	if c.Action == plan.Replace || head == nil || base == nil || sameDefaults(c, merged, property) {
+	if head == nil || base == nil || sameDefaults(c, merged, property) {
 		return false
 	}
 	return stackdiff.EditLosesData(c, property, head.Old, head.New) && !stackdiff.EditLosesData(merged, property, base.Old, base.New)

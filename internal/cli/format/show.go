@@ -136,7 +136,7 @@ func ShownNext(shown *engine.Shown, now time.Time) string {
 		return ""
 	}
 	rollback := advice.Command("rollback", stackname.Top(shown.Record.StackName), "--stack-region", shown.Record.Region)
-	return "\nNext: deploy again to finish, or undo the changes with " + advice.Code(report.Line(rollback)) + "\n"
+	return "\nNext: deploy again to finish, or undo the changes and delete the new resources with " + advice.Code(report.Line(rollback)) + "\n"
 }
 
 // pendingText lists the pending operations and deletes.

@@ -28,9 +28,10 @@ const (
 	ninthRelease    release = "ebbe7358"
 	tenthRelease    release = "cc0e93c7"
 	eleventhRelease release = "d8fa85a0"
+	twelfthRelease  release = "a49f5373"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease, twelfthRelease}
 
 // A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
@@ -43,7 +44,7 @@ func (r release) behaviors() []behavior {
 		return []behavior{"", "2"}
 	case fourthRelease:
 		return []behavior{"3"}
-	case fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease:
+	case fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease, twelfthRelease:
 		return []behavior{"4"}
 	}
 	return []behavior{""}

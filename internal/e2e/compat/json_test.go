@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -100,6 +102,17 @@ func TestJSONOfOmissionsStaysCompatible(t *testing.T) {
 	s.env = append(s.env, "CDKD_ROLE_ARN=arn:aws:iam::123456789012:role/unused")
 	s.run("diff --app v1", "deploy --app v1", "drift --all")
 	s.wantSuperset(t, eleventhRelease, "json-omissions.txt")
+}
+
+func TestJSONOfStoredPathsStaysCompatible(t *testing.T) {
+	t.Parallel()
+	s := &session{newAccount(t, "4"), surface{}}
+	s.wantExit(0, "deploy --app paths")
+	client, url := s.recordedQueue("failed")
+	_, err := client.SetQueueAttributes(t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: url, Attributes: map[string]string{"VisibilityTimeout": "5"}})
+	check(t, err)
+	s.run("drift App", "state show App", "state resources App")
+	s.wantSuperset(t, twelfthRelease, "json-paths.txt")
 }
 
 func TestOutputTellsARejectedPlanFromAFailedOne(t *testing.T) {

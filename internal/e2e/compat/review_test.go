@@ -87,3 +87,17 @@ func TestGroupedPlanCommentFromAnEarlierReleaseStillCountsAsReviewed(t *testing.
 		a.wantExit(0, "diff --app queues --parameters Timeout=90 --fail")
 	})
 }
+
+// The comment shows the old and the new value of an origin's header.
+func TestPlanCommentThatShowsAHeaderStillCountsAsReviewed(t *testing.T) {
+	scenario{name: "reviewed-header", since: twelfthRelease, marker: "second-token", write: func(a *account) {
+		hub := a.inWorkflow("c1")
+		a.wantExit(0, "deploy --app header --via-cc-api AWS::CloudFront::Distribution")
+		a.postPlan(hub, "header", "INPUT_PARAMETERS=Token=second-token")
+	}}.forEachBucket(t, func(a *account) {
+		a.mergeWithComments()
+		a.wantReviewed(false, "header", "Token=third-token")
+		a.wantReviewed(true, "header", "Token=second-token")
+		a.wantExit(0, "diff --app header --parameters Token=second-token --fail")
+	})
+}

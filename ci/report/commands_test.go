@@ -49,7 +49,7 @@ func TestAdvisedCommandsReachTheShellUnchanged(t *testing.T) {
 			"diff":                    {TextOptions{Deploy: command}.Text(diff), false, 2},
 			"diff, comment":           {Comment(diff, CommentLimit, ""), true, 1},
 			"drift":                   {DriftText(drift), false, 1},
-			"drift, narrow terminal":  {newDriftTerminal(40).Report(drift), false, 1},
+			"drift, narrow terminal":  {TextOptions{Width: 40}.DriftReport(drift), false, 1},
 			"drift, issue":            {DriftIssue(drift, drifted, ""), true, 1},
 		} {
 			commands := copied(c.report, c.markdown)

@@ -9,7 +9,7 @@ import (
 )
 
 // driftOnTerminal returns the report of a run that asked no question.
-func driftOnTerminal(run *result.DriftRun) string { return newDriftTerminal(DefaultWidth).Report(run) }
+func driftOnTerminal(run *result.DriftRun) string { return TextOptions{}.DriftReport(run) }
 
 // revertOf returns driftRun's first stack as a revert finds it, and a function that finishes the revert.
 func revertOf(dryRun bool) (run *result.DriftRun, finish func()) {
@@ -39,10 +39,10 @@ func TestDriftOnATerminalReadsLikeAPlan(t *testing.T) {
 	sessions += "\n$ drift --revert --declared-only --dry-run\n" + driftOnTerminal(run)
 
 	run, finish = revertOf(false)
-	terminal := newDriftTerminal(DefaultWidth)
-	sessions += "\n$ drift --revert --declared-only\n" + terminal.Prompt(run, run.Stacks[0]) + "Revert? y\n"
+	terminal := TextOptions{}
+	sessions += "\n$ drift --revert --declared-only\n" + terminal.DriftPrompt(run, run.Stacks[0]) + "Revert? y\n"
 	finish()
-	golden(t, "drift.terminal.txt", sessions+terminal.Report(run))
+	golden(t, "drift.terminal.txt", sessions+terminal.DriftReport(run, run.Stacks[0]))
 }
 
 func TestDriftOnATerminalSaysEachFactOnce(t *testing.T) {
@@ -73,9 +73,10 @@ func TestDriftOnATerminalSaysEachFactOnce(t *testing.T) {
 			}
 			s := &result.DriftedStack{Name: "Shop", Resources: []result.DriftedResource{r, {LogicalID: "Key", Drift: result.DriftFailed, Reason: "read denied"}}}
 			run := &result.DriftRun{Mode: tt.mode, DryRun: tt.dryRun, Stacks: []*result.DriftedStack{s}}
-			terminal, got := newDriftTerminal(DefaultWidth), ""
+			var prompted []*result.DriftedStack
+			terminal, got := TextOptions{}, ""
 			if tt.prompt {
-				got = terminal.Prompt(run, s)
+				got, prompted = terminal.DriftPrompt(run, s), run.Stacks
 			}
 			s.Outcome, s.Declined = result.Partial, tt.declined
 			s.Resources[0].Settled = tt.mode != result.DriftDetect && !tt.declined
@@ -83,7 +84,7 @@ func TestDriftOnATerminalSaysEachFactOnce(t *testing.T) {
 				risks := []result.DriftRisk{{LogicalID: r.LogicalID, Message: "loses messages"}}
 				s.Remedies = []result.DriftRemedy{{Purpose: "Revert", Effect: &result.DriftEffect{Risks: risks}}}
 			}
-			got += terminal.Report(run)
+			got += terminal.DriftReport(run, prompted...)
 			for _, fact := range append(tt.want, "  changed  Shop/Jobs (SQS::Queue) [JobsDF1CC2D4]\n", "VisibilityTimeout: 30 → 120", "Policy: "+hiddenChanged,
 				r.PhysicalID, "Security settings changed:", "no baseline yet", "read denied", "Tags (ignored)", "(changed by Other)") {
 				if n := strings.Count(got, fact); n != 1 {
@@ -111,10 +112,9 @@ func TestDriftOnATerminalDoesNotShowAnEntryAsTheWholeList(t *testing.T) {
 func TestDriftOnATerminalShowsAnErrorAfterThePrompt(t *testing.T) {
 	run, _ := revertOf(false)
 	run.Mode = result.DriftAccept
-	s, terminal := run.Stacks[0], newDriftTerminal(DefaultWidth)
-	terminal.Prompt(run, s)
+	s := run.Stacks[0]
 	s.Outcome, s.Message, s.Remedy = result.Failed, "cannot save state", "try again"
-	got := terminal.Report(run)
+	got := TextOptions{}.DriftReport(run, s)
 	if strings.Count(got, "  not accepted  ") != 4 || !strings.Contains(got, ": cannot save state\nNext: try again\n") {
 		t.Errorf("want four resources that were not accepted, and the error:\n%s", got)
 	}
@@ -122,10 +122,10 @@ func TestDriftOnATerminalShowsAnErrorAfterThePrompt(t *testing.T) {
 
 func TestDriftOnATerminalIsColoredAndWrapped(t *testing.T) {
 	run, finish := revertOf(false)
-	terminal := newDriftTerminal(60)
-	text := terminal.Prompt(run, run.Stacks[0])
+	terminal := TextOptions{Width: 60}
+	text := terminal.DriftPrompt(run, run.Stacks[0])
 	finish()
-	text += terminal.Report(run)
+	text += terminal.DriftReport(run, run.Stacks[0])
 	for start, color := range map[string]string{
 		"changed": yellow, "deleted": boldRed, "! risk": boldRed, "Security": boldRed, "Not checked:": boldAmber,
 		"reverted": green, "partly reverted": yellow, "not reverted": boldRed, "Drift reverted": bold,

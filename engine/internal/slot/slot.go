@@ -1,5 +1,6 @@
 // Package slot lets an operation give back its place under its service's concurrency limit while it only
-// waits. The place travels in the context, because the API of graph and provider is frozen.
+// waits. The place travels in the context, because it describes the running task, like a trace, and is no
+// argument of any one call.
 package slot
 
 import (

@@ -10,7 +10,6 @@ import (
 	"github.com/org/cdkd-action/engine/attribute"
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/naming"
-	"github.com/org/cdkd-action/engine/internal/readarn"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -154,7 +153,9 @@ func (c components) readByID(ctx context.Context, req *provider.Request, driver 
 		req.PhysicalID = s.id
 	case res.Read == nil && res.Attributes != nil:
 	default:
-		if s.properties, err = driver.Read(readarn.Into(ctx, &arn), req); err != nil {
+		read := *req
+		read.ReadARN = func(returned string) { arn = returned }
+		if s.properties, err = driver.Read(ctx, &read); err != nil {
 			return s, c.withID(req, err)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
-	"github.com/org/cdkd-action/engine/internal/readarn"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -116,7 +115,7 @@ func readRole(ctx context.Context, r *provider.Request) (*value.Object, error) {
 		return nil, err
 	}
 	ro := out.Role
-	readarn.Report(ctx, aws.ToString(ro.Arn))
+	reportARN(r, ro.Arn)
 	props := value.NewObject(
 		"RoleName", *ro.RoleName,
 		"Path", aws.ToString(ro.Path),
@@ -224,7 +223,7 @@ func instanceProfile() provider.Resource {
 			} else if err != nil {
 				return nil, err
 			}
-			readarn.Report(ctx, aws.ToString(out.InstanceProfile.Arn))
+			reportARN(r, out.InstanceProfile.Arn)
 			var held []string
 			for _, ro := range out.InstanceProfile.Roles {
 				held = append(held, aws.ToString(ro.RoleName))
@@ -247,3 +246,9 @@ var createInstanceProfileInput = provider.Bind[iam.CreateInstanceProfileInput](
 		}
 		return nil
 	}))
+
+func reportARN(r *provider.Request, arn *string) {
+	if r.ReadARN != nil {
+		r.ReadARN(aws.ToString(arn))
+	}
+}

@@ -7,7 +7,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
-	"github.com/org/cdkd-action/engine/internal/readarn"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -81,7 +80,7 @@ func readUser(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	readarn.Report(ctx, aws.ToString(out.User.Arn))
+	reportARN(r, out.User.Arn)
 	props := value.NewObject("UserName", aws.ToString(out.User.UserName), "Path", aws.ToString(out.User.Path))
 	if b := out.User.PermissionsBoundary; b != nil {
 		props.Set("PermissionsBoundary", aws.ToString(b.PermissionsBoundaryArn))
@@ -219,7 +218,7 @@ func group() provider.Resource {
 			if err != nil {
 				return nil, err
 			}
-			readarn.Report(ctx, aws.ToString(out.Group.Arn))
+			reportARN(r, out.Group.Arn)
 			props := value.NewObject("GroupName", aws.ToString(out.Group.GroupName), "Path", aws.ToString(out.Group.Path))
 			return props, groups.readPolicies(ctx, r, props)
 		},

@@ -106,7 +106,7 @@ func (p *Provider) create(ctx context.Context, r *provider.Request, want *value.
 	if err != nil {
 		return nil, unsupported(r, fmt.Errorf("create %s (%s): %w", r.LogicalID, r.Type, err))
 	}
-	event, err := p.follow(ctx, r, out.ProgressEvent, token)
+	event, err := p.follow(ctx, r, out.ProgressEvent, token, outageAllowance)
 	var failed *FailedError
 	if errors.As(err, &failed) {
 		p.attempts.failed(r.Token)
@@ -149,7 +149,7 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	}
 }
 
-func (p *Provider) patch(ctx context.Context, r *provider.Request, ops []any) (*types.ProgressEvent, error) {
+func (p *Provider) patch(ctx context.Context, r *provider.Request, ops []any, allowance time.Duration) (*types.ProgressEvent, error) {
 	token := p.attempts.token(r.Token)
 	out, err := client(r).UpdateResource(ctx, &cloudcontrol.UpdateResourceInput{
 		TypeName:      &r.Type,
@@ -164,7 +164,7 @@ func (p *Provider) patch(ctx context.Context, r *provider.Request, ops []any) (*
 		}
 		return nil, err
 	}
-	event, err := p.follow(ctx, r, out.ProgressEvent, token)
+	event, err := p.follow(ctx, r, out.ProgressEvent, token, allowance)
 	if _, ok := errors.AsType[*FailedError](err); ok {
 		p.attempts.failed(r.Token)
 	}
@@ -182,7 +182,7 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 	})
 	if err != nil {
 		err = unsupported(r, fmt.Errorf("delete %s (%s): %w", r.LogicalID, r.Type, err))
-	} else if _, err = p.follow(ctx, r, out.ProgressEvent, token); err != nil {
+	} else if _, err = p.follow(ctx, r, out.ProgressEvent, token, outageAllowance); err != nil {
 		if _, ok := errors.AsType[*FailedError](err); ok {
 			p.attempts.failed(r.Token)
 		}

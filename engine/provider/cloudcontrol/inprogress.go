@@ -71,7 +71,7 @@ func (p *Provider) awaitRequests(ctx context.Context, r *provider.Request, op ty
 		}
 		// Do not cancel the Cloud Control request if the wait times out, because it may belong to
 		// another caller.
-		_, err := p.poll(ctx, r, &e, "", p.resumeLimit(r.Type, op), false)
+		_, err := p.poll(ctx, r, &e, "", p.resumeLimit(r.Type, op), outageAllowance, false)
 		if errors.As(err, new(*OpenError)) || errors.As(err, new(*TimeoutError)) {
 			return true, err
 		}

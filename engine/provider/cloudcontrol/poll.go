@@ -62,17 +62,11 @@ func (p *Provider) resumeLimit(typeName string, op types.Operation) time.Duratio
 	return max(p.Timeout(typeName), Limit(typeName, op))
 }
 
-type allowanceKey struct{}
-
-func withAllowance(ctx context.Context, d time.Duration) context.Context {
-	return context.WithValue(ctx, allowanceKey{}, d)
-}
-
 // follow polls an operation that Cloud Control has accepted until it ends. If ctx has no deadline,
 // follow cancels the operation after the type's [Limit]. If ctx has one, follow polls until then
 // and returns an *OpenError without cancelling. The caller must then keep track of the operation,
-// because cancelling a request does not stop the underlying service.
-func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *types.ProgressEvent, clientToken string) (*types.ProgressEvent, error) {
+// because cancelling a request does not stop the underlying service. allowance is how long polls may keep failing.
+func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *types.ProgressEvent, clientToken string, allowance time.Duration) (*types.ProgressEvent, error) {
 	if accepted == nil || aws.ToString(accepted.RequestToken) == "" {
 		return nil, fmt.Errorf("%s (%s): Cloud Control accepted the operation without a request token", r.LogicalID, r.Type)
 	}
@@ -80,7 +74,7 @@ func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *ty
 	if _, ok := ctx.Deadline(); ok {
 		limit = math.MaxInt64
 	}
-	event, err := p.poll(ctx, r, accepted, clientToken, limit, closed(r.Draining))
+	event, err := p.poll(ctx, r, accepted, clientToken, limit, allowance, closed(r.Draining))
 	if timeout, ok := errors.AsType[*TimeoutError](err); ok {
 		p.cancel(ctx, r, timeout)
 	}
@@ -97,7 +91,7 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestToken
 	limit := max(2*time.Minute, p.resumeLimit(r.Type, op)-time.Since(since))
 	event, err := p.poll(ctx, r, &types.ProgressEvent{
 		RequestToken: &requestToken, Operation: op, OperationStatus: types.OperationStatusInProgress, Identifier: optional(r.PhysicalID),
-	}, "", limit, false)
+	}, "", limit, outageAllowance, false)
 	if timeout, ok := errors.AsType[*TimeoutError](err); ok {
 		p.cancel(ctx, r, timeout)
 		event, err = p.awaitCancelled(ctx, r, timeout)
@@ -121,7 +115,7 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestToken
 func (p *Provider) awaitCancelled(ctx context.Context, r *provider.Request, timeout *TimeoutError) (*types.ProgressEvent, error) {
 	event, err := p.poll(ctx, r, &types.ProgressEvent{
 		RequestToken: &timeout.RequestToken, Operation: timeout.Operation, OperationStatus: types.OperationStatusCancelInProgress, Identifier: optional(timeout.Identifier),
-	}, "", cancelAllowance, false)
+	}, "", cancelAllowance, outageAllowance, false)
 	if errors.As(err, new(*TimeoutError)) {
 		err = timeout
 	}
@@ -137,13 +131,10 @@ func (p *Provider) Cancel(ctx context.Context, r *provider.Request, requestToken
 	return nil
 }
 
-func (p *Provider) poll(ctx context.Context, r *provider.Request, event *types.ProgressEvent, clientToken string, limit time.Duration, ending bool) (*types.ProgressEvent, error) {
+func (p *Provider) poll(ctx context.Context, r *provider.Request, event *types.ProgressEvent, clientToken string, limit, allowance time.Duration, ending bool) (*types.ProgressEvent, error) {
 	start := time.Now()
 	token := event.RequestToken
-	out := outage{allowed: outageAllowance}
-	if d, ok := ctx.Value(allowanceKey{}).(time.Duration); ok {
-		out.allowed = d
-	}
+	out := outage{allowed: allowance}
 	warned := false
 	beat := provider.Heartbeat{Of: fmt.Sprintf("%s (%s)", r.LogicalID, r.Type), What: "waiting for its " + verb(event)}
 	for n := 0; ; {

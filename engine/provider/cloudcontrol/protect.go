@@ -21,9 +21,8 @@ func (p *Provider) Unprotect(ctx context.Context, r *provider.Request) error {
 	typ := p.schemaOf(r.Type)
 	withoutToken := *r
 	withoutToken.Token = ""
-	ctx = withAllowance(ctx, protectionAllowance)
 	for attempt := 1; ; attempt++ {
-		u := &update{p: p, r: &withoutToken, typ: typ, want: conform(r.Properties, typ), diff: &difference{typ: typ, ops: ops}, unresolved: true}
+		u := &update{p: p, r: &withoutToken, typ: typ, want: conform(r.Properties, typ), diff: &difference{typ: typ, ops: ops}, unresolved: true, allowance: protectionAllowance}
 		err := u.correct(ctx, u.send(ctx))
 		// An EC2 instance may briefly reject the patch while it changes state.
 		if err == nil || r.Type != "AWS::EC2::Instance" || attempt == 5 {

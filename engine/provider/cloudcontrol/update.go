@@ -1,11 +1,13 @@
 package cloudcontrol
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
@@ -26,6 +28,7 @@ type update struct {
 	// in an update.
 	corrections   []any
 	done          *types.ProgressEvent // nil until AWS has accepted a change
+	allowance     time.Duration        // how long polls may keep failing, if not outageAllowance
 	triedDirectly bool
 	unresolved    bool // want comes from state, so it may hold masks and references and must not be sent
 }
@@ -140,7 +143,7 @@ func (u *update) send(ctx context.Context) (err error) {
 	if ops, err = u.keepingOthersEntries(ctx, ops); err != nil {
 		return err
 	}
-	u.done, err = u.p.patch(ctx, u.r, slices.Concat(u.corrections, ops))
+	u.done, err = u.p.patch(ctx, u.r, slices.Concat(u.corrections, ops), cmp.Or(u.allowance, outageAllowance))
 	return err
 }
 

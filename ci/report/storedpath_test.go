@@ -9,11 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
-
-type pathInState string
-
-func (p pathInState) PathForDisplay() string { return string(p) }
 
 func TestShowValuesDoesNotMatchAStoredPath(t *testing.T) {
 	const path, password = "Shop/Db/Resource", "hunter2-hunter2"
@@ -22,7 +19,7 @@ func TestShowValuesDoesNotMatchAStoredPath(t *testing.T) {
 		c := &plan.Change{LogicalID: "Db", Type: "AWS::RDS::DBInstance", Action: plan.Update, Path: path, Desired: value.NewObject(),
 			Properties: []plan.PropertyChange{{Path: "MasterUserPassword", Old: "earlier", New: password, HasOld: true, HasNew: true}}}
 		if stored {
-			c.Path, c.Internal = "", pathInState(path)
+			c.Path, c.Internal = "", planfact.Facts{DisplayPath: path}
 		}
 		planned := report.Text(&result.Run{Command: "rollback", DryRun: true, ShowValues: show, Stacks: []*result.Stack{
 			{Name: "Shop", Changed: true, Plan: &plan.Plan{Stack: "Shop", Changes: []*plan.Change{c}}},

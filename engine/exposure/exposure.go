@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 

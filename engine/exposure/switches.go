@@ -3,9 +3,9 @@ package exposure
 import (
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // switches are the properties that decide whether a rule exists. No rule quotes them, so they can be

@@ -6,25 +6,20 @@
 package resourcepath
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/planfact"
 	"github.com/org/cdkd-action/internal/stackname"
 )
-
-// A Holder is a value of [plan.Change.Internal] that knows a path for display.
-type Holder interface{ PathForDisplay() string }
 
 // Of returns the construct path of a change's resource, or "". c may be nil.
 func Of(c *plan.Change) string {
 	if c == nil {
 		return ""
 	}
-	holder, ok := c.Internal.(Holder)
-	if !ok || c.Path != "" {
-		return c.Path
-	}
-	return holder.PathForDisplay()
+	return cmp.Or(c.Path, planfact.Of(c).DisplayPath)
 }
 
 // In returns the construct path of a resource of p, given as Resource or Nested/Resource, or "". p may be nil.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/dataedit"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // markDataEffects marks the changes in one account and region that affect the data of other resources.

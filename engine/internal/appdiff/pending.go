@@ -6,12 +6,11 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/app"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/internal/stackdiff"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/basebranch"
+	"github.com/org/cdkd-action/internal/planfact"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -163,11 +162,11 @@ func noteBaseProperties(c, merged *plan.Change) {
 	if merged == nil || merged.Type != c.Type {
 		return
 	}
-	base := basebranch.Properties{}
+	base := planfact.BaseProperties{}
 	for _, m := range merged.Properties {
 		i := slices.IndexFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == m.Path })
 		if i >= 0 {
-			base[m.Path] = basebranch.Property{New: m.New, SameEdit: sameEdit(c.Properties[i], m) && sameDefaults(c, merged, m.Path)}
+			base[m.Path] = planfact.BaseProperty{New: m.New, SameEdit: sameEdit(c.Properties[i], m) && sameDefaults(c, merged, m.Path)}
 		}
 	}
 	planfact.Edit(c, func(f *planfact.Facts) { f.Base = &base })

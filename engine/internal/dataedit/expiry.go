@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // expiryProofs has a proof that nothing expires sooner for each [catalog.Type.Expiry].

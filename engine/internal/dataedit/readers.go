@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // MayAffectOthers reports whether [Stacks.Mark] can find anything in a plan.

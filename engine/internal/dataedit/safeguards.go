@@ -6,9 +6,9 @@ import (
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // LostSafeguard says how a changed property weakens the backups or the deletion protection of a data

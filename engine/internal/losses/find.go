@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/dataedit"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // A Finding is one thing that a change can lose.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/dataedit"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/remote"
+	"github.com/org/cdkd-action/internal/planfact"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 

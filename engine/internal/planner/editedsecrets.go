@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/internal/secretedit"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // markFollowingSecrets marks the secrets' values that change although their expressions do not. If state

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // generated is the property whose every change gives a new random value, whatever causes the change.

@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // An edit is one changed property, with its difference in each scenario that has one.

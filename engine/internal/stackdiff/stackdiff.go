@@ -13,10 +13,10 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/assembly"
-	"github.com/org/cdkd-action/engine/internal/planfact"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // An Update is a change of a stack's templates.

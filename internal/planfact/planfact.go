@@ -1,11 +1,10 @@
-// Package planfact attaches to a planned change what the engine's packages tell each other about it,
-// without making that part of the public API. No fact is stored, or is part of a digest.
+// Package planfact attaches to a planned change what the planners tell the rest of the engine and the
+// reports about it. No fact is stored, or is part of a digest.
 package planfact
 
 import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/basebranch"
 )
 
 // Facts are what a planner knows about a change beyond its properties.
@@ -23,7 +22,7 @@ type Facts struct {
 	// Reassigned is true of a deleted backup selection if the plan creates an equal one, in any stack.
 	Reassigned bool
 	// Base is set if the base branch changes the resource too. It is a pointer so that Facts stay comparable.
-	Base *basebranch.Properties
+	Base *BaseProperties
 	// DisplayPath is the construct path by which reports name a change that has no Path.
 	DisplayPath string
 
@@ -40,16 +39,22 @@ type Effects struct {
 	Prunes    bool   // the deployment newly prunes objects of an existing bucket
 }
 
-// BaseProperties implements [basebranch.Holder].
-func (f Facts) BaseProperties() basebranch.Properties {
+// A BaseProperty is the base branch's pending change of a property that the pull request's plan also changes.
+type BaseProperty struct {
+	New      any  // not redacted; nil if the base branch removes the property
+	SameEdit bool // both branches make exactly the same change, also where they use expressions
+}
+
+// BaseProperties holds pending changes by the name of their property.
+type BaseProperties map[string]BaseProperty
+
+// BaseProperties returns the base branch's pending changes of the resource, or nil.
+func (f Facts) BaseProperties() BaseProperties {
 	if f.Base == nil {
 		return nil
 	}
 	return *f.Base
 }
-
-// PathForDisplay implements resourcepath.Holder.
-func (f Facts) PathForDisplay() string { return f.DisplayPath }
 
 // Of returns the facts about a change.
 func Of(c *plan.Change) Facts {

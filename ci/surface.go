@@ -11,7 +11,6 @@ import (
 	"github.com/mattn/go-isatty"
 
 	"github.com/org/cdkd-action/engine/secret"
-	"github.com/org/cdkd-action/internal/stdio"
 )
 
 // A Surface handles a run's input and output in a workflow step or on a terminal. Its methods are
@@ -45,7 +44,13 @@ type Surface struct {
 // FromEnv returns a Surface for the process's environment and standard streams. Close the channel
 // when the run is cancelled: from then on, output no longer blocks on a slow reader. See
 // [Surface.Close].
-func FromEnv(cancelled <-chan struct{}) *Surface {
+func FromEnv(cancelled <-chan struct{}) *Surface { return fromEnv(cancelled, false) }
+
+// FromEnvForCLI is like [FromEnv], but keeps standard output for the result, because a script may read
+// it. In a workflow step, the log and workflow commands go to standard error.
+func FromEnvForCLI(cancelled <-chan struct{}) *Surface { return fromEnv(cancelled, true) }
+
+func fromEnv(cancelled <-chan struct{}, separate bool) *Surface {
 	maxBytes := outletBytes
 	if isatty.IsTerminal(os.Stderr.Fd()) {
 		maxBytes = terminalBytes
@@ -53,7 +58,7 @@ func FromEnv(cancelled <-chan struct{}) *Surface {
 	o := newOutlet(cancelled, maxBytes)
 	log := o.stream(os.Stderr)
 	s := New(os.Environ(), o.stream(os.Stdout), log)
-	if s.step && stdio.Separated() {
+	if s.step && separate {
 		s.err, s.separate, s.logIsFile = log, true, mayBeRegular(os.Stderr)
 	}
 	s.outlet = o

@@ -19,7 +19,6 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	_ "github.com/org/cdkd-action/internal/cli/ballast"
-	"github.com/org/cdkd-action/internal/stdio"
 	"github.com/org/cdkd-action/signals"
 	"github.com/org/cdkd-action/signals/early"
 )
@@ -35,15 +34,16 @@ func runProcess(linkedVersion string, options signals.Options) {
 	options.Early = early.Signals
 	window := signals.Open(options) // must be first; also handles signals received during startup
 	version = cmp.Or(linkedVersion, moduleVersion(), version)
-	if !isDockerAction(os.Args) {
-		stdio.Separate()
+	fromEnv := ci.FromEnvForCLI
+	if isDockerAction(os.Args) {
+		fromEnv = ci.FromEnv
 	}
-	surface := ci.FromEnv(window.Draining())
+	surface := fromEnv(window.Draining())
 	var code int
 	if isPost(os.Args[0]) {
 		runPost(window, surface)
 	} else {
-		code = run(window, os.Args[1:], surface)
+		code = run(window, os.Args, surface)
 	}
 	surface.Close()
 	window.Close()
@@ -65,10 +65,11 @@ func moduleVersion() string {
 	return ""
 }
 
-// run runs one command and returns the exit code.
+// run runs a command line, which begins with the program's name, and returns the exit code.
 func run(window *signals.Window, args []string, surface *ci.Surface) int {
 	s := newStep(window, surface)
-	return s.runRecovering(func() int { return s.command(args) })
+	s.isCLI = !isDockerAction(args)
+	return s.runRecovering(func() int { return s.command(args[1:]) })
 }
 
 // runRecovering runs a command and turns a panic into exit code 1. An unrecovered panic exits with

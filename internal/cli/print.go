@@ -10,7 +10,6 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/advice"
-	"github.com/org/cdkd-action/internal/stdio"
 )
 
 // completeRun adds what the reports need and the engine does not know.
@@ -22,7 +21,7 @@ func (s *step) completeRun(run *result.Run, end ci.Ending) {
 
 // inRunStep reports whether this is the CLI in a workflow. Its standard output has only the result,
 // which may go to a file or a script instead of the job's log.
-func (s *step) inRunStep() bool { return s.surface.InStep() && stdio.Separated() }
+func (s *step) inRunStep() bool { return s.surface.InStep() && s.isCLI }
 
 // runJSON returns the JSON report of a run, or "" if it was not requested.
 func (s *step) runJSON(run *result.Run) string {

@@ -33,6 +33,7 @@ import (
 type step struct {
 	window  *signals.Window
 	surface *ci.Surface
+	isCLI   bool // not a Docker action
 
 	in          *ci.Inputs
 	flags       *pflag.FlagSet // of the command line; nil if it names no command

@@ -55,21 +55,24 @@ type Options struct {
 
 	// Warn, if set, receives warnings for the user.
 	Warn func(text string)
+	// Unchecked, if set, receives the warnings about skipped safety checks instead of Warn.
+	Unchecked func(text string)
 	// Detail, if set, receives the causes that a warning leaves out, for a verbose log.
 	Detail func(text string)
 }
 
 // A Store is an open state bucket. It is safe for concurrent use.
 type Store struct {
-	client  *s3.Client
-	bucket  string
-	prefix  string
-	region  string
-	version int
-	located bool // the region is known, not assumed
-	profile string
-	warn    func(string)
-	detail  func(string)
+	client    *s3.Client
+	bucket    string
+	prefix    string
+	region    string
+	version   int
+	located   bool // the region is known, not assumed
+	profile   string
+	warn      func(string)
+	unchecked func(string)
+	detail    func(string)
 
 	warned  sync.Map // kinds of warning already issued
 	scanner scanner
@@ -122,28 +125,34 @@ func newStore(cfg aws.Config, opt Options, region string, located bool, account 
 	if opt.Warn == nil {
 		opt.Warn = func(string) {}
 	}
+	if opt.Unchecked == nil {
+		opt.Unchecked = opt.Warn
+	}
 	if opt.Detail == nil {
 		opt.Detail = func(string) {}
 	}
 	return &Store{
-		client:  newClient(cfg, region, account),
-		warn:    opt.Warn,
-		detail:  opt.Detail,
-		exports: map[string]*Exports{},
-		skipped: map[string]bool{},
-		scanner: scanner{slots: make(chan struct{}, scansAtOnce)},
-		bucket:  opt.Bucket,
-		prefix:  opt.Prefix,
-		region:  region,
-		located: located,
-		profile: opt.Profile, version: cmp.Or(opt.Version, Version),
+		client:    newClient(cfg, region, account),
+		warn:      opt.Warn,
+		unchecked: opt.Unchecked,
+		detail:    opt.Detail,
+		exports:   map[string]*Exports{},
+		skipped:   map[string]bool{},
+		scanner:   scanner{slots: make(chan struct{}, scansAtOnce)},
+		bucket:    opt.Bucket,
+		prefix:    opt.Prefix,
+		region:    region,
+		located:   located,
+		profile:   opt.Profile, version: cmp.Or(opt.Version, Version),
 	}
 }
 
 // warnOnce issues each kind of warning once per run.
-func (s *Store) warnOnce(kind, text string) {
+func (s *Store) warnOnce(kind, text string) { s.once(kind, s.warn, text) }
+
+func (s *Store) once(kind string, warn func(string), text string) {
 	if _, warned := s.warned.LoadOrStore(kind, true); !warned {
-		s.warn(text)
+		warn(text)
 	}
 }
 

@@ -98,7 +98,7 @@ func (s *Store) warnOfSkipped(skipped []skippedStack) {
 		return
 	}
 	if len(skipped) == 1 {
-		s.warn(skipped[0].warning)
+		s.unchecked(skipped[0].warning)
 		return
 	}
 	var names []string
@@ -109,7 +109,7 @@ func (s *Store) warnOfSkipped(skipped []skippedStack) {
 	if len(names) > maxSkippedNames {
 		names = append(names[:maxSkippedNames], "…")
 	}
-	s.warn(fmt.Sprintf("could not check the imports of %d stacks whose state is unreadable (%s); a verbose log has the causes", len(skipped), strings.Join(names, ", ")))
+	s.unchecked(fmt.Sprintf("could not check the imports of %d stacks whose state is unreadable (%s); a verbose log has the causes", len(skipped), strings.Join(names, ", ")))
 }
 
 // newlySkipped returns the stacks that no warning has covered yet, and marks them as covered.

@@ -181,7 +181,7 @@ func (g *Registry) warnIfUnavailable(err error, permission string) error {
 	if denied {
 		why = "requires " + permission + " on " + registryFolder + "*"
 	}
-	g.stack.store.warnOnce("registry "+permission, fmt.Sprintf("could not use the stack registry for stack %s in %s (%s), so prefix conflicts are detected only from existing "+
+	g.stack.store.once("registry "+permission, g.stack.store.unchecked, fmt.Sprintf("could not use the stack registry for stack %s in %s (%s), so prefix conflicts are detected only from existing "+
 		"state: %v", g.stack.Name, g.stack.Region, why, err))
 	return nil
 }

@@ -85,7 +85,7 @@ func (g *Registry) scan(ctx context.Context) error {
 }
 
 func (g *Registry) warnScanDenied(err error) {
-	g.stack.store.warnOnce("registry scan", fmt.Sprintf("could not check other state prefixes for stack %s in %s (requires s3:ListBucket): %v", g.stack.Name, g.stack.Region, err))
+	g.stack.store.once("registry scan", g.stack.store.unchecked, fmt.Sprintf("could not check other state prefixes for stack %s in %s (requires s3:ListBucket): %v", g.stack.Name, g.stack.Region, err))
 }
 
 // ownsIfListed is like [Stack.owns], but first lists the stack's objects, and reads them only if

@@ -78,7 +78,7 @@ func (s *Store) Sharing(ctx context.Context, cfg aws.Config, account string, a A
 		if region == "" {
 			region, located = bucketLocation(ctx, cfg, name)
 		}
-		other := newStore(cfg, Options{Bucket: name, Prefix: s.prefix, Profile: s.profile, Warn: s.warn, Detail: s.detail}, region, located, account)
+		other := newStore(cfg, Options{Bucket: name, Prefix: s.prefix, Profile: s.profile, Warn: s.warn, Unchecked: s.unchecked, Detail: s.detail}, region, located, account)
 		var has bool
 		if has, errs[i] = other.hasMarkerFor(ctx, a); has {
 			stores[i] = other

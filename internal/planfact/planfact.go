@@ -23,6 +23,9 @@ type Facts struct {
 	Reassigned bool
 	// Base is set if the base branch changes the resource too. It is a pointer so that Facts stay comparable.
 	Base *BaseProperties
+	// ResultMayBeDeleted is true of a change that takes over a resource from an earlier run's unfinished
+	// operation. That resource is deleted if it does not match the template, or if the deploy rolls back.
+	ResultMayBeDeleted bool
 	// DisplayPath is the construct path by which reports name a change that has no Path.
 	DisplayPath string
 

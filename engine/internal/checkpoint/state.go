@@ -234,6 +234,9 @@ func (st *State) ReportUnsaved() {
 	for _, id := range run.SortedKeys(changes) {
 		c := changes[id]
 		reason, remedy := c.describe(takenOver)
+		if !takenOver {
+			remedy = st.report.NeedsLock(remedy)
+		}
 		st.report.Unaddressed(id, c.row.ResourceType, c.row.PhysicalID, reason, remedy)
 	}
 }
@@ -252,5 +255,5 @@ func (c unsavedChange) describe(takenOver bool) (reason, remedy string) {
 	if takenOver {
 		return reason, "another run has written the state file: " + afterTakeover
 	}
-	return reason, run.OnceSaved + remedy
+	return reason, "once state can be saved, " + remedy
 }

@@ -151,5 +151,8 @@ func (l *Loop) destroyRemedy(f result.Failure) string {
 	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") && !l.report.AdvisesOrphan(f) {
 		remedy += "; or " + l.prover.OrphanAdvice(f.LogicalID)
 	}
+	if l.report.RemedyNeedsLock(f.Remedy) {
+		return l.report.NeedsLock(remedy)
+	}
 	return remedy
 }

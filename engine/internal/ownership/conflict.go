@@ -161,6 +161,8 @@ func (p *Prover) deposedConflictRemedy(ctx context.Context, in inventory.Instanc
 	createdIt := func(op *state.Operation) bool { return op.LogicalID == in.LogicalID && op.PhysicalID == in.PhysicalID }
 	replacedIt := func(op *state.Operation) bool { return op.OldRetained && in.Row.Is(op.Previous) }
 
+	byImport := "check that it was not partially deleted, and " +
+		state.ImportAdvice(p.Stack.Target.Name, in.LogicalID, in.PhysicalID, storedID(p.Stack, in.LogicalID))
 	advice := fmt.Sprintf("the conflict may be with %s, which an earlier run left pending deletion. To delete it and its data, first "+
 		"deploy the version of the app that matches the state. To restore it, ", in.PhysicalID)
 	switch command := p.Stack.Report.RollbackCommand(); {
@@ -169,7 +171,8 @@ func (p *Prover) deposedConflictRemedy(ctx context.Context, in inventory.Instanc
 			"the rollback with `%s` and deploy again. To restore it, ", in.PhysicalID, command)
 	case in.Status != inventory.DeleteUnknown && slices.ContainsFunc(undoable, replacedIt):
 		advice += "roll back that run: `" + command + "`. If that fails, "
+	default:
+		return advice + byImport
 	}
-	return advice + "check that it was not partially deleted, and " +
-		state.ImportAdvice(p.Stack.Target.Name, in.LogicalID, in.PhysicalID, storedID(p.Stack, in.LogicalID))
+	return p.Stack.Report.NeedsLock(advice + byImport)
 }

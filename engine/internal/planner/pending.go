@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // uncertainProperties returns, by logical ID, the properties whose values in AWS are unknown,
@@ -109,10 +110,9 @@ func (p *Plan) MarkPending(pending *state.Pending) {
 }
 
 // notePending sets c.Pending, the plan's note about an earlier run's unfinished operation, to text.
-// If the old note ended with the [resultMayBeDeleted] warning, that ending is kept.
 func notePending(c *plan.Change, text string) {
-	if strings.HasSuffix(c.Pending, resultMayBeDeleted) {
-		text += resultMayBeDeleted
+	if planfact.Of(c).ResultMayBeDeleted {
+		text += "; its result may be deleted"
 	}
 	c.Pending = text
 }

@@ -142,7 +142,10 @@ func (p *Plan) checkUniqueValues(c *plan.Change, properties *value.Object, old *
 	if sameName {
 		next += advice.RenameEffect
 	}
-	return false, replacementError(c, old, because, deposedDependencyAdvice(p.stack, c.LogicalID, old)+next)
+	if keep := deposedDependencyAdvice(p.stack, c.LogicalID, old); keep != "" {
+		next = p.stack.Report.NeedsLock(keep + next)
+	}
+	return false, replacementError(c, old, because, next)
 }
 
 // declarableIdentifier returns the properties that form the primary identifier of a Cloud Control

@@ -13,12 +13,14 @@ import (
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
-// resultMayBeDeleted is appended to the Pending text of a change that takes over a resource from an
-// earlier run's unfinished operation. That resource is deleted if it does not match the template,
-// or if the deploy rolls back.
-const resultMayBeDeleted = "; its result may be deleted"
+// noteUnconfirmed marks a change that takes over the result of an earlier run's unfinished operation.
+func noteUnconfirmed(c *plan.Change, operation string) {
+	planfact.Edit(c, func(f *planfact.Facts) { f.ResultMayBeDeleted = true })
+	notePending(c, "unconfirmed "+operation)
+}
 
 // An unconfirmedCreate is a create whose result was never saved, for example because the run was
 // killed. It may have produced a resource that is not in state.
@@ -37,7 +39,7 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 		if c := p.Plan.Change(op.LogicalID); c != nil && op.ChangeType == state.OpUpdate && restype.IsCustom(op.ResourceType) {
 			// Treat an unfinished update of a custom resource like an unfinished create, because
 			// the handler may have created a new physical resource.
-			c.Pending = "unconfirmed update" + resultMayBeDeleted
+			noteUnconfirmed(c, "update")
 		}
 	}
 	// A destroy's lock stands for a pending delete of every resource in its stack.
@@ -61,7 +63,7 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 	for _, key := range run.SortedKeys(creates) {
 		create, c := creates[key], p.Plan.Change(key)
 		if c != nil && p.resumes(c, create) {
-			c.Pending = "unconfirmed create" + resultMayBeDeleted
+			noteUnconfirmed(c, "create")
 			continue
 		}
 		in := inventory.CurrentOf(key, staterow.New(create.typ, "", nil))

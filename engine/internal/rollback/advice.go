@@ -51,7 +51,7 @@ type retryRemedy struct {
 
 // adviseRetry returns the text of a remedy, and remembers its parts for [Stack.Conclude].
 func (s *Stack) adviseRetry(r retryRemedy) string {
-	remedy := r.before + s.retryAdvice(r.revertFailed) + r.after
+	remedy := s.report.NeedsLock(r.before + s.retryAdvice(r.revertFailed) + r.after)
 	s.family.mu.Lock()
 	defer s.family.mu.Unlock()
 	s.family.retries[remedy] = r

@@ -59,6 +59,7 @@ type Env struct {
 	roles       memo[[2]string, *aws.CredentialsCache] // by role ARN and external ID
 	lookupSlots memo[string, *semaphore.Weighted]      // by resource type
 	reported    Set[string]                            // messages that are reported only once
+	needLock    Set[string]                            // see [Reporter.NeedsLock]
 }
 
 // NewEnv returns the Env of the caller's account. It sends no request.
@@ -117,7 +118,9 @@ func (e *Env) openStore(ctx context.Context) (*state.Store, error) {
 	}
 	store, err := state.Open(ctx, e.Config.AWS, state.Options{
 		Bucket: choice.Bucket, Prefix: e.Config.Prefix, TrimPrefix: e.Config.TrimPrefix, Version: e.Config.SchemaVersion, Account: e.account, Draining: e.Config.Window.Draining(),
-		Warn: e.warnOfStore, Detail: func(text string) { e.Observe(Event{Kind: Detail, Text: text}) },
+		Warn:      func(text string) { e.Observe(Event{Kind: Warning, Text: text}) },
+		Unchecked: func(text string) { e.Observe(Event{Kind: Warning, Omission: true, Text: text}) },
+		Detail:    func(text string) { e.Observe(Event{Kind: Detail, Text: text}) },
 	})
 	if err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package run
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -123,13 +122,6 @@ func (e *Env) WarnOfOmission(format string, args ...any) {
 	if e.reported.Add(text) {
 		e.Observe(Event{Kind: Warning, Omission: true, Text: text})
 	}
-}
-
-// warnOfStore emits a warning of the state store. Those about a skipped safety check are omissions.
-// The others concern housekeeping, or precede an error that says the same.
-func (e *Env) warnOfStore(text string) {
-	skippedCheck := strings.HasPrefix(text, "could not check ") || strings.HasPrefix(text, "could not use the stack registry ")
-	e.Observe(Event{Kind: Warning, Omission: skippedCheck, Text: text})
 }
 
 // Explain writes the stack trace of a recovered panic to the verbose log.

@@ -29,8 +29,21 @@ func (r *Reporter) LeftLocked() {
 	top.leftLocked = AppendUnique(top.leftLocked, r.stack.Name)
 }
 
-// AdviseAfterExpiry gives a failed stack that was [Reporter.LeftLocked] one remedy. It replaces the
-// advice to rerun or roll back, which would meet the lock.
+// NeedsLock flags a remedy that advises a rerun or a rollback, which a leftover lock would stop, and
+// returns it.
+func (r *Reporter) NeedsLock(remedy string) string {
+	r.env.needLock.Add(remedy)
+	return remedy
+}
+
+// RemedyNeedsLock reports whether a remedy is the advice to renew the credentials, or was passed to
+// [Reporter.NeedsLock].
+func (r *Reporter) RemedyNeedsLock(remedy string) bool {
+	return remedy == renewCredentials || r.env.needLock.Has(remedy)
+}
+
+// AdviseAfterExpiry gives a failed stack that was [Reporter.LeftLocked] one remedy, in place of those
+// that need the lock.
 func (r *Reporter) AdviseAfterExpiry() {
 	r.Edit(func(s *result.Stack) {
 		if len(r.leftLocked) == 0 {
@@ -41,7 +54,7 @@ func (r *Reporter) AdviseAfterExpiry() {
 		s.Remedy = "renew the AWS credentials, run `" + unlock + "`, then rerun the command to resume"
 		s.NextStep = ""
 		replace := func(remedy *string) {
-			if strings.Contains(*remedy, renewCredentials) || strings.Contains(*remedy, r.RollbackCommand()) || strings.HasPrefix(*remedy, OnceSaved) {
+			if r.RemedyNeedsLock(*remedy) {
 				*remedy = s.Remedy
 			}
 		}

@@ -16,7 +16,6 @@ import (
 // Advice for the user that several packages attach to their errors.
 const (
 	RetryDeleteRemedy = "the next successful deploy or destroy retries the deletion"
-	OnceSaved         = "once state can be saved, "
 	RetryLookupRemedy = "fix the lookup failure and rerun the command; `cdkd-action permissions` prints the required permissions"
 )
 

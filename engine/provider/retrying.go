@@ -58,6 +58,11 @@ type (
 	}
 )
 
+var (
+	_ resumer = (*Driver)(nil)
+	_ finder  = (*Driver)(nil)
+)
+
 func (w *retrying) task(r *Request) retry.Task {
 	stop := w.Stop
 	if stop == nil {

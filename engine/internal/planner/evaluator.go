@@ -25,6 +25,14 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
+// A template looks for these methods only at run time.
+var (
+	_ template.OriginWorld   = (*Evaluator)(nil)
+	_ template.PlainWorld    = (*Evaluator)(nil)
+	_ template.RegionalWorld = (*Evaluator)(nil)
+	_ template.StoreWorld    = (*Evaluator)(nil)
+)
+
 // An Evaluator is the template.World of a stack. It resolves references such as Ref and Fn::GetAtt
 // from the stack's current resources, and records the values that it reads from outside the stack.
 //

@@ -43,6 +43,15 @@ func (s *step) deployOptions() engine.DeployOptions {
 	}
 }
 
+// diffOptions returns the diff options that do not depend on the app.
+func (s *step) diffOptions() engine.DiffOptions {
+	return engine.DiffOptions{
+		FailOnRefusal: s.defaults().FailOnRefusal, Parameters: s.in.Parameters, Replacements: s.replacements(),
+		DeclaredOrder: !s.in.AggressiveVPC, NoCloudFormationExports: !s.in.CFNFallback,
+		NoMacros: !s.in.ExpandMacros, GiveUpExports: s.in.ExportsInUse == ci.ExportsWarn, StackConcurrency: s.in.StackConcurrency,
+	}
+}
+
 func (s *step) rollbackOptions() engine.RollbackOptions {
 	return engine.RollbackOptions{
 		Region: strings.ToLower(s.in.StackRegion), RevertFailed: s.in.RevertFailed, Orphan: s.in.Orphan,

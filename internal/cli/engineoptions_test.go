@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/internal/testutil/fieldcopy"
 )
 
 // switches returns the boolean and enumerated fields of an options struct that are set, at any depth.
@@ -80,6 +81,17 @@ func TestEveryCommandHasTheProtectionsOfItsBehaviorVersion(t *testing.T) {
 					t.Errorf("%s, version %d: has %s: %t; reason to lack it: %q", name, version, protection, has, reason)
 				}
 			}
+		}
+	}
+}
+
+func TestDiffAndDeployGetTheSameOptionsFromEachInput(t *testing.T) {
+	inputs := slices.AppendSeq([]ci.Inputs{{ExportsInUse: ci.ExportsWarn}}, fieldcopy.EachSet[ci.Inputs]())
+	s := stepWith(t, ci.Deploy, nil, "deploy")
+	for _, in := range inputs {
+		s.in = &in
+		if names := fieldcopy.Differing(s.diffOptions(), s.deployOptions()); names != nil {
+			t.Errorf("diff and deploy disagree on %q if only %q is set", names, fieldcopy.Differing(in, ci.Inputs{}))
 		}
 	}
 }

@@ -26,6 +26,14 @@ type DiffOptions struct {
 	StackConcurrency                       int
 }
 
+func (o DiffOptions) deployOptions() DeployOptions {
+	return DeployOptions{
+		Selection: o.Selection, Parameters: o.Parameters, Moves: o.Moves, Router: o.Router, Replacements: o.Replacements,
+		DeclaredOrder: o.DeclaredOrder, NoCloudFormationExports: o.NoCloudFormationExports,
+		GiveUpExports: o.GiveUpExports, NoMacros: o.NoMacros, FailOnRefusal: o.FailOnRefusal, StackConcurrency: o.StackConcurrency,
+	}
+}
+
 // Diff plans a deploy of the selected stacks. It takes no lock and writes nothing.
 // The result is never nil.
 func Diff(ctx context.Context, env *run.Env, opt DiffOptions) (*result.Run, error) {
@@ -33,11 +41,7 @@ func Diff(ctx context.Context, env *run.Env, opt DiffOptions) (*result.Run, erro
 	defer func() { res.Duration = time.Since(start) }()
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
-	return res, env.EndRun(res, diff(ctx, env, res, DeployOptions{
-		Selection: opt.Selection, Parameters: opt.Parameters, Moves: opt.Moves, Router: opt.Router, Replacements: opt.Replacements,
-		DeclaredOrder: opt.DeclaredOrder, NoCloudFormationExports: opt.NoCloudFormationExports,
-		GiveUpExports: opt.GiveUpExports, NoMacros: opt.NoMacros, FailOnRefusal: opt.FailOnRefusal, StackConcurrency: opt.StackConcurrency,
-	}))
+	return res, env.EndRun(res, diff(ctx, env, res, opt.deployOptions()))
 }
 
 func diff(ctx context.Context, env *run.Env, res *result.Run, opt DeployOptions) error {

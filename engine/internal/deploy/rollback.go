@@ -51,6 +51,17 @@ type RollbackOptions struct {
 	Features app.StackFeatures
 }
 
+func (o RollbackOptions) runOptions() run.Options {
+	return run.Options{
+		DryRun: o.DryRun, Wait: o.Wait, SkipUnreadRollouts: true, SkipFinalSnapshot: o.SkipFinalSnapshot, LockWait: o.LockWait,
+		ResourceTimeout: o.ResourceTimeout, TypeTimeouts: o.TypeTimeouts, Concurrency: o.Concurrency, Share: run.NewShare(o.Concurrency),
+	}
+}
+
+func (o RollbackOptions) commandOptions() rollback.Options {
+	return rollback.Options{RevertFailed: o.RevertFailed, Orphan: o.Orphan, DropFailed: o.DropFailed, Consent: o.Consent, LockWait: o.LockWait, Requested: true}
+}
+
 // Rollback reverts a stack's failed and interrupted deploys, newest first, back to the
 // last successful one. The result is never nil.
 func Rollback(ctx context.Context, env *run.Env, opt RollbackOptions) (*result.Run, error) {
@@ -73,20 +84,13 @@ func Rollback(ctx context.Context, env *run.Env, opt RollbackOptions) (*result.R
 		if err := app.CheckNames(env, ref.Stack); err != nil {
 			return err
 		}
-		r := run.New(env, store, res.RunID, run.Options{
-			DryRun: opt.DryRun, Wait: opt.Wait, SkipUnreadRollouts: true,
-			SkipFinalSnapshot: opt.SkipFinalSnapshot, LockWait: opt.LockWait,
-			ResourceTimeout: opt.ResourceTimeout, TypeTimeouts: opt.TypeTimeouts,
-			Concurrency: opt.Concurrency, Share: run.NewShare(opt.Concurrency),
-		})
+		r := run.New(env, store, res.RunID, opt.runOptions())
 		s := newStack(newSession(r), &app.Target{Name: ref.Stack, Region: ref.Region, DisplayName: ref.Stack, Features: opt.Features}, nil)
 		command := s.rollback.Command
 		if opt.DryRun {
 			command = s.previewRollback
 		}
-		err = command(ctx, rollback.Options{
-			RevertFailed: opt.RevertFailed, Orphan: opt.Orphan, DropFailed: opt.DropFailed, Consent: opt.Consent, LockWait: opt.LockWait, Requested: true,
-		})
+		err = command(ctx, opt.commandOptions())
 		res.Add(s.finish(err, nil))
 		env.Config.Window.Seal()
 		return nil

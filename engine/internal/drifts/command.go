@@ -39,6 +39,10 @@ type DriftOptions struct {
 	Wait            provider.WaitMode        // what a revert waits for
 }
 
+func (o DriftOptions) runOptions() run.Options {
+	return run.Options{ResourceTimeout: o.ResourceTimeout, TypeTimeouts: o.TypeTimeouts, Concurrency: o.Concurrency, Wait: o.Wait, SkipUnreadRollouts: true}
+}
+
 // Drift compares stacks and their nested stacks with AWS, and accepts or reverts the
 // differences if requested. A stack that fails does not stop the others.
 func Drift(ctx context.Context, env *run.Env, opt DriftOptions) *result.DriftRun {

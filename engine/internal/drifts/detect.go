@@ -43,9 +43,7 @@ func newComparison(env *run.Env, store *state.Store, ref state.Ref, opt DriftOpt
 		id = state.NewRunID(time.Now())
 	}
 	opt.Concurrency = cmp.Or(opt.Concurrency, defaultConcurrency)
-	r := run.New(env, store, id, run.Options{
-		ResourceTimeout: opt.ResourceTimeout, TypeTimeouts: opt.TypeTimeouts, Concurrency: opt.Concurrency, Wait: opt.Wait, SkipUnreadRollouts: true,
-	})
+	r := run.New(env, store, id, opt.runOptions())
 	return &comparison{
 		env: env, recorded: OpenRecorded(r, ref), options: opt, inspected: map[string]*inspection{},
 		result: &result.DriftedStack{Name: ref.Stack, Region: ref.Region, Account: env.Label()},

@@ -1,6 +1,8 @@
 // Package ci parses a run's inputs, and writes its log, annotations and outputs to a GitHub Actions
 // step or a terminal.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // [Table] and [Commands] define every input and command once. The Action's INPUT_* variables and
 // the CLI's flags fill the same [Inputs]; action.yml and docs/reference.md are generated from the
 // tables (go generate ./ci). All invalid inputs are reported together, and errors never include the

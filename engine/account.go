@@ -9,6 +9,7 @@ import (
 )
 
 // BootstrapOptions configure Bootstrap.
+// For the fields, see [app.BootstrapOptions].
 type BootstrapOptions = app.BootstrapOptions
 
 // Bootstrapped is the result of Bootstrap.
@@ -22,6 +23,7 @@ func (e *Engine) Bootstrap(ctx context.Context, opt BootstrapOptions) (Bootstrap
 }
 
 // DismantleOptions select what Dismantle deletes.
+// For the fields, see [account.DismantleOptions].
 type DismantleOptions = account.DismantleOptions
 
 // Dismantled lists what Dismantle deleted or is about to delete.
@@ -35,6 +37,7 @@ func (e *Engine) Dismantle(ctx context.Context, opt DismantleOptions) (Dismantle
 }
 
 // GCOptions select the assets that GC deletes.
+// For the fields, see [account.GCOptions].
 type GCOptions = account.GCOptions
 
 // Collected is the result of GC.
@@ -58,6 +61,7 @@ func (e *Engine) Doctor(ctx context.Context, dir string) []result.Finding {
 }
 
 // PermissionsOptions select the stacks and the command to compute permissions for.
+// For the fields, see [account.PermissionsOptions].
 type PermissionsOptions = account.PermissionsOptions
 
 // Permissions are the IAM permissions that stacks require.

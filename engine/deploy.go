@@ -41,6 +41,7 @@ func (e *Engine) Deploy(ctx context.Context, opt DeployOptions) (res *result.Run
 }
 
 // RollbackOptions configure Rollback.
+// For the fields, see [deploy.RollbackOptions].
 type RollbackOptions = deploy.RollbackOptions
 
 // Rollback undoes a stack's failed and interrupted deploys, newest first, back to
@@ -54,6 +55,7 @@ func (e *Engine) Rollback(ctx context.Context, opt RollbackOptions) (res *result
 }
 
 // DestroyOptions configure Destroy.
+// For the fields, see [deploy.DestroyOptions].
 type DestroyOptions = deploy.DestroyOptions
 
 // Destroy deletes the resources and state of the selected stacks, dependent

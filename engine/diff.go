@@ -9,6 +9,7 @@ import (
 )
 
 // DiffOptions configure Diff. The fields mean the same as in DeployOptions.
+// For the fields, see [deploy.DiffOptions].
 type DiffOptions = deploy.DiffOptions
 
 // Diff plans a deploy of the selected stacks. It takes no lock and writes nothing.
@@ -18,6 +19,7 @@ func (e *Engine) Diff(ctx context.Context, opt DiffOptions) (*result.Run, error)
 }
 
 // TemplateDiffOptions configure DiffTemplates.
+// For the fields, see [appdiff.BaseOptions].
 type TemplateDiffOptions = appdiff.BaseOptions
 
 // DiffTemplates compares the templates of the selected stacks with those of another assembly. It
@@ -28,6 +30,7 @@ func (e *Engine) DiffTemplates(ctx context.Context, opt TemplateDiffOptions) (*r
 }
 
 // CloudFormationDiffOptions configure DiffCloudFormation.
+// For the fields, see [appdiff.Options].
 type CloudFormationDiffOptions = appdiff.Options
 
 // DiffCloudFormation compares the templates of the selected stacks with those that CloudFormation

@@ -4,6 +4,25 @@
 // [Engine] has one method per command. A method can return a result together with an error: the
 // result describes the work done before the failure, and callers must report both.
 //
+// # Packages that a program needs
+//
+//   - This package, to run commands.
+//   - [github.com/org/cdkd-action/engine/result] and [github.com/org/cdkd-action/engine/plan], to read
+//     what a command did or would do.
+//   - [github.com/org/cdkd-action/ci/report], to render that as text, Markdown or JSON.
+//   - [github.com/org/cdkd-action/engine/state], to name the state bucket.
+//   - For some options: [github.com/org/cdkd-action/engine/provider] (waits and routing),
+//     [github.com/org/cdkd-action/engine/secret] (redaction), [github.com/org/cdkd-action/engine/synth]
+//     (running an app) and [github.com/org/cdkd-action/signals] (cancellation).
+//
+// The module's other packages are parts of these, or of the CLI.
+//
+// # Compatibility
+//
+// A program that compiles against one release compiles against every later one. That covers all of
+// the module's public packages. As in Go 1, it does not cover struct literals without field names,
+// because a release may add fields.
+//
 // # Options
 //
 // The example shows a complete program. [Config] and [DeployOptions] list their essential fields.

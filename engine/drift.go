@@ -8,6 +8,7 @@ import (
 )
 
 // DriftOptions configure drift detection.
+// For the fields, see [drifts.DriftOptions].
 type DriftOptions = drifts.DriftOptions
 
 // Drift compares stacks, including their nested stacks, with the resources in
@@ -29,6 +30,7 @@ func (e *Engine) CaptureBaselines(ctx context.Context) {
 }
 
 // RefreshOptions configure a refresh of drift baselines.
+// For the fields, see [drifts.RefreshOptions].
 type RefreshOptions = drifts.RefreshOptions
 
 // A RefreshedStack is the result of refreshing one stack.

@@ -24,6 +24,7 @@ func (e *Engine) RunEvents(ctx context.Context, stack, region, runID string) (*R
 }
 
 // PruneOptions select the runs to delete from the history.
+// For the fields, see [records.PruneOptions].
 type PruneOptions = records.PruneOptions
 
 // Pruned lists the runs deleted from a history.

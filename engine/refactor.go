@@ -15,6 +15,7 @@ type Moves = deploy.Moves
 func ParseMoves(body []byte) (Moves, error) { return deploy.ParseMoves(body) }
 
 // RefactorOptions configure Refactor.
+// For the fields, see [deploy.RefactorOptions].
 type RefactorOptions = deploy.RefactorOptions
 
 // Refactor moves resources to other stacks or logical IDs. It applies the moves that involve the

@@ -9,6 +9,7 @@ import (
 )
 
 // OrphanOptions select the stacks, resources or pending operations to remove from state.
+// For the fields, see [records.OrphanOptions].
 type OrphanOptions = records.OrphanOptions
 
 // AllPending selects all pending operations of a stack.
@@ -26,6 +27,7 @@ func (e *Engine) StateOrphan(ctx context.Context, opt OrphanOptions) ([]Orphaned
 }
 
 // OrphanPathOptions select the constructs to remove from state.
+// For the fields, see [records.OrphanPathOptions].
 type OrphanPathOptions = records.OrphanPathOptions
 
 // OrphanedPaths lists the resources that were removed from state. They remain in AWS.
@@ -42,6 +44,7 @@ func (e *Engine) OrphanPaths(ctx context.Context, opt OrphanPathOptions) (*Orpha
 }
 
 // ScrubOptions configure [Engine.Scrub].
+// For the fields, see [records.ScrubOptions].
 type ScrubOptions = records.ScrubOptions
 
 // Scrubbed lists where [Engine.Scrub] found secrets in a stack's stored files. It never contains
@@ -61,6 +64,7 @@ func (e *Engine) Scrub(ctx context.Context, opt ScrubOptions) ([]Scrubbed, error
 }
 
 // MigrateOptions name the source and destination buckets.
+// For the fields, see [records.MigrateOptions].
 type MigrateOptions = records.MigrateOptions
 
 // StateMigrate copies state from a bucket with the older, per-region name

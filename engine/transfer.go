@@ -7,6 +7,7 @@ import (
 )
 
 // ImportOptions select the existing resources to add to state.
+// For the fields, see [transfer.ImportOptions].
 type ImportOptions = transfer.ImportOptions
 
 // Tagged selects the resources to import by their tags, and names the tag that holds each
@@ -50,6 +51,7 @@ func (e *Engine) Import(ctx context.Context, opt ImportOptions) (*Imported, erro
 }
 
 // ExportOptions select the stack to move to CloudFormation.
+// For the fields, see [transfer.ExportOptions].
 type ExportOptions = transfer.ExportOptions
 
 // Exported is the result or the plan of an export.

@@ -1,5 +1,7 @@
 // Package examples holds the cloud assemblies of the example apps, for the demo
 // and the tests.
+//
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
 package examples
 
 import "embed"

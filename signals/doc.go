@@ -1,5 +1,7 @@
 // Package signals coordinates shutdown after SIGINT or SIGTERM.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // A cancelled workflow step gets SIGINT, SIGTERM 7.5 s later and SIGKILL 2.5 s after that. A
 // [Window] has three phases:
 //

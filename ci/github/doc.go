@@ -1,6 +1,8 @@
 // Package github posts plans and results on pull requests. It also reads the commit history and the
 // posted plans, so that a deploy can reject an outdated commit or unreviewed changes.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // Each comment begins with a marker: an HTML comment derived from [Options.App] and [Options.Key].
 // A comment counts as ours only if it has the marker and was written by the token's user or, with a
 // GitHub App's token, by any bot. With [Options.PerJob], each job has its own comments. Without it,

@@ -1,6 +1,8 @@
 // Package report renders plans and results as Markdown for pull request comments and step
 // summaries, as text for terminals, and as JSON.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // It is pure: it takes a [result.Run] and returns text. An outline decides what a run has to say,
 // and names resources by construct path. Text and Markdown only lay it out. Markdown starts with the
 // verdict and continues in order of importance, so that truncation loses the least. Text ends with

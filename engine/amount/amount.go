@@ -1,4 +1,6 @@
 // Package amount formats counts with singular or plural nouns.
+//
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
 package amount
 
 import "strconv"

@@ -1,5 +1,7 @@
 // Package assembly reads a CDK cloud assembly: its manifest, stack templates and asset manifests.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // Read loads the whole directory, including nested assemblies and nested stack templates, and
 // reports all errors together. An unreadable stack is an error even if it was not selected. Only
 // artifacts that a deploy does not need, such as the construct tree, are skipped.

@@ -1,6 +1,8 @@
 // Package authorship determines whether a create request created a resource or returned an existing
 // one.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // Some create APIs succeed when the name is already in use, and return or overwrite the existing
 // resource. A template that declares the name accepts that behavior, so this package checks nothing
 // before the create. A rollback, however, may delete only a resource that the request really

@@ -1,5 +1,7 @@
 // Package drift compares a resource's stored state with its current properties in AWS.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // The expected properties are called the baseline. An observed baseline was read from AWS earlier,
 // usually after a deploy, so any difference from it is drift. Without one, the properties declared
 // in the template are the baseline, and the comparison is lenient: additional values count as

@@ -1,6 +1,8 @@
 // Package plan computes the changes that a deploy would make, by comparing a template with state
 // property by property.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // The package does no I/O and does not modify its inputs. The log, the pull request comment, the
 // JSON output, the approval digest and the deploy itself all use the same Plan, so they cannot
 // disagree.

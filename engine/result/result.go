@@ -1,5 +1,7 @@
 // Package result defines the results of the engine's commands as plain values.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // The log, step outputs, job summary, pull request comment and --json are all rendered from these
 // values, so they cannot disagree. Results hold no secrets: the engine omits them or replaces them
 // with their {{resolve:…}} references.

@@ -5,6 +5,11 @@
 // not to the resources in AWS. It is marked with [plan.Plan.FromTemplates] and cannot be approved.
 //
 // The package does no I/O.
+//
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
+// Deprecated: Use [github.com/org/cdkd-action/engine.Engine.DiffTemplates] or
+// [github.com/org/cdkd-action/engine.Engine.DiffCloudFormation].
 package revision
 
 import (

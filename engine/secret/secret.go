@@ -1,6 +1,8 @@
 // Package secret tracks the secret values that a run has seen, and redacts them from state and
 // output.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // AWS receives a secret's plaintext. State stores the {{resolve:…}} expression that the secret came
 // from, so that a later run can resolve it again. If there is no single expression, as for a NoEcho
 // parameter, state stores [Masked] and the path of the masked value. Printed output always shows

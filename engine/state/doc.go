@@ -1,5 +1,7 @@
 // Package state stores stack state, locks and related objects in one S3 bucket.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // Each kind of object has its own type:
 //   - [Record]: a stack's resources and outputs
 //   - [Lock]: the run that may change the stack

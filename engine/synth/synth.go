@@ -1,6 +1,8 @@
 // Package synth runs a CDK app and performs its context lookups until it produces a complete cloud
 // assembly.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // The app is untrusted. It runs in its own process group, without standard input or the workflow's
 // tokens. Its output is forwarded, not stored. It has exited by the time [Synthesize] returns.
 //

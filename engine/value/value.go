@@ -1,5 +1,7 @@
 // Package value represents JSON with exact numbers and ordered object members.
 //
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
+//
 // A value is one of
 //
 //	nil, bool, string, json.Number, []any, *Object

@@ -1,4 +1,6 @@
 // Package guidetest reads and writes the pages of docs/errors for tests.
+//
+// Programs that deploy CDK apps should start at [github.com/org/cdkd-action/engine].
 package guidetest
 
 import (

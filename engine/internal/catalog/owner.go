@@ -41,6 +41,8 @@ type Owner struct {
 	Requires string
 	// Inline is set if the host can declare the owner's entry itself; see [InlineForm].
 	Inline, HasSettings bool
+	// SentWhole is set if the host's SDK provider replaces the list, and so removes the owner's entries.
+	SentWhole bool
 }
 
 // A Rule says which changes an [Owner] explains.
@@ -97,6 +99,23 @@ func SharedList(host, path string) (key []string, shared bool) {
 		return key, true
 	}
 	return nil, false
+}
+
+// KeepsOthersEntries reports whether an update of a shared list leaves alone the entries that the host does
+// not declare. A list inside another property, such as a policy's statements, is sent whole with it.
+func KeepsOthersEntries(host, path string, bySDK bool) bool {
+	return !strings.Contains(path, ".") && slices.ContainsFunc(OwnersOf(host), func(o Owner) bool {
+		replaced := bySDK && o.SentWhole
+		return o.Path == path && o.SharesList() && !replaced
+	})
+}
+
+// DisplacedEntries returns the default entries of a shared list, which go when the host declares its own.
+func DisplacedEntries(path string) []any {
+	if path != "SecurityGroupEgress" {
+		return nil
+	}
+	return []any{value.NewObject("IpProtocol", "-1", "CidrIp", "0.0.0.0/0"), value.NewObject("IpProtocol", "-1", "CidrIpv6", "::/0")}
 }
 
 // SameEntry reports whether a live entry of a shared list is the declared one. Members that AWS

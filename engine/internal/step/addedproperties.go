@@ -26,7 +26,7 @@ import (
 // accepted values that the update may change. current is false if AWS may no longer have those.
 func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Resource, current bool) {
 	id := s.Change.LogicalID
-	read := iosync.OnceValues(func() (*value.Object, error) { return x.cloud.ReadStorable(ctx, id, s.Row) })
+	read := iosync.OnceValues(func() (*value.Object, error) { return s.readBefore(ctx, x) })
 	var earlier *value.Object
 	// An unfinished earlier update may already have changed the resource in AWS. Prefer the
 	// original values that it saved to the values that AWS has now.
@@ -42,7 +42,7 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Reso
 			if err != nil {
 				live, current = x.cloud.Storable(staterow.OrEmpty(s.Row.Observed), s.Row.Properties), false
 			}
-			v = s.acceptedValue(path, live)
+			v = s.acceptedValue(x.router, path, live)
 		}
 		// A rollback would send a secret's reference or mask as the value.
 		if !staterow.HasSecret(v) {

@@ -30,10 +30,7 @@ func (u *update) keepingOthersEntries(ctx context.Context, ops []any) ([]any, er
 		if err != nil {
 			return nil, err
 		}
-		own := slices.Concat(u.previous.List(name), u.want.List(name))
-		if name == "SecurityGroupEgress" { // declared rules displace the default ones
-			own = append(own, value.NewObject("IpProtocol", "-1", "CidrIp", "0.0.0.0/0"), value.NewObject("IpProtocol", "-1", "CidrIpv6", "::/0"))
-		}
+		own := slices.Concat(u.previous.List(name), u.want.List(name), catalog.DisplacedEntries(name))
 		if others := slices.DeleteFunc(live.List(name), func(entry any) bool { return declares(own, entry, key) }); len(others) > 0 {
 			ops[i] = operation("replace", path, slices.Concat(u.want.List(name), others))
 		}

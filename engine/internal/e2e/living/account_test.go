@@ -33,16 +33,18 @@ type account struct {
 	warnings []string // of the latest deploy
 }
 
+// anyType lets Cloud Control provision every type.
+func anyType(name string) (*schema.Type, bool) {
+	typ, ok := schema.Lookup(name)
+	if ok {
+		typ = new(*typ)
+		typ.Provisionable = true
+	}
+	return typ, ok
+}
+
 func newAccount(t *testing.T, upstream sandbox.Upstream) *account {
 	t.Helper()
-	anyType := func(name string) (*schema.Type, bool) {
-		typ, ok := schema.Lookup(name)
-		if ok {
-			typ = new(*typ)
-			typ.Provisionable = true
-		}
-		return typ, ok
-	}
 	_, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: upstream, Types: anyType})
 	return &account{Sandbox: cloud, t: t, stacks: map[string]string{}, modeled: upstream != sandbox.Moto}
 }

@@ -1,0 +1,113 @@
+package step
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// An update records only part of the live value at an accepted path. A rollback must not bring back an
+// element that the update left alone and that someone has revoked since, and the state bucket must not
+// receive a member that nobody accepted, which may be a credential.
+
+// updatesByElement reports whether the update leaves alone the tags or list entries at path that the app
+// does not declare.
+func (s Update) updatesByElement(router *provider.Router, path string) bool {
+	bySDK := s.Decision.Route.ProvisionedBy == state.BySDK
+	if driver := router.Driver(s.Change.Type); bySDK && driver != nil {
+		res := driver.Resource()
+		property, _, _ := strings.Cut(path, ".")
+		if property == res.Tags.Property { // tags that go with the other properties replace the live ones
+			hasOwnCall := slices.ContainsFunc(res.Satellites, func(part provider.Satellite) bool { return slices.Contains(part.Properties, property) })
+			return hasOwnCall || res.Tags.Add != nil || res.Tags.Set != nil
+		}
+	}
+	return catalog.KeepsOthersEntries(s.Change.Type, path, bySDK)
+}
+
+// touchedElements returns the live tags or list entries that the update sets or displaces, or nil.
+func (s Update) touchedElements(path string, live any) any {
+	declared := catalog.At(s.stored(), path)
+	if declared == nil {
+		return nil
+	}
+	elements, isList := live.([]any)
+	if !isList { // a map of tags, or one value in it
+		return withMembersOf(live, declared)
+	}
+	key, shared := catalog.SharedList(s.Change.Type, path)
+	if !shared {
+		key = []string{"Key"}
+	}
+	own := slices.Concat(listOf(declared), catalog.DisplacedEntries(path))
+	var touched []any
+	for _, entry := range elements {
+		i := slices.IndexFunc(own, func(d any) bool { return catalog.SameEntry(d, entry, key) })
+		if i < 0 {
+			continue
+		}
+		// With the defaults that AWS adds, such as a target's port, an SDK provider would take it for another entry.
+		if s.Decision.Route.ProvisionedBy == state.BySDK && s.matchesElement(path, own[i], entry) {
+			entry = own[i]
+		}
+		touched = append(touched, entry)
+	}
+	if len(touched) == 0 {
+		return nil
+	}
+	return touched
+}
+
+// acceptedMembers returns a live structure without the members that the baseline lacks, or nil.
+func (s Update) acceptedMembers(path string, live any) any {
+	if _, isStructure := live.(*value.Object); !isStructure || s.Row.Observed == nil {
+		return live
+	}
+	return withMembersOf(live, catalog.At(s.Row.Observed, path))
+}
+
+// withMembersOf returns v without the members that model lacks, at any depth. It returns nil if none remain.
+func withMembersOf(v, model any) any {
+	if model == nil {
+		return nil
+	}
+	members, _ := v.(*value.Object)
+	known, _ := model.(*value.Object)
+	if members.Len() == 0 || known == nil {
+		return v
+	}
+	kept := value.NewObject()
+	for name, member := range members.All() {
+		if member = withMembersOf(member, known.Value(name)); member != nil {
+			kept.Set(name, member)
+		}
+	}
+	if kept.Len() == 0 {
+		return nil
+	}
+	return kept
+}
+
+// readBefore reads the resource, and returns it without secrets. A provider may read only the entries of
+// a shared list that the resource declares, as with a security group's rules, so the read also asks for
+// those that the update will declare.
+func (s Update) readBefore(ctx context.Context, x *Executor) (*value.Object, error) {
+	row := s.Row.Clone()
+	row.Properties = staterow.OrEmpty(row.Properties).Clone()
+	for _, path := range s.acceptedPaths() {
+		if _, shared := catalog.SharedList(s.Change.Type, path); shared && s.stored().Has(path) {
+			row.Properties.Set(path, s.stored().Value(path))
+		}
+	}
+	found, err := x.cloud.Read(ctx, s.Change.LogicalID, row)
+	if err != nil {
+		return nil, err
+	}
+	return x.cloud.Storable(found, s.Row.Properties), nil
+}

@@ -1,0 +1,76 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// Each value has the placeholder # at the place that the test is about.
+var tokenCases = []struct {
+	typ, property, value string
+	hidden               bool
+}{
+	{"AWS::CloudFront::Distribution", "DistributionConfig", `{"Origins": [{"Id": "api", "OriginCustomHeaders": [{"HeaderName": "X-Verify", "HeaderValue": #}]}]}`, true},
+	{"AWS::ElasticLoadBalancingV2::ListenerRule", "Conditions", `[{"Field": "http-header", "HttpHeaderConfig": {"HttpHeaderName": "X-Verify", "Values": [#]}}]`, true},
+	{"AWS::WAFv2::WebACL", "Rules", `[{"Name": "a", "Statement": {"NotStatement": {"Statement": {"ByteMatchStatement": {"SearchString": #}}}}}]`, true},
+	{"AWS::WAFv2::WebACL", "Rules", `[{"Name": "a", "Statement": {"ByteMatchStatement": {"SearchStringBase64": #}}}]`, true},
+	{"AWS::WAFv2::RuleGroup", "Rules", `[{"Name": "a", "Statement": {"ByteMatchStatement": {"SearchString": #}}}]`, true},
+	{"AWS::Events::Connection", "AuthParameters", `{"ApiKeyAuthParameters": {"ApiKeyName": "x", "ApiKeyValue": #}}`, true},
+
+	{"AWS::SSM::Parameter", "Value", `#`, false},
+	{"AWS::ElasticLoadBalancingV2::ListenerRule", "Conditions", `[{"Field": "path-pattern", "PathPatternConfig": {"Values": [#]}}]`, false},
+}
+
+// reportsOfEdit renders an edit as a plan and as drift, in every format.
+func reportsOfEdit(t *testing.T, typ, property, old, new string, show ...string) map[string]string {
+	planned := diffRunOf(&plan.Change{LogicalID: "It", Type: typ, Action: plan.Update, Properties: []plan.PropertyChange{changed(property, old, new)}})
+	member := `{"` + property + `": `
+	found := &result.DriftedStack{Name: "S", Resources: []result.DriftedResource{driftResult("It", typ, member+old+"}", member+new+"}")}}
+	drifted := &result.DriftRun{Stacks: []*result.DriftedStack{found}}
+	planned.ShowValues, drifted.ShowValues = show, show
+	all := map[string]string{"text": Text(planned), "comment": Markdown(planned)}
+	var err error
+	if all["JSON"], err = JSON(planned); err != nil {
+		t.Fatal(err)
+	}
+	if found.Drifted() { // AWS does not return a write-only value
+		all["drift"], all["issue"] = DriftText(drifted), DriftIssue(drifted, found, "")
+		if all["drift as JSON"], err = DriftJSON(drifted); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
+
+func TestReportsHideThePlacesWhereAppsPutTokens(t *testing.T) {
+	const old, new = "kq83hfu2", "zp71mdx9"
+	for _, c := range tokenCases {
+		with := func(text string) string { return strings.Replace(c.value, "#", text, 1) }
+		for _, replacement := range []string{`"` + new + `"`, `""`, `"{{resolve:secretsmanager:token}}"`, `{"Fn::Join": ["", ["` + new + `", {"Ref": "P"}]]}`} {
+			for format, text := range reportsOfEdit(t, c.typ, c.property, with(`"`+old+`"`), with(replacement)) {
+				if strings.Contains(text, old) == c.hidden || (c.hidden && strings.Contains(text, new)) {
+					t.Errorf("%s %s to %s, %s: want it hidden: %t\n%s", c.typ, c.property, replacement, format, c.hidden, text)
+				}
+			}
+		}
+		for format, text := range reportsOfEdit(t, c.typ, c.property, with(`"`+old+`"`), with(`"`+new+`"`), "It:"+c.property) {
+			if !strings.Contains(text, new) {
+				t.Errorf("%s %s, %s: show-values does not reveal it\n%s", c.typ, c.property, format, text)
+			}
+		}
+	}
+}
+
+func TestShortTextARNsAndReferencesStayVisibleWhereAppsPutTokens(t *testing.T) {
+	for _, c := range tokenCases {
+		for _, visible := range []string{"staging", "本番環境です", "arn:aws:s3:::files", "{{resolve:secretsmanager:token}}"} {
+			text := reportsOfEdit(t, c.typ, c.property, strings.Replace(c.value, "#", `"v1"`, 1), strings.Replace(c.value, "#", `"`+visible+`"`, 1))["text"]
+			if !strings.Contains(text, visible) {
+				t.Errorf("%s %s: want %s in:\n%s", c.typ, c.property, visible, text)
+			}
+		}
+	}
+}

@@ -23,6 +23,8 @@ type Facts struct {
 	Reassigned bool
 	// Base is set if the base branch changes the resource too. It is a pointer so that Facts stay comparable.
 	Base *BaseProperties
+	// WasVersioned is true of a bucket whose drift baseline has a versioning status.
+	WasVersioned bool
 	// ResultMayBeDeleted is true of a change that takes over a resource from an earlier run's unfinished
 	// operation. That resource is deleted if it does not match the template, or if the deploy rolls back.
 	ResultMayBeDeleted bool

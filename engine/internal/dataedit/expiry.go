@@ -38,8 +38,8 @@ func ExpiresNoSooner(c *plan.Change, p plan.PropertyChange) bool {
 	return every(editsOf(p), isObject) && every(editsOf(p), proof)
 }
 
-// startsVersioning reports whether c adds versioning to a bucket that, as far as its properties show, has
-// never had it. Such a bucket has no noncurrent versions.
+// startsVersioning reports whether c adds versioning to a bucket that, as far as its properties and its
+// baseline show, has never had it. Such a bucket has no noncurrent versions.
 func startsVersioning(c *plan.Change) bool {
 	entry, base := catalog.Of(c.Type), planfact.Of(c).BaseProperties()
 	if _, pending := base[entry.Versioning]; pending && !base[entry.Expiry].SameEdit {
@@ -56,7 +56,7 @@ func startsVersioning(c *plan.Change) bool {
 			locked = !oldIsKnown || mayLock(p.Old)
 		}
 	}
-	return added && !locked
+	return added && !locked && !planfact.Of(c).WasVersioned
 }
 
 // objectLock is the property that makes S3 turn on versioning by itself.

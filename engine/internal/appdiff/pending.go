@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/stackdiff"
@@ -84,7 +85,7 @@ func separateStack(s, merged, between *stack) (own, pending *result.Stack) {
 		return whole, nil
 	}
 	own, pending = new(*whole), new(*whole)
-	own.Plan, pending.Plan = separatePlan(whole.Plan, merged.result.Plan)
+	own.Plan, pending.Plan = separatePlan(whole.Plan, merged.result.Plan, defaultsDiffer(templatesOf(s), templatesOf(merged)))
 	own.Risks, pending.Risks = divide(whole.Risks, func(r result.Risk) bool { return s.inherits(r, merged) })
 	own.Warnings, pending.Warnings = divide(whole.Warnings, func(w string) bool { return slices.Contains(merged.result.Warnings, w) })
 	if s.awaitsFirstDeploy() {
@@ -117,8 +118,9 @@ func divide[T any](all []T, isPending func(T) bool) (own, pending []T) {
 	return own, pending
 }
 
-// separatePlan splits a plan. In each part, the other part's changes count as no change.
-func separatePlan(p, merged *plan.Plan) (own, pending *plan.Plan) {
+// separatePlan splits a plan. In each part, the other part's changes count as no change. newDefaults says
+// that a parameter has another default than on the base branch.
+func separatePlan(p, merged *plan.Plan, newDefaults bool) (own, pending *plan.Plan) {
 	own, pending = new(*p), new(*p)
 	own.Changes, own.Children, pending.Changes, pending.Children = nil, nil, nil, nil
 	// What a changed transform or loop generates is unknown, so it cannot be shown to be the same.
@@ -130,7 +132,7 @@ func separatePlan(p, merged *plan.Plan) (own, pending *plan.Plan) {
 		if isPending[c] {
 			has, lacks = pending, own
 		} else if len(c.Properties) > 0 {
-			noteBaseProperties(c, merged.Change(c.LogicalID))
+			noteBaseProperties(c, merged.Change(c.LogicalID), newDefaults)
 		}
 		has.Changes = append(has.Changes, new(*c))
 		if !c.Gone() {
@@ -149,7 +151,7 @@ func separatePlan(p, merged *plan.Plan) (own, pending *plan.Plan) {
 			mergedChild = merged.Children[i]
 		}
 		_, id, _ := stackname.Parent(child.Stack)
-		ownChild, pendingChild := separatePlan(child, mergedChild)
+		ownChild, pendingChild := separatePlan(child, mergedChild, newDefaults)
 		own.AddChild(id, ownChild)
 		pending.AddChild(id, pendingChild)
 	}
@@ -158,7 +160,7 @@ func separatePlan(p, merged *plan.Plan) (own, pending *plan.Plan) {
 
 // noteBaseProperties records on one of the pull request's changes what the base branch does to the same
 // properties. merged is the base branch's change of that resource, or nil.
-func noteBaseProperties(c, merged *plan.Change) {
+func noteBaseProperties(c, merged *plan.Change, newDefaults bool) {
 	if merged == nil || merged.Type != c.Type {
 		return
 	}
@@ -166,7 +168,8 @@ func noteBaseProperties(c, merged *plan.Change) {
 	for _, m := range merged.Properties {
 		i := slices.IndexFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == m.Path })
 		if i >= 0 {
-			base[m.Path] = planfact.BaseProperty{New: m.New, SameEdit: sameEdit(c.Properties[i], m) && sameDefaults(c, merged, m.Path)}
+			mayFlip := newDefaults && strings.Contains(value.JSON(m.New), `"Fn::If"`) // its condition may read that default
+			base[m.Path] = planfact.BaseProperty{New: m.New, SameEdit: sameEdit(c.Properties[i], m) && sameDefaults(c, merged, m.Path) && !mayFlip}
 		}
 	}
 	planfact.Edit(c, func(f *planfact.Facts) { f.Base = &base })

@@ -145,6 +145,11 @@ func TestEditsThatBothBranchesMakeAreMarked(t *testing.T) {
 		fn := function("a", `, "LEVEL": {"Fn::FindInMap": ["Levels", "all", "level"]}, "MEMORY": "`+memory+`"`)
 		return append(fn, `"Resources": {`, `"Mappings": {"Levels": {"all": {"level": "`+level+`"}}}, "Resources": {`)
 	}
+	switched := func(code, standard string) []string {
+		return append(function(code, `, "LEVEL": {"Fn::If": ["Verbose", "debug", "info"]}`),
+			`"Parameters": {"Version"`, `"Parameters": {"P": {"Type": "String", "Default": "`+standard+`"}, "Version"`,
+			`"Conditions": {`, `"Conditions": {"Verbose": {"Fn::Equals": [{"Ref": "P"}, "yes"]}, `)
+	}
 	const secret, empty = `, "SECRET": "hunter2"`, `, "SECRET": ""`
 	const inTask, emptyInTask = `, {"Name": "SECRET", "Value": "hunter2"}`, `, {"Name": "SECRET", "Value": ""}`
 	for name, c := range map[string]struct {
@@ -160,6 +165,8 @@ func TestEditsThatBothBranchesMakeAreMarked(t *testing.T) {
 		"only the head empties it":     {function("a", secret), function("a", secret), function("b", empty), ""},
 		"the hidden values differ":     {function("a", secret), function("a", `, "SECRET": "hunter3"`), function("b", `, "SECRET": "hunter4"`), ""},
 		"a name extends another":       {function("a", `, "LEVEL2": "x"`), function("a", `, "LEVEL": "y", "LEVEL2": "x"`), function("a", `, "LEVEL": "y", "LEVEL2": "z"`), "LEVEL`"},
+		"a default flips a condition":  {function("a", `, "LEVEL": "warn"`), switched("a", "no"), switched("b", "yes"), ""},
+		"a condition stays":            {function("a", `, "LEVEL": "warn"`), switched("a", "no"), switched("b", "no"), "LEVEL"},
 		"equal expressions may differ": {function("a", `, "LEVEL": "warn"`), mapped("info", "1"), mapped("debug", "2"), ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -34,7 +34,7 @@ var firstUses = []firstUse{
 	{"CloudWatch::CompositeAlarm", withText(alarmActions, ":opsitem: :ssm-incidents:"), linkedRole, "API reference of PutCompositeAlarm"},
 	{"Config::RemediationConfiguration", nil, linkedRole, "policy ConfigConformsServiceRolePolicy"},
 	{"DSQL::Cluster", nil, linkedRole, "policy AmazonAuroraDSQLFullAccess"},
-	{"DynamoDB::GlobalTable DynamoDB::Table", withAny("ContributorInsightsSpecification"), linkedRole, "policy AmazonDynamoDBFullAccess"},
+	{"DynamoDB::GlobalTable DynamoDB::Table", func(p *value.Object) bool { return mayEnableInsights(p) }, linkedRole, "policy AmazonDynamoDBFullAccess"},
 	{"DynamoDB::GlobalTable", mayReplicate, linkedRole, "policy AmazonDynamoDBFullAccess"},
 	{"EC2::ClientVpnEndpoint", nil, linkedRole, "Client VPN's guide, on its service-linked role"},
 	{"EC2::CustomerGateway", withAny("CertificateArn"), linkedRole, "Site-to-Site VPN's guide, on AWSServiceRoleForVPCS2SVPN"},
@@ -82,6 +82,22 @@ func withText(names, texts string) func(*value.Object) bool {
 			return slices.ContainsFunc(strings.Fields(texts), func(text string) bool { return strings.Contains(written, text) })
 		})
 	}
+}
+
+// mayEnableInsights reports whether a table, or one of its indexes or replicas, has Contributor Insights
+// that are not plainly disabled.
+func mayEnableInsights(v any) bool {
+	if list, isList := v.([]any); isList {
+		return slices.ContainsFunc(list, mayEnableInsights)
+	}
+	members, _ := v.(*value.Object)
+	for name, member := range members.All() {
+		enabled, _ := value.Text(members.Object(name).Value("Enabled"))
+		if (name == "ContributorInsightsSpecification" && enabled != "false") || mayEnableInsights(member) {
+			return true
+		}
+	}
+	return false
 }
 
 // mayReplicate reports whether a global table may have a replica besides the one in its own region.

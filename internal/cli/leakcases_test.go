@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -27,7 +28,15 @@ type leakCase struct {
 // output, files, state or GitHub requests.
 func TestSecretsNeverReachOutput(t *testing.T) {
 	t.Parallel()
+	for depth := range 3 {
+		t.Run(fmt.Sprintf("%d nested stacks down", depth), func(t *testing.T) { testSecretsNeverReachOutput(t, depth) })
+	}
+}
+
+func testSecretsNeverReachOutput(t *testing.T, depth int) {
+	t.Parallel()
 	w := newLeakWorld(t)
+	w.nest(depth)
 	base := []string{"INPUT_APP=app", "INPUT_ALL=true", "INPUT_VERBOSE=true",
 		"INPUT_PARAMETERS=Planted:Password=" + planted["NoEcho"] + "\nPlanted:Pin=" + planted["pin"]}
 	step := func(command string, env ...string) []string {
@@ -63,7 +72,7 @@ func TestSecretsNeverReachOutput(t *testing.T) {
 		{name: "drift as JSON", env: asJSON("drift"), fails: true},
 		{name: "drift with a failed read", env: step("drift"), fails: true, first: func() { w.echo("sqs", "ListQueueTags", "planted") }},
 		{name: "drift accepted", env: step("drift", "INPUT_ACCEPT=true", "INPUT_YES=true"), fails: true, first: clear}, // fails because the sandbox cannot read every resource
-		{name: "state refresh-observed", args: []string{"state", "refresh-observed", "Planted", "--json"}, fails: true},
+		{name: "state refresh-observed", args: []string{"state", "refresh-observed", "Planted", "--json"}, fails: depth == 0},
 		{name: "scrub", args: []string{"scrub", "Planted", "--app", "app", "--dry-run", "--json"}},
 		{name: "permissions", args: []string{"permissions", "--app", "app", "--all"}},
 		{name: "doctor", env: step("doctor")},
@@ -92,6 +101,9 @@ func TestSecretsNeverReachOutput(t *testing.T) {
 		{name: "state orphan", args: []string{"state", "orphan", "Preview-7-Web", "--resource", "Queue", "--yes"}},
 		{name: "sweep", env: []string{"INPUT_COMMAND=sweep", "INPUT_STACKS=Preview-{pr}-Web", "INPUT_YES=true"}, first: func() { w.hub.Pull(repository, 7, "closed") }},
 	} {
+		if depth > 0 && c.name == "orphan of a construct" {
+			break // the remaining cases name resources of the top-level stack
+		}
 		t.Run(c.name, func(t *testing.T) {
 			w.t = t
 			if c.first != nil {

@@ -1,0 +1,63 @@
+package commands_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// passDown writes nested stacks in which a resource at the given depth gets a value as the parameter P. It
+// returns the top-level stack's resource.
+func (s *shortSecretStack) passDown(depth int, passed, resource string) string {
+	for level := depth; level > 0; level-- {
+		file, v := fmt.Sprintf("Level%d.json", level), `{"Ref": "P"}`
+		s.Write(file, `{"Parameters": {"P": {"Type": "String"}}, "Resources": {`+resource+`}}`)
+		if level == 1 {
+			v = passed
+		}
+		resource = fmt.Sprintf(`"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": %q},
+			"Properties": {"TemplateURL": "https://example.com/%[1]s", "Parameters": {"P": %s}}}`, file, v)
+	}
+	return resource
+}
+
+func TestNestedStackIsUnchangedIfItsParameterContainsASecretByChance(t *testing.T) {
+	t.Parallel()
+	const subscription = `"Mail": {"Type": "AWS::SNS::Subscription", "Properties": {"TopicArn": {"Ref": "P"},
+		"Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:inbox"}}`
+	for depth := 1; depth <= 2; depth++ {
+		for _, passed := range []string{topicARN, `{"Ref": "Alerts"}`} {
+			forEachSource(t, "admin", func(t *testing.T, s *shortSecretStack) {
+				nested := s.passDown(depth, passed, subscription)
+				s.deploy(result.Success, alertsTopic, nested)
+				run := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection, Parameters: s.parameters}))
+				if c := run.Stacks[0].Plan.Change("Inner"); c.Action != plan.NoChange {
+					t.Errorf("depth %d, %s: the unchanged app plans to %s its nested stack", depth, passed, c.Action)
+				}
+				s.deploy(result.Success, strings.Replace(alertsTopic, `"one"`, `"two"`, 1), nested)
+				s.WantOnce("Subscribe")
+			})
+		}
+	}
+}
+
+// Ref passes the name in plain text, so only the search for the value keeps it out of the nested stack's state.
+func TestNameBuiltFromANoEchoValueStaysHiddenInANestedStack(t *testing.T) {
+	const word = "zq9x7kv2m4"
+	s := startShortSecret(t, noEchoSecret, word)
+	named := `"Named": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Fn::Join": ["-", ["shop", SECRET]]}}}`
+	nested := s.passDown(1, `{"Ref": "Named"}`, linkedParameter("Copy", "/copy", `{"Ref": "P"}`)+
+		`, "Logs": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Fn::Sub": "/copy/${P}"}}}`)
+	for range 2 {
+		s.deploy(result.Success, named, nested)
+	}
+	row := enginetest.RecordOf(t, s.Sandbox, "cdkd/Slow~Inner/us-east-1/").Row("Copy")
+	if got := row.Properties.String("Value"); strings.Contains(got, word) || s.CountRequests("CreateLogGroup") != 2 {
+		t.Errorf("state has the value %q, and %d log groups were created", got, s.CountRequests("CreateLogGroup"))
+	}
+}

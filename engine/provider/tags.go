@@ -14,6 +14,12 @@ import (
 // separate reports whether the type has dedicated tagging calls.
 func (t Tags) separate() bool { return t.Property != "" && (t.Add != nil || t.Set != nil) }
 
+// KeepsOtherTags reports whether an update leaves alone the tags that the template never declared. Tags that
+// are sent with the other properties replace them.
+func (r Resource) KeepsOtherTags() bool {
+	return r.Tags.separate() || slices.ContainsFunc(r.Satellites, func(s Satellite) bool { return slices.Contains(s.Properties, r.Tags.Property) })
+}
+
 // tag tags a resource that was created without tags.
 func (d *Driver) tag(ctx context.Context, r *Request) error {
 	t := d.res.Tags

@@ -21,11 +21,9 @@ import (
 func (s Update) updatesByElement(router *provider.Router, path string) bool {
 	bySDK := s.Decision.Route.ProvisionedBy == state.BySDK
 	if driver := router.Driver(s.Change.Type); bySDK && driver != nil {
-		res := driver.Resource()
 		property, _, _ := strings.Cut(path, ".")
-		if property == res.Tags.Property { // tags that go with the other properties replace the live ones
-			hasOwnCall := slices.ContainsFunc(res.Satellites, func(part provider.Satellite) bool { return slices.Contains(part.Properties, property) })
-			return hasOwnCall || res.Tags.Add != nil || res.Tags.Set != nil
+		if res := driver.Resource(); property == res.Tags.Property {
+			return res.KeepsOtherTags()
 		}
 	}
 	return catalog.KeepsOthersEntries(s.Change.Type, path, bySDK)

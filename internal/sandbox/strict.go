@@ -51,6 +51,13 @@ func (s *Sandbox) Settle() {
 	}
 }
 
+// SetBackfill sets how long DynamoDB takes to fill each later index. A table's clock advances by five
+// seconds with each description and each rejected request. It needs Options.Strict.
+func (s *Sandbox) SetBackfill(d time.Duration) { s.strict.SetBackfill(d) }
+
+// AgeTables advances the clock of every DynamoDB table. It needs Options.Strict.
+func (s *Sandbox) AgeTables(d time.Duration) { s.strict.AgeTables(d) }
+
 // resetStrict discards the delays and quota usage that are tracked for Options.Strict.
 func (s *Sandbox) resetStrict() {
 	if s.strict != nil {
@@ -82,12 +89,16 @@ func (s *Sandbox) serve(c *call) *answer {
 	// Requests for S3 objects skip the rules of package strict, because objects are strongly
 	// consistent.
 	isObject := c.Service == "s3" && strings.Contains(c.Resource, "/")
-	if s.strict == nil || isObject || strings.Contains(c.http.Header.Get("Authorization"), lenientKey) {
+	if s.strict == nil || isObject {
 		forward()
 		return out
 	}
-	body, rejection := s.strict.Serve(strict.Call{
-		Service: c.Service, Action: c.Action, Region: c.Region, Resource: c.Resource, HTTP: c.http, Body: c.parseBody(),
+	serve := s.strict.Serve
+	if strings.Contains(c.http.Header.Get("Authorization"), lenientKey) {
+		serve = s.strict.ServeExempt
+	}
+	body, rejection := serve(strict.Call{
+		Service: c.Service, Action: c.Action, Region: c.Region, Resource: c.Resource, HTTP: c.http, Body: c.parseBody(), Raw: c.body,
 	}, forward)
 	if rejection != nil {
 		s.edit(func() { c.Rejection = rejection })

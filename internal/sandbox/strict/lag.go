@@ -86,9 +86,10 @@ func containsName(text, name string) bool {
 	return strings.Contains(text, name) && regexp.MustCompile(`(^|[^\w-])`+regexp.QuoteMeta(name)+`($|[^\w-])`).MatchString(text)
 }
 
-// Settle ends all simulated eventual-consistency delays. It stands in for the time that passes
-// between two real commands.
+// Settle ends all simulated delays, including backfills and cooldowns. It stands in for the time
+// that passes between two real commands.
 func (l *Layer) Settle() {
+	l.AgeTables(longestWait)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lags = nil

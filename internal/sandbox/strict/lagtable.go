@@ -185,8 +185,6 @@ var busy = []lag{
 var rates = []lag{
 	{after: event{"apigateway: CreateRestApi", anyResource}, rejects: "apigateway: CreateRestApi", count: sdkAttempts, with: apiGatewayRate},
 	{after: event{"apigateway: DeleteRestApi", anyResource}, rejects: "apigateway: DeleteRestApi", count: 5 * sdkAttempts, with: apiGatewayRate},
-	{after: event{"dynamodb: UpdateTimeToLive", input("TableName")}, rejects: "dynamodb: UpdateTimeToLive", count: 3600,
-		with: Rejection{400, "ValidationException", "Time to live has been modified multiple times within a fixed interval", "API, UpdateTimeToLive: one change per hour"}},
 }
 
 var apiGatewayRate = Rejection{429, "TooManyRequestsException", "Too Many Requests", "API Gateway Developer Guide, quotas: one request every 30 seconds"}

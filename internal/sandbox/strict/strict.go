@@ -1,19 +1,21 @@
 // Package strict rejects requests that an emulator accepts but that AWS may reject.
 //
-// The rules are in four tables:
+// The rules are in five tables:
 //   - lags: a new resource or role is not visible yet, a changed resource is busy, or a fixed
 //     request rate is exceeded;
 //   - conflicts: two writes to one resource, such as a bucket, overlap;
 //   - quotas: a resource has too many items, such as a rule's targets;
-//   - checks: the request is invalid, by the API model or by a documented rule.
+//   - checks: the request is invalid, by the API model or by a documented rule;
+//   - tableRules: a DynamoDB table's settings, indexes or recent changes forbid the request.
 //
 // A lag lasts for a number of requests, so a client that retries succeeds however briefly it
 // pauses.
 //
 // Each rule names its source: "API" is the service's API reference, "Terraform" is
 // hashicorp/terraform-provider-aws, "cdkd" is go-to-k/cdkd, and "recorded" is a real AWS response
-// in LocalStack's snapshot tests. Error messages that were not recorded only approximate AWS's
-// wording.
+// in LocalStack's snapshot tests. "ACK 148" is the measurement DDB-TABLE-148 in docs/api-quirks of
+// aws-controllers-k8s/dynamodb-controller. Error messages that were not recorded only approximate
+// AWS's wording.
 package strict
 
 import (
@@ -21,6 +23,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/org/cdkd-action/internal/sandbox/apimodel"
 	"github.com/org/cdkd-action/internal/sandbox/wire"
@@ -32,6 +35,7 @@ type Call struct {
 	Resource                string // the target resource's name, as in a REST request's path
 	HTTP                    *http.Request
 	Body                    *wire.Node
+	Raw                     []byte // the body as it was sent
 }
 
 // A Rejection is the error response to a call.
@@ -55,6 +59,8 @@ type Layer struct {
 	lags     []*activeLag
 	writing  map[parent]bool
 	children map[parent]map[string]bool
+	tables   map[tableKey]*table
+	backfill time.Duration
 }
 
 // A parent is the key under which one rule tracks concurrent writes to a resource, or the
@@ -67,12 +73,15 @@ type parent struct {
 
 // New returns a Layer. If models is nil, requests are not validated against AWS's API models.
 func New(models *apimodel.Models) *Layer {
-	return &Layer{models: models, writing: map[parent]bool{}, children: map[parent]map[string]bool{}}
+	return &Layer{
+		models: models, writing: map[parent]bool{}, children: map[parent]map[string]bool{},
+		tables: map[tableKey]*table{}, backfill: defaultBackfill,
+	}
 }
 
 // Serve either rejects a call, or forwards it and returns the response body to send.
 func (l *Layer) Serve(c Call, forward func() (body []byte, succeeded bool)) ([]byte, *Rejection) {
-	for _, reject := range []func(Call) *Rejection{l.validate, l.checkLags, l.checkQuotas} {
+	for _, reject := range []func(Call) *Rejection{l.validate, l.checkLags, l.checkQuotas, l.checkTable} {
 		if r := reject(c); r != nil {
 			return nil, r
 		}
@@ -84,9 +93,18 @@ func (l *Layer) Serve(c Call, forward func() (body []byte, succeeded bool)) ([]b
 	defer endWrite()
 	body, succeeded := forward()
 	if succeeded {
-		body = l.reportBusy(c, body)
+		body = l.reportBusy(c, l.trackTable(c, body))
 		l.startLags(c, body)
 		l.countChildren(c)
+	}
+	return body, nil
+}
+
+// ServeExempt is like [Layer.Serve], but rejects nothing. The call still changes the model of its table.
+func (l *Layer) ServeExempt(c Call, forward func() (body []byte, succeeded bool)) ([]byte, *Rejection) {
+	body, succeeded := forward()
+	if succeeded {
+		body = l.trackTable(c, body)
 	}
 	return body, nil
 }

@@ -11,7 +11,7 @@ import (
 // l rejects the request, or "".
 func send(l *Layer, request string, respond func() string) string {
 	parts := strings.SplitN(request, " ", 3)
-	c := Call{Service: parts[0], Action: parts[1], Region: "us-east-1", Body: wire.Parse([]byte(parts[2]))}
+	c := Call{Service: parts[0], Action: parts[1], Region: "us-east-1", Body: wire.Parse([]byte(parts[2])), Raw: []byte(parts[2])}
 	if _, r := l.Serve(c, func() ([]byte, bool) { return []byte(respond()), true }); r != nil {
 		return r.Code
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // Fail adds a resource's failure to the result and returns err. If the operation stopped only
@@ -30,6 +31,9 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 		LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: c.Action, PhysicalID: physicalID, Refused: refused,
 		Message: r.env.Mask(err.Error()), Remedy: cmp.Or(Remedy(err), r.rejectionRemedy(c, err)),
 		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version),
+	}
+	if wait := cooldownRemedy(err); wait != "" {
+		failure.Remedy = advice.Then(wait, "deploy again")
 	}
 	if Stopped(err) {
 		failure.Stopped, failure.Remedy, failure.Page = true, "", ""

@@ -49,7 +49,7 @@ func Remedy(err error) string {
 	case Unreachable(err):
 		return "AWS could not be reached: check the network and proxy settings, then rerun the command"
 	}
-	return ""
+	return cooldownRemedy(err)
 }
 
 // A RemedyError adds advice to an error, such as how to unblock a refused delete.

@@ -29,9 +29,11 @@ func (e *evidence) unfoundedState() (violations []string) {
 			if old != nil && value.Equal(old.Value("properties"), row.Value("properties")) {
 				continue
 			}
-			// The rollback of a replacement returns to a resource that it did not change.
+			// The rollback of a replacement returns to a resource that it did not change. The rollback of a
+			// table leaves the changes that a read found there, although the previous app lacks them.
 			entry := row.String("physicalId") + value.JSON(row.Value("properties"))
-			returns := seen[entry] && (old == nil || e.created(id))
+			readTable := slices.Concat(e.answers(id, "DescribeTable"), e.answers(id, "DescribeTimeToLive")) != nil
+			returns := seen[entry] && (old == nil || e.created(id) || readTable)
 			seen[entry] = true
 			if o.written && !returns {
 				violations = append(violations, e.unfoundedValues(id, old, row)...)
@@ -63,6 +65,11 @@ func (e *evidence) unfoundedValues(id string, old, row *value.Object) (violation
 		if isSwitch(l.text) {
 			found = found || accepted
 		}
+		if l.path == ".TimeToLiveSpecification.Enabled" && l.text == "true" {
+			found = found || slices.ContainsFunc(e.answers(id, "DescribeTimeToLive"), func(out *value.Object) bool {
+				return out.Object("TimeToLiveDescription").String("TimeToLiveStatus") == "ENABLED"
+			})
+		}
 		if !found && !slices.Contains(unchanged, l) && !l.needsNoRequest(e.created(id)) {
 			violations = append(violations, fmt.Sprintf("%s (%s): state records %s = %q, which was neither sent nor read", id, typ, l.path[1:], l.text))
 		}
@@ -73,6 +80,17 @@ func (e *evidence) unfoundedValues(id string, old, row *value.Object) (violation
 // isSwitch reports whether a value is one that APIs often express as a word, by the choice of the
 // operation or by omission. Any accepted write is evidence for it.
 func isSwitch(text string) bool { return text == "true" || text == "false" || text == "0" }
+
+// answers returns the responses to a resource's successful calls of an operation.
+func (e *evidence) answers(id, operation string) (all []*value.Object) {
+	for _, c := range e.calls {
+		own := c.Stack == e.Name && withoutSuffix(c.LogicalID) == id
+		if own && c.Operation == operation && !c.Failed {
+			all = append(all, c.Output)
+		}
+	}
+	return all
+}
 
 // exchanges returns the requests and responses for a resource, except those that AWS rejected.
 func (e *evidence) exchanges(id, physicalID string) (all []*value.Object) {

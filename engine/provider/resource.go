@@ -59,6 +59,10 @@ type Resource struct {
 	// still be unresolved, and again before the update is sent. An error rejects the update, and a
 	// warning is shown in the plan.
 	CheckUpdate func(d Diff) (warning string, err error)
+	// Inspect compares an update with the resource in AWS, for a type that refuses to set a value twice.
+	// Update and the Satellites then receive only what the resource lacks. Inspect changes nothing, and
+	// fails if the update would replace something that the app never declared. A plan does not call it.
+	Inspect func(ctx context.Context, r *Request) (LiveUpdate, error)
 	// Delete deletes the resource. An error whose code is in Gone counts as success.
 	Delete func(ctx context.Context, r *Request) error
 	// Read returns the properties in CloudFormation's shape, or ErrNotFound. If it is nil, the

@@ -44,6 +44,24 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 	if err := checkRegion(r); err != nil {
 		return Updated{}, err
 	}
+	lacking, live, err := d.fromLive(ctx, r)
+	if err != nil {
+		return Updated{}, err
+	}
+	out, err := d.send(ctx, lacking)
+	if err == nil && live.Finish != nil {
+		out.Unsettled, err = live.Finish(ctx)
+	}
+	if err != nil {
+		return Updated{}, err
+	}
+	out.Attributes = merge(live.Attributes, out.Attributes)
+	r.PhysicalID = cmp.Or(out.PhysicalID, r.PhysicalID)
+	return out, d.refresh(ctx, r, &out)
+}
+
+// send makes the calls of a prepared update, and waits for the resource to stabilize.
+func (d *Driver) send(ctx context.Context, r *Request) (Updated, error) {
 	diff := Compare(r.Previous, r.Properties)
 	changed, rest, err := d.validateAndSplit(r, diff)
 	if err != nil {
@@ -69,8 +87,7 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 			return Updated{}, err
 		}
 	}
-	r.PhysicalID = cmp.Or(out.PhysicalID, r.PhysicalID)
-	return out, d.refresh(ctx, r, &out)
+	return out, nil
 }
 
 // validateAndSplit returns an error if the type cannot make the update. Otherwise it divides the

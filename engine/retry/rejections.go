@@ -35,6 +35,9 @@ var rejections = []rejection{
 	{service: "CodeBuild", code: "InvalidInput", message: "Not authorized to perform", wait: visibilityWait},
 
 	{service: "DynamoDB", operation: "CreateTable", code: "ResourceInUse"}, // the table name is taken, so waiting does not help
+	// The provider handles these two, because a backfill can take hours.
+	{service: "DynamoDB", operation: "DeleteTable", code: "ResourceInUse", message: "while indexes are being"},
+	{service: "DynamoDB", operation: "UpdateTable", code: "LimitExceeded", message: "Only 1 online index"},
 	{service: "DynamoDB", code: "ResourceInUse", wait: busyWait},
 	{service: "DynamoDB", code: "ContinuousBackupsUnavailable", wait: busyWait},
 	{service: "DynamoDB", code: "LimitExceeded", message: "tags are being updated", wait: conflictWait},

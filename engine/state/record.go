@@ -101,8 +101,9 @@ type Resource struct {
 	UpdatePolicy *value.Object
 	// Overwritten holds the values that AWS had for properties which an update declared for the
 	// first time, and the accepted values in properties that it changed, so that a rollback can
-	// restore them. It is keyed by dotted path, and null means that the property had no value. It is
-	// set only in the copy of the state entry from before the update.
+	// restore them. For a table, it also holds the changes that the table already had. It is keyed by
+	// dotted path, such as GlobalSecondaryIndexes.byDate for an index, and null means that the property
+	// had no value. It is set only in the copy of the state entry from before the update.
 	Overwritten *value.Object
 	// PasswordHashed reports that the stored hash of the resource's NoEcho password is current.
 	// Other tools can change the password without updating the hash. The flag is therefore stored

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
@@ -48,7 +49,7 @@ func New(stack *checkpoint.Stack) *Client {
 
 	c.cloudControl = cloudcontrol.New(cloudcontrol.Options{
 		Recorded:       func(_ provider.Stack, typ, id string) bool { return stack.Inventory.Names(typ, id) },
-		Timeout:        c.Timeout,
+		Timeout:        func(typ string) time.Duration { return c.TimeoutVia(typ, state.ByCloudControl) },
 		Schema:         func(typ string) (*schema.Type, bool) { return c.router.Schema(typ) },
 		DeleteDirectly: awssdk.DirectDelete,
 		UpdateDirectly: awssdk.DirectUpdate,

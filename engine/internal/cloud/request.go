@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/provider"
@@ -33,6 +34,7 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 		Notice: func(text string) {
 			c.report.Observe(run.Event{Kind: run.Notice, LogicalID: logicalID, Type: typ, Text: withoutName(text)})
 		},
+		Warn: func(text string) { c.report.Warn("%s (%s): %s", logicalID, typ, text) },
 		Waiting: func(what, line string) {
 			c.statuses.set(logicalID, what)
 			c.report.Observe(run.Event{Kind: run.ResourceAwaits, LogicalID: logicalID, Type: typ, Text: what})
@@ -66,13 +68,19 @@ const defaultTimeout = 30 * time.Minute
 // the type is used as is. The general resource-timeout is raised to the minimum that the type is
 // known to need. If resource-timeout has its default value, a Cloud Control type also gets at least
 // the handler timeout from its schema.
-func (c *Client) Timeout(typ string) time.Duration {
+func (c *Client) Timeout(typ string) time.Duration { return c.TimeoutVia(typ, "") }
+
+// TimeoutVia is like [Client.Timeout] for a resource whose provider is known. A table also gets its
+// schema's timeout if it goes through Cloud Control, where a new replica can take hours.
+func (c *Client) TimeoutVia(typ, provisionedBy string) time.Duration {
 	options := &c.stack.Run.Options
 	if exact, ok := options.TypeTimeouts[typ]; ok {
 		return exact
 	}
 	limit := max(options.ResourceTimeout, restype.MinTimeout(c.router, typ))
-	if shape, ok := c.router.Schema(typ); ok && options.ResourceTimeout == defaultTimeout && c.router.Driver(typ) == nil {
+	isTable := catalog.Of(typ).Indexes != ""
+	byHandler := c.router.Driver(typ) == nil || (isTable && provisionedBy == state.ByCloudControl)
+	if shape, ok := c.router.Schema(typ); ok && options.ResourceTimeout == defaultTimeout && byHandler {
 		return max(limit, shape.Timeout)
 	}
 	return limit

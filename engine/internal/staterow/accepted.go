@@ -40,9 +40,9 @@ func WithSameKey(list []any, element any, key string) *value.Object {
 // update, and released has the properties that the update sent. The result also lists the dotted paths of
 // those values.
 func WithOverwritten(properties, released *value.Object, previous *state.Resource) (restored *value.Object, paths []string) {
-	restored = OrEmpty(properties).Clone()
+	restored = WithExisting(properties, released, previous)
 	for path, v := range previous.Overwritten.All() {
-		if v == nil || Masked(v) {
+		if v == nil || Masked(v) || IndexAt(previous.ResourceType, path) != "" {
 			continue
 		}
 		if path == catalog.Of(previous.ResourceType).Indexes {

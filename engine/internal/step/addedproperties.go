@@ -89,6 +89,7 @@ func (s Revert) restore(req *provider.Request, send func(*provider.Request) (pro
 	}
 	rest := *req
 	rest.Previous, rest.Unsure = provider.Without(req.Previous, paths), true
+	rest.Properties = staterow.WithExisting(req.Properties, req.Previous, s.Operation.Previous)
 	if provider.Compare(rest.Previous, rest.Properties).Properties() == nil {
 		return updated, err
 	}
@@ -106,11 +107,11 @@ func (s Revert) mayStillHave(req *provider.Request, path string) bool {
 
 // reportLeftovers reports the values that the deploy added and AWS still has after the revert.
 func (s Revert) reportLeftovers(ctx context.Context, x *Executor, req *provider.Request) {
-	added := addedLeaves("", req.Properties, req.Previous)
+	previous := s.Operation.Previous
+	added := addedLeaves("", staterow.WithExisting(req.Properties, req.Previous, previous), req.Previous)
 	if len(added) == 0 {
 		return
 	}
-	previous := s.Operation.Previous
 	live, err := x.cloud.Read(ctx, req.LogicalID, previous)
 	if err != nil {
 		x.notice(req.LogicalID, req.Type, "", fmt.Sprintf("could not determine whether it still has the new %s: %v", strings.Join(added, ", "), err))

@@ -83,7 +83,7 @@ func (s Adopt) update(ctx context.Context, x *Executor) (provider.Created, error
 	pending := x.stack.Pending.Begin(&req, s.pendingCreate(x))
 	stable := s.Found
 	var updated provider.Updated
-	err := x.perform(ctx, eventOf(c.Action, &req), x.cloud.Timeout(c.Type), func(ctx context.Context, call permit) (_ string, err error) {
+	err := x.perform(ctx, eventOf(c.Action, &req), x.cloud.TimeoutVia(c.Type, s.ProvisionedBy()), func(ctx context.Context, call permit) (_ string, err error) {
 		if stable, err = x.stabilizeFound(ctx, call, s.Decision, &req, s.Found); err == nil {
 			updated, err = call.update(ctx, x.updater(s.Decision), &req)
 		}

@@ -229,7 +229,7 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 	ev.Rollback = s.Cause == Rollback
 	var effect provider.Effect
 	var unprotected bool
-	err = x.perform(ctx, ev, x.cloud.Timeout(row.ResourceType), func(ctx context.Context, call permit) (string, error) {
+	err = x.perform(ctx, ev, x.cloud.TimeoutVia(row.ResourceType, decision.Route.ProvisionedBy), func(ctx context.Context, call permit) (string, error) {
 		unprotected = x.stack.Run.Options.RemoveProtection && x.removeProtection(ctx, call, decision, req)
 		policy := s.retryPolicy()
 		policy.Unprotected = unprotected

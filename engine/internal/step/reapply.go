@@ -25,7 +25,7 @@ type Reapply struct {
 func (s Reapply) apply(ctx context.Context, x *Executor, effects SideEffects) Outcome {
 	out, ev := outcome(s.Request.PhysicalID, nil), eventOf(plan.Update, s.Request)
 	ev.Rollback = x.rollingBack()
-	out.Err = x.perform(ctx, ev, x.cloud.Timeout(ev.Type), func(ctx context.Context, call permit) (string, error) {
+	out.Err = x.perform(ctx, ev, x.cloud.TimeoutVia(ev.Type, s.Decision.Route.ProvisionedBy), func(ctx context.Context, call permit) (string, error) {
 		updated, err := call.update(ctx, x.updater(s.Decision), s.Request)
 		out.Attributes = updated.Attributes
 		if err == nil {

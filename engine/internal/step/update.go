@@ -65,6 +65,10 @@ func (s Update) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	}
 	row, current := s.withOverwritten(ctx, x)
 	s.Row = row
+	if row, err = s.withExisting(ctx, x); err != nil {
+		return outcome(row.PhysicalID, err)
+	}
+	s.Row = row
 	c, req := s.Change, s.request(x)
 	s.allowForAccepted(x, req, current)
 	cloud.NoticeResent(req, c.Properties)
@@ -74,7 +78,7 @@ func (s Update) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	pending := x.stack.Pending.Begin(req, s.pendingUpdate(x.inventory.InDoubt(c.LogicalID)))
 	var updated provider.Updated
 	var effect provider.Effect
-	err = x.perform(ctx, eventOf(plan.Update, req), x.updateTimeout(row), func(ctx context.Context, call permit) (string, error) {
+	err = x.perform(ctx, eventOf(plan.Update, req), x.updateTimeout(row, s.ProvisionedBy()), func(ctx context.Context, call permit) (string, error) {
 		err := x.writeAheadUpdate(ctx, pending)
 		if err != nil {
 			return "", err
@@ -123,6 +127,10 @@ func (s Update) request(x *Executor) *provider.Request {
 	x.prover.Names.Set(req)
 	s.allowForUnknownValues(req, staterow.Begun(x.router, s.Row), x.inventory.InDoubt(req.LogicalID))
 	req.Previous = provider.Without(req.Previous, cloud.OmittedCredentials(s.Resolved))
+	s.leaveExisting(x, req)
+	if !x.stack.Run.Options.NoRollback {
+		req.Halted = x.stack.Stop()
+	}
 	return req
 }
 
@@ -192,8 +200,8 @@ func (s Update) finish(ctx context.Context, x *Executor, updated provider.Update
 
 // updateTimeout returns the timeout of an update, including any gradual rollout under its
 // UpdatePolicy.
-func (x *Executor) updateTimeout(row *state.Resource) time.Duration {
-	timeout := x.cloud.Timeout(row.ResourceType)
+func (x *Executor) updateTimeout(row *state.Resource, provisionedBy string) time.Duration {
+	timeout := x.cloud.TimeoutVia(row.ResourceType, provisionedBy)
 	if _, exact := x.stack.Run.Options.TypeTimeouts[row.ResourceType]; row.UpdatePolicy != nil && !exact {
 		return max(timeout, rollout.Timeout)
 	}

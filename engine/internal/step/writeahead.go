@@ -24,7 +24,7 @@ import (
 //	Create, Adopt,    the create-token ledger entry, and for a Create the resource that
 //	Recreate, Replay  it replaces
 //	Update            a pending operation; the first one is written together with those of
-//	                  all planned updates whose values are known
+//	                  all planned updates whose values are known, except those of tables
 //	Delete, Revert    a pending operation, which the caller writes for a whole phase at
 //	                  once; or else the replaced resource's entry in pending.json, the
 //	                  rollback journal or a destroy's lock
@@ -137,7 +137,12 @@ func (x *Executor) plannedUpdates() (ops []state.OpenOperation) {
 		if plan.Unresolved(c.Desired) || slices.ContainsFunc(c.Properties, provisional) {
 			continue
 		}
-		op := Update{Definition: x.Define(c, template.Resolved{Stored: x.cloud.Redact(c.Desired)}), Row: row}.pendingUpdate(nil)
+		definition := x.Define(c, template.Resolved{Stored: x.cloud.Redact(c.Desired)})
+		// Without a record of what a table already has, the next run would take all of it for this update's work.
+		if x.inspector(definition) != nil {
+			continue
+		}
+		op := Update{Definition: definition, Row: row}.pendingUpdate(nil)
 		op.LogicalID, op.ResourceType = c.LogicalID, c.Type
 		ops = append(ops, op)
 	}

@@ -70,6 +70,18 @@ func TestResourceTimeoutFollowsOverridesAndTypeDefaults(t *testing.T) {
 			t.Errorf("timeout of %s = %s, want %s", typ, got, want)
 		}
 	}
+	for _, tt := range []struct {
+		typ, provisionedBy string
+		want               time.Duration
+	}{
+		{"AWS::DynamoDB::GlobalTable", state.ByCloudControl, 20 * time.Hour},
+		{"AWS::DynamoDB::GlobalTable", state.BySDK, 30 * time.Minute},
+		{"AWS::Kinesis::Stream", state.ByCloudControl, 30 * time.Minute}, // only tables depend on their provider
+	} {
+		if got := c.TimeoutVia(tt.typ, tt.provisionedBy); got != tt.want {
+			t.Errorf("timeout of %s through %s = %s, want %s", tt.typ, tt.provisionedBy, got, tt.want)
+		}
+	}
 	c.Stack().Run.Options.ResourceTimeout = 3 * time.Hour
 	if got := c.Timeout("AWS::OpenSearchService::Domain"); got != 3*time.Hour {
 		t.Errorf("timeout of a slow type = %s, want the general limit of 3h", got)

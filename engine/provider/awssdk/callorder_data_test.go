@@ -138,16 +138,18 @@ func TestTableAndStreamCallsAreSentInRequiredOrder(t *testing.T) {
 		},
 		"dynamodb/table.go: a key change outlasts the table's status": {
 			typ: "DynamoDB::Table", before: `{}`, after: `{"SSESpecification": {"SSEEnabled": true}}`,
-			responses: responses{"UpdateTable": {updated}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE", "SSEDescription": {"Status": "UPDATING"}}}`, activeTable}},
+			responses: responses{"UpdateTable": {updated}, "DescribeTable": {activeTable, `{"Table": {"TableStatus": "ACTIVE", "SSEDescription": {"Status": "UPDATING"}}}`, activeTable}},
 		},
 		"dynamodb/table.go: warm throughput has its own calls": {
 			typ: "DynamoDB::Table", before: `{"GlobalSecondaryIndexes": [{"IndexName": "i"}]}`, after: `{` + warm + `, "GlobalSecondaryIndexes": [{"IndexName": "i", ` + warm + `}]}`,
-			responses: responses{"UpdateTable": {updated, updated, updated}, "DescribeTable": {activeTable}},
-			has:       []string{`{"TableName":"res","WarmThroughput"`, `{"IndexName":"i","WarmThroughput"`}, lacks: []string{`},"WarmThroughput"`},
+			responses: responses{"UpdateTable": {updated, updated, updated}, "DescribeTable": {
+				`{"Table": {"TableStatus": "ACTIVE", "GlobalSecondaryIndexes": [{"IndexName": "i", "IndexStatus": "ACTIVE"}]}}`,
+			}},
+			has: []string{`{"TableName":"res","WarmThroughput"`, `{"IndexName":"i","WarmThroughput"`}, lacks: []string{`},"WarmThroughput"`},
 		},
 		"dynamodb/table.go: a step may take the whole timeout": {
 			typ: "DynamoDB::Table", before: `{}`, after: `{"BillingMode": "PAY_PER_REQUEST", "DeletionProtectionEnabled": true}`,
-			responses: responses{"UpdateTable": {updated, updated}, "DescribeTable": slowly(`{"Table": {"TableStatus": "UPDATING"}}`, activeTable)},
+			responses: responses{"UpdateTable": {updated, updated}, "DescribeTable": append([]string{activeTable}, slowly(`{"Table": {"TableStatus": "UPDATING"}}`, activeTable)...)},
 		},
 		"kinesis/stream.go: resharding may take the whole timeout": {
 			typ: "Kinesis::Stream", before: `{"ShardCount": 1}`, after: `{"ShardCount": 2}`,

@@ -65,8 +65,8 @@ var (
 	kinesisPrecision = provider.Rename{"KinesisStreamSpecification.ApproximateCreationDateTimePrecision": "EnableKinesisStreamingConfiguration.ApproximateCreationDateTimePrecision"}
 )
 
-// tableActive waits until a table and its indexes are ACTIVE. No wait mode skips it, because a
-// table rejects changes while it is being created.
+// tableActive waits until a table and its indexes are ACTIVE, apart from an index that is backfilling.
+// No wait mode skips it, because a table rejects changes while it is being created.
 var tableActive = &provider.Waiter{
 	From: provider.WaitNone, What: "the table and its indexes to be ACTIVE",
 	OK:     []string{string(types.TableStatusActive)},
@@ -77,18 +77,24 @@ var tableActive = &provider.Waiter{
 		if err != nil {
 			return "", "", err
 		}
-		for _, i := range t.GlobalSecondaryIndexes {
-			if i.IndexStatus != types.IndexStatusActive {
-				return string(i.IndexStatus), "index " + aws.ToString(i.IndexName), nil
-			}
-		}
-		// Wait for re-encryption to finish. Until then, the table needs its old KMS key, which the
-		// deploy may delete next.
-		if sse := t.SSEDescription; sse != nil && sse.Status == types.SSEStatusUpdating && t.TableStatus == types.TableStatusActive {
-			return string(sse.Status), "encryption key", nil
-		}
-		return string(t.TableStatus), "", nil
+		state, detail = tableState(t)
+		return state, detail, nil
 	},
+}
+
+// tableState returns the status of what keeps a table busy, or else of the table.
+func tableState(t *types.TableDescription) (state, detail string) {
+	for _, i := range t.GlobalSecondaryIndexes {
+		if i.IndexStatus != types.IndexStatusActive && !isBackfilling(i) {
+			return string(i.IndexStatus), "index " + aws.ToString(i.IndexName)
+		}
+	}
+	// Wait for re-encryption to finish. Until then, the table needs its old KMS key, which the
+	// deploy may delete next.
+	if sse := t.SSEDescription; sse != nil && sse.Status == types.SSEStatusUpdating && t.TableStatus == types.TableStatusActive {
+		return string(sse.Status), "encryption key"
+	}
+	return string(t.TableStatus), ""
 }
 
 func describeTable(ctx context.Context, r *provider.Request, name string) (*types.TableDescription, error) {
@@ -146,14 +152,22 @@ func table(typ string) provider.Resource {
 		},
 		Update:      updateTable,
 		CheckUpdate: checkTimeToLive,
-		Delete:      provider.Call(dynamoClient, (*dynamodb.Client).DeleteTable, byID[dynamodb.DeleteTableInput]("TableName")),
+		Inspect:     inspectTable,
+		Delete:      deleteTable,
 		Gone:        tableGone,
 		Wait:        tableActive,
 		DeleteWait: &provider.Waiter{
 			From: provider.WaitNone, What: "the table to be deleted", First: 500 * time.Millisecond, Cap: 5 * time.Second,
-			Read: tableActive.Read,
+			// Only the table's own status counts, because a delete may first delete an index.
+			Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+				t, err := describeTable(ctx, r, r.PhysicalID)
+				if err != nil {
+					return "", "", err
+				}
+				return string(t.TableStatus), "", nil
+			},
 		},
-		ReadFirst: []string{"BillingMode", "ProvisionedThroughput", "SSESpecification", "TimeToLiveSpecification", "KinesisStreamSpecification"},
+		ReadFirst: []string{"KinesisStreamSpecification"},
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID
 			if name == "" {

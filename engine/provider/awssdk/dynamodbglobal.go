@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
@@ -33,6 +34,11 @@ func globalTable() provider.Resource {
 			}
 			return []string{"Replicas"}
 		},
+	}
+	res.Inspect = func(ctx context.Context, r *provider.Request) (provider.LiveUpdate, error) {
+		live, err := inspectTable(ctx, r)
+		live.Restore = asGlobalValues(live.Restore)
+		return live, err
 	}
 	create := res.Create
 	res.Create = func(ctx context.Context, r *provider.Request) (provider.Created, error) {
@@ -98,4 +104,32 @@ func setOnDemandLimits(out, global, replica *value.Object) {
 	if limits.Len() > 0 {
 		out.Set("OnDemandThroughput", limits)
 	}
+}
+
+// asGlobalValues converts [provider.LiveUpdate.Restore] from an ordinary table's structure to a global
+// table's. It omits the key and the table's limits, which a global table spreads over several properties.
+func asGlobalValues(restore *value.Object) *value.Object {
+	out := pickKeys(restore, "BillingMode", tableStream, timeToLive, warmThroughput)
+	for path, v := range restore.All() {
+		switch {
+		case path == "DeletionProtectionEnabled", path == "TableClass":
+			out.Set("Replicas."+path, v)
+		case strings.HasPrefix(path, indexList+"."):
+			out.Set(path, nil)
+			if index, exists := v.(*value.Object); exists {
+				out.Set(path, asGlobalIndex(index))
+			}
+		}
+	}
+	return out
+}
+
+func asGlobalIndex(index *value.Object) *value.Object {
+	out := pickKeys(index, "IndexName", "KeySchema", "Projection", warmThroughput)
+	for _, kind := range []string{"Read", "Write"} {
+		if limit := pickKeys(index.Object(onDemandThroughput), "Max"+kind+"RequestUnits"); limit.Len() > 0 {
+			out.Set(kind+"OnDemandThroughputSettings", limit)
+		}
+	}
+	return out
 }

@@ -23,25 +23,15 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 		return provider.Updated{}, err
 	}
 	var out provider.Updated
-	if r.Unsure && d.Changed("GlobalSecondaryIndexes", "StreamSpecification") {
-		now, err := dynamoClient(r.Session).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &r.PhysicalID})
-		if err != nil {
-			return provider.Updated{}, err
-		}
-		steps = slices.DeleteFunc(steps, func(in *dynamodb.UpdateTableInput) bool { return indexChangeApplied(now.Table, in) })
-		if d.Changed("StreamSpecification") {
-			steps, out.Attributes = streamSteps(r, now.Table, steps), streamARN(now.Table)
-		}
-	}
 	active := *tableActive
 	for i, in := range steps {
 		if i > 0 {
-			active.Timeout = timeLeft(ctx) // an index backfill can take hours
+			active.Timeout = timeLeft(ctx)
 			if err := active.Wait(ctx, r); err != nil {
 				return out, err
 			}
 		}
-		answer, err := dynamoClient(r.Session).UpdateTable(ctx, in)
+		answer, err := sendInTurn(ctx, r, in)
 		if err != nil {
 			return out, err
 		}
@@ -62,46 +52,14 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 	return out, err
 }
 
-// indexChangeApplied reports whether an UpdateTable call is no longer needed, because the index
-// that it creates already exists or the index that it deletes is gone.
-func indexChangeApplied(t *types.TableDescription, step *dynamodb.UpdateTableInput) bool {
-	has := func(name *string) bool {
-		return slices.ContainsFunc(t.GlobalSecondaryIndexes, func(i types.GlobalSecondaryIndexDescription) bool {
-			return aws.ToString(i.IndexName) == aws.ToString(name) && i.IndexStatus != types.IndexStatusDeleting
-		})
-	}
-	return slices.ContainsFunc(step.GlobalSecondaryIndexUpdates, func(u types.GlobalSecondaryIndexUpdate) bool {
-		return (u.Create != nil && has(u.Create.IndexName)) || (u.Delete != nil && !has(u.Delete.IndexName))
-	})
-}
-
-// streamSteps corrects the planned UpdateTable calls after a failed or interrupted update, when
-// state may not match the table's stream. It drops the stream calls if the live stream is already
-// as desired, and disables the stream first only if one is enabled.
-func streamSteps(r *provider.Request, t *types.TableDescription, steps []*dynamodb.UpdateTableInput) []*dynamodb.UpdateTableInput {
-	var has types.StreamViewType
-	if s := t.StreamSpecification; s != nil && aws.ToBool(s.StreamEnabled) {
-		has = s.StreamViewType
-	}
-	upToDate := string(has) == text(r.Properties.Object("StreamSpecification"), "StreamViewType")
-	steps = slices.DeleteFunc(steps, func(in *dynamodb.UpdateTableInput) bool {
-		return in.StreamSpecification != nil && (upToDate || !aws.ToBool(in.StreamSpecification.StreamEnabled))
-	})
-	if upToDate || has == "" {
-		return steps
-	}
-	return slices.Insert(steps, 0, &dynamodb.UpdateTableInput{TableName: &r.PhysicalID, StreamSpecification: &types.StreamSpecification{StreamEnabled: aws.Bool(false)}})
-}
-
 // keepsWarmThroughput reports whether a rollback would lower the warm throughput of a
 // table or index, which DynamoDB rejects.
 func keepsWarmThroughput(r *provider.Request, what string, old, new any) bool {
-	units := func(of any, member string) int64 {
+	warm := func(of any, member string) int64 {
 		o, _ := of.(*value.Object)
-		n, _ := value.Integer(o.Object("WarmThroughput").Value(member))
-		return n
+		return units(o.Object(warmThroughput), member)
 	}
-	lowered := func(member string) bool { return units(new, member) < units(old, member) }
+	lowered := func(member string) bool { return warm(new, member) < warm(old, member) }
 	keeps := r.Rollback && (lowered("ReadUnitsPerSecond") || lowered("WriteUnitsPerSecond"))
 	if keeps {
 		reportIrreversible(r, "%s keeps its new WarmThroughput, which cannot be reduced", what)
@@ -141,9 +99,6 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 	if (rebilled || d.Changed("ProvisionedThroughput")) && want.BillingMode != types.BillingModePayPerRequest {
 		capacity.ProvisionedThroughput = want.ProvisionedThroughput
 	}
-	if d.Changed("OnDemandThroughput") && want.BillingMode != types.BillingModeProvisioned {
-		capacity.OnDemandThroughput = want.OnDemandThroughput
-	}
 	var warm []dynamodb.UpdateTableInput // each warm throughput change needs its own call
 	if d.Changed("WarmThroughput") && !keepsWarmThroughput(r, "the table", d.Old, d.New) && want.WarmThroughput != nil {
 		warm = append(warm, dynamodb.UpdateTableInput{WarmThroughput: want.WarmThroughput})
@@ -176,8 +131,13 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 			capacity.GlobalSecondaryIndexUpdates = append(capacity.GlobalSecondaryIndexUpdates, types.GlobalSecondaryIndexUpdate{Update: &u})
 		}
 	}
-	if capacity.BillingMode != "" || capacity.ProvisionedThroughput != nil || capacity.OnDemandThroughput != nil || capacity.GlobalSecondaryIndexUpdates != nil {
+	if capacity.BillingMode != "" || capacity.ProvisionedThroughput != nil || capacity.GlobalSecondaryIndexUpdates != nil {
 		add(capacity)
+	}
+	// The table's limits cannot share a request with those of an index.
+	hasLimits := want.OnDemandThroughput != nil && want.BillingMode != types.BillingModeProvisioned
+	if hasLimits && d.Changed("OnDemandThroughput") {
+		add(dynamodb.UpdateTableInput{OnDemandThroughput: want.OnDemandThroughput})
 	}
 	for _, in := range warm {
 		add(in)
@@ -224,6 +184,8 @@ var (
 	newIndex      = provider.Shape[types.CreateGlobalSecondaryIndexAction](asIs)
 )
 
+const managedTableKey = "alias/aws/dynamodb"
+
 // encryptionKey returns the table's effective KMS key, or "" for the AWS owned key. An update
 // compares these values, because DynamoDB rejects a request for the key that the table already
 // uses.
@@ -232,7 +194,7 @@ func encryptionKey(props *value.Object) string {
 	if !isTrue(sse, "SSEEnabled") {
 		return ""
 	}
-	return cmp.Or(text(sse, "KMSMasterKeyId"), "alias/aws/dynamodb")
+	return cmp.Or(text(sse, "KMSMasterKeyId"), managedTableKey)
 }
 
 // indexes returns the global secondary indexes by name.

@@ -53,14 +53,33 @@ func TestDynamoDBTableChangesSendTheExpectedAPICalls(t *testing.T) {
 		destination = `{"KinesisDataStreamDestinations": [{"StreamArn": %q, "DestinationStatus": %q}]}`
 	)
 	active := func() responses { return responses{"DescribeTable": {activeTable}, "UpdateTable": {activeTable}} }
+	having := func(members string) responses {
+		return responses{"DescribeTable": {`{"Table": {"TableStatus": "ACTIVE", ` + members + `}}`}, "UpdateTable": {activeTable}}
+	}
+	const (
+		limited = `"BillingModeSummary": {"BillingMode": "PAY_PER_REQUEST"}, "OnDemandThroughput": {"MaxReadRequestUnits": 5, "MaxWriteRequestUnits": 5}`
+		keyed   = `"SSEDescription": {"Status": "ENABLED", "KMSMasterKeyArn": "arn:aws:kms:eu-west-1:123456789012:key/1"}`
+		warming = `"WarmThroughput": {"ReadUnitsPerSecond": 12000, "Status": "UPDATING"}`
+		warm    = `{"WarmThroughput": {"ReadUnitsPerSecond": %d}}`
+		index   = `{"IndexName": "i", "KeySchema": [{"AttributeName": "a", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}, "IndexStatus": "ACTIVE"}`
+		indexed = `"AttributeDefinitions": [{"AttributeName": "a", "AttributeType": %q}], "GlobalSecondaryIndexes": [` + index + `]`
+	)
 	runAPICases(t, map[string]apiCase{
+		"the managed key replaces one that was set by hand": {typ: "DynamoDB::Table", old: `{}`, new: `{"SSESpecification": {"SSEEnabled": true}}`, responses: having(keyed),
+			calls: "DescribeTable UpdateTable DescribeTable"},
+		"the current key, by its ID": {typ: "DynamoDB::Table", old: `{}`, new: `{"SSESpecification": {"SSEEnabled": true, "KMSMasterKeyId": "1"}}`, responses: having(keyed),
+			calls: "DescribeTable"},
+		"warm throughput that is changing is unknown": {typ: "DynamoDB::Table", old: `{}`, new: fmt.Sprintf(warm, 12000), responses: having(warming),
+			calls: "DescribeTable UpdateTable DescribeTable"},
+		"an existing index on another type of key": {typ: "DynamoDB::Table", old: `{}`, new: `{` + fmt.Sprintf(indexed, "S") + `}`, responses: having(fmt.Sprintf(indexed, "N")),
+			calls: "DescribeTable", err: "already has an index i"},
 		"a renamed TTL attribute fails before any call": {typ: "DynamoDB::Table", old: fmt.Sprintf(ttl, "a", "STANDARD"), new: fmt.Sprintf(ttl, "b", "STANDARD_INFREQUENT_ACCESS"), err: "two deploys"},
 		"explicit defaults": {typ: "DynamoDB::Table", old: `{` + capacity + `}`, responses: active(), calls: "DescribeTable",
 			new: `{"SSESpecification": {"SSEEnabled": false}, "BillingMode": "PROVISIONED", "TableClass": "STANDARD", "DeletionProtectionEnabled": false, ` + capacity + `}`},
-		"one limit removed": {typ: "DynamoDB::Table", old: fmt.Sprintf(limits, `, "MaxWriteRequestUnits": 5`), new: fmt.Sprintf(limits, ""), responses: active(),
-			calls: "UpdateTable DescribeTable", sent: []string{`{"MaxReadRequestUnits":5,"MaxWriteRequestUnits":-1}`}},
-		"no limits with provisioned billing": {typ: "DynamoDB::Table", old: fmt.Sprintf(limits, ""), new: `{` + capacity + `}`, responses: active(),
-			calls: "UpdateTable DescribeTable", notSent: []string{"OnDemandThroughput"}},
+		"one limit removed": {typ: "DynamoDB::Table", old: fmt.Sprintf(limits, `, "MaxWriteRequestUnits": 5`), new: fmt.Sprintf(limits, ""), responses: having(limited),
+			calls: "DescribeTable UpdateTable DescribeTable", sent: []string{`{"MaxReadRequestUnits":5,"MaxWriteRequestUnits":-1}`}},
+		"no limits with provisioned billing": {typ: "DynamoDB::Table", old: fmt.Sprintf(limits, ""), new: `{` + capacity + `}`, responses: having(limited),
+			calls: "DescribeTable UpdateTable DescribeTable", notSent: []string{"OnDemandThroughput"}},
 		"an inaccessible key": {typ: "DynamoDB::Table", new: `{` + tableKeys + `}`, calls: "CreateTable DescribeTable", err: "INACCESSIBLE",
 			responses: responses{"CreateTable": {activeTable}, "DescribeTable": {`{"Table": {"TableStatus": "INACCESSIBLE_ENCRYPTION_CREDENTIALS"}}`, activeTable}}},
 		"another Kinesis destination": {typ: "DynamoDB::Table", old: fmt.Sprintf(streaming, "a"), new: fmt.Sprintf(streaming, "b"),

@@ -294,7 +294,7 @@ func TestAcceptedIndexWithAnotherProjectionIsLeftAlone(t *testing.T) {
 	a.addIndex("byDate", nil)
 	a.accept()
 	failed := a.try(strings.Replace(declaredIndexes("byDate"), "ALL", "KEYS_ONLY", 1), protected)
-	if len(failed.Failures) != 1 || !strings.Contains(failed.Failures[0].Message, "the keys and projection of index byDate cannot be changed") {
+	if len(failed.Failures) != 1 || !strings.Contains(failed.Failures[0].Message, "already has an index byDate with other keys or another projection") {
 		t.Errorf("got %+v, want the projection to be refused", failed.Failures)
 	}
 	a.wantSent()
@@ -338,7 +338,7 @@ func TestAcceptedStreamIsNeverReplaced(t *testing.T) {
 	arn := *a.describe().LatestStreamArn
 
 	a.Want(a.try(fmt.Sprintf(declared, "OLD_IMAGE")), result.Failed)
-	a.wantSent("enable stream")
+	a.wantSent()
 	a.failAndRollBack(fmt.Sprintf(declared, "NEW_IMAGE"))
 	a.others = []string{enginetest.UserOf(`{"Fn::GetAtt": ["It", "StreamArn"]}`)}
 	a.release(fmt.Sprintf(declared, "NEW_IMAGE"))
@@ -368,7 +368,7 @@ func TestAcceptedOnDemandBillingMustBeDeclared(t *testing.T) {
 	if len(failed.Failures) != 1 || !strings.Contains(failed.Failures[0].Remedy, "set billingMode to PAY_PER_REQUEST") {
 		t.Errorf("got %+v, want the advice to declare on-demand billing", failed.Failures)
 	}
-	a.wantSent("set capacity")
+	a.wantSent()
 	a.failAndRollBack(onDemand)
 	a.release(onDemand)
 	a.wantSent()

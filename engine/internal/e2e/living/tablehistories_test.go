@@ -1,0 +1,202 @@
+package living_test
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/timescale"
+)
+
+var tableHistories = flag.Int("table-histories", 8, "the number of seeds of TestNoRollbackUndoesWhatATableAlreadyHad")
+
+// tableFacets returns the settings that a history changes, each under its own name.
+func tableFacets(s tableSettings) map[string]string {
+	facets := map[string]string{
+		"stream": s.stream, "ttl": s.ttl, "read": fmt.Sprint(s.read), "write": fmt.Sprint(s.write), "class": fmt.Sprint(s.cold),
+	}
+	for _, name := range historyIndexes {
+		facets["index "+name] = strings.Repeat("exists", len(slices.DeleteFunc(slices.Clone(s.indexes), func(other string) bool { return other != name })))
+	}
+	return facets
+}
+
+var historyIndexes = []string{"one", "two", "three"}
+
+// A tableHistory changes one table at random, by hand and in releases.
+type tableHistory struct {
+	*liveTable
+	random *rand.Rand
+	app    tableSettings // the last successful release
+}
+
+func (h *tableHistory) chance(percent int) bool { return h.random.IntN(100) < percent }
+
+// edit changes some settings at random, and takes others from live. It makes no edit that a plan refuses,
+// or that conflicts with live.
+func (h *tableHistory) edit(s, live tableSettings) tableSettings {
+	pick := func(current, has string, values ...string) string {
+		switch {
+		case h.chance(40):
+			return has
+		case h.chance(70):
+			return current
+		case has == "":
+			return values[h.random.IntN(len(values))]
+		}
+		return ""
+	}
+	units := func(current, has int64) int64 {
+		if h.global {
+			return 0
+		}
+		return []int64{current, current, has, 1 + h.random.Int64N(50)}[h.random.IntN(4)]
+	}
+	return s.with(func(s *tableSettings) {
+		s.stream, s.ttl = pick(s.stream, live.stream, "KEYS_ONLY", "NEW_IMAGE"), pick(s.ttl, live.ttl, "expires")
+		s.read, s.write = units(s.read, live.read), units(s.write, live.write)
+		s.cold = []bool{s.cold, s.cold, live.cold, !s.cold}[h.random.IntN(4)]
+		declared, has := tableFacets(*s), tableFacets(live)
+		s.indexes = slices.DeleteFunc(slices.Clone(historyIndexes), func(name string) bool {
+			return pick(declared["index "+name], has["index "+name], "exists") == ""
+		})
+	})
+}
+
+func isTableRequest(r *http.Request) bool {
+	return strings.HasPrefix(r.Header.Get("X-Amz-Target"), "DynamoDB")
+}
+
+// attempt deploys a release that does not succeed, and reports whether it was killed.
+func (h *tableHistory) attempt(app tableSettings) (killed bool) {
+	h.options.NoRollback = h.chance(50)
+	defer func() { h.options.NoRollback, h.Intercept = false, nil }()
+	p, nth := h.ProcessWithoutDeadline(), 1+h.random.IntN(12)
+	how := []string{"a later failure", "a later failure", "a refused request", "a cancel", "a kill"}[h.random.IntN(5)]
+	h.T.Logf("%s at request %d, without rollback %t: %+v", how, nth, h.options.NoRollback, app)
+	switch how {
+	case "a refused request":
+		action := []string{"UpdateTimeToLive", "UpdateTable"}[nth%2]
+		defer h.RemoveFault(h.AddFault(sandbox.Fault{Action: action, Nth: 1 + nth%3, Count: 1, Code: "ValidationException", Optional: true}))
+	case "a cancel":
+		var requests atomic.Int32
+		h.Intercept = func(r *http.Request) *http.Response {
+			if isTableRequest(r) && int(requests.Add(1)) == nth {
+				p.Signals <- syscall.SIGINT
+			}
+			return nil
+		}
+	case "a kill":
+		revive := h.KillAt(nth, h.chance(50), isTableRequest)
+		defer func() { killed = revive() }()
+	}
+	h.deployIn(p, app, failingReader)
+	return false
+}
+
+// round makes manual changes, attempts a release up to three times, and then completes it or rolls it back.
+func (h *tableHistory) round() {
+	live := h.settings()
+	live = h.edit(live, live)
+	h.T.Logf("by hand: %+v", live)
+	h.setByHand(live)
+
+	apps, killed := []tableSettings{h.edit(h.app, live)}, false
+	for n := range 1 + h.random.IntN(3) {
+		if n > 0 && h.chance(30) {
+			apps = append(apps, h.edit(apps[len(apps)-1], live))
+		}
+		h.Settle()
+		killed = h.attempt(apps[len(apps)-1]) || killed
+	}
+	if h.chance(30) {
+		h.complete(apps[len(apps)-1])
+		return
+	}
+	h.T.Log("rollback")
+	h.rollBackAll()
+	h.checkRollback(live, apps, killed)
+	h.complete(h.app) // a killed run has no journal, and leaves its update pending
+	h.checkHandMade(live)
+}
+
+func (h *tableHistory) complete(app tableSettings) {
+	h.T.Logf("release: %+v", app)
+	h.Settle()
+	if done := h.deploy(app); done.Outcome != result.NoChange {
+		h.Want(done, result.Success)
+	}
+	was, has := tableFacets(h.app), tableFacets(h.settings())
+	for facet, want := range tableFacets(app) {
+		if want != was[facet] && has[facet] != want {
+			h.T.Fatalf("after the release, %s is %q, want %q\n%s", facet, has[facet], want, &h.Output)
+		}
+	}
+	h.app = app
+}
+
+// rollBackAll repeats a rollback that meets a cooldown.
+func (h *tableHistory) rollBackAll() {
+	for range 4 {
+		h.Settle()
+		options := enginetest.RollbackOptions(h.T, engine.RollbackOptions{ResourceTimeout: time.Minute, RevertFailed: true})
+		run, _ := h.Process().Engine.Rollback(timescale.Faster(h.T.Context(), 1000), options)
+		// There may be nothing to roll back, and the reader's failed create is always reported.
+		if len(run.Stacks) == 0 || !slices.ContainsFunc(run.Stacks[0].Unaddressed, func(u result.Unaddressed) bool { return u.LogicalID == "It" }) {
+			return
+		}
+	}
+	h.T.Fatalf("the rollback does not complete\n%s", &h.Output)
+}
+
+func (h *tableHistory) checkHandMade(before tableSettings) {
+	declared, has := tableFacets(h.app), tableFacets(h.settings())
+	for facet, was := range tableFacets(before) {
+		if declared[facet] == "" && was != "" && has[facet] != was {
+			h.T.Fatalf("the hand-made %s was %q, and is %q\n%s", facet, was, has[facet], &h.Output)
+		}
+	}
+}
+
+func (h *tableHistory) checkRollback(before tableSettings, apps []tableSettings, killed bool) {
+	h.checkHandMade(before)
+	previous, has := tableFacets(h.app), tableFacets(h.settings())
+	for facet, was := range tableFacets(before) {
+		alreadyHad := !slices.ContainsFunc(apps, func(app tableSettings) bool { return tableFacets(app)[facet] != was })
+		if alreadyHad && has[facet] != was {
+			h.T.Fatalf("the rollback changed the declared %s from %q to %q\n%s", facet, was, has[facet], &h.Output)
+		}
+		if !killed && has[facet] != was && has[facet] != previous[facet] {
+			h.T.Fatalf("the rollback left %s at %q, want %q or %q\n%s", facet, has[facet], was, previous[facet], &h.Output)
+		}
+	}
+}
+
+func TestNoRollbackUndoesWhatATableAlreadyHad(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(*tableHistories) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			h, global := &tableHistory{random: rand.New(rand.NewPCG(seed, 0)), app: provisionedTable}, seed%2 == 1
+			if global {
+				h.app = tableSettings{}
+			}
+			h.liveTable = newLiveTable(t, global, h.app)
+			for range 4 {
+				h.Output.Reset()
+				h.round()
+			}
+		})
+	}
+}

@@ -160,7 +160,7 @@ func TestRequestsIncludeSettingsThatAWSNeedsExplicitly(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := &provider.Request{Session: rec.session(), Stack: stack, LogicalID: strings.Repeat("R", 70), Type: "AWS::" + test.typ, Name: "made", Properties: object(t, test.after)}
 			var err error
-			if d := provider.Drive(resourceDefinition(t, r.Type), nil); test.before == "" {
+			if d := driveAsDeployed(resourceDefinition(t, r.Type)); test.before == "" {
 				_, err = d.Create(t.Context(), r)
 			} else {
 				r.PhysicalID, r.Previous = "made", object(t, test.before)

@@ -65,6 +65,13 @@ func (rec *recorder) session() *provider.Session {
 	}}
 }
 
+// driveAsDeployed returns a driver that assumes that AWS has an update's previous values. The recorder's
+// responses do not have them, so a comparison with those would leave out parts of the update.
+func driveAsDeployed(r provider.Resource) *provider.Driver {
+	r.Inspect = nil
+	return provider.Drive(r, nil)
+}
+
 // takeInOrder returns and clears the recorded requests, in the order of their arrival.
 func (rec *recorder) takeInOrder() []sentRequest {
 	rec.mu.Lock()
@@ -284,7 +291,8 @@ func isPagingOrFailure(name string) bool {
 // true.
 var (
 	emptyFields = []string{"ECS DescribeClusters.CapacityProviders", "ECS DescribeClusters.DefaultCapacityProviderStrategy",
-		"RDS DescribeDBInstances.PendingModifiedValues", "RDS DescribeDBClusters.PendingModifiedValues", "ElastiCache DescribeCacheClusters.PendingModifiedValues"}
+		"RDS DescribeDBInstances.PendingModifiedValues", "RDS DescribeDBClusters.PendingModifiedValues", "ElastiCache DescribeCacheClusters.PendingModifiedValues",
+		"DynamoDB DescribeTimeToLive.TimeToLiveDescription"}
 	trueFields = []string{"EC2 DescribeNetworkAcls.IsDefault"}
 )
 

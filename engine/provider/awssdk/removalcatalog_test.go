@@ -56,7 +56,7 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 	reading := regexp.MustCompile(` (Get|List|Describe|Head|BatchGet)`)
 	for _, r := range Resources() {
 		typ, _ := schema.Lookup(r.Type)
-		special, d := sampleRulesByType[r.Type], provider.Drive(r, nil)
+		special, d := sampleRulesByType[r.Type], driveAsDeployed(r)
 		sampleOf := func(names ...string) *value.Object {
 			s := samples(r, typ, special)[0]
 			for name := range typ.Properties {
@@ -206,7 +206,7 @@ func TestResetValueOfARemovedPropertyDependsOnRelatedProperties(t *testing.T) {
 		"a rollback skips warm throughput and reverts the rest": {
 			typ: "DynamoDB::Table", rollback: true,
 			before: `{"WarmThroughput": {"ReadUnitsPerSecond": 20000}, "DeletionProtectionEnabled": true}`, after: `{"WarmThroughput": {"ReadUnitsPerSecond": 12000}}`,
-			responses: responses{"UpdateTable": {`{"TableDescription": {}}`}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE"}}`}},
+			responses: responses{"UpdateTable": {`{"TableDescription": {}}`}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE", "DeletionProtectionEnabled": true}}`}},
 			has:       []string{"cannot be reduced", `"DeletionProtectionEnabled":false`}, lacks: []string{"12000"},
 		},
 	})
@@ -228,7 +228,7 @@ func TestOnlyRollbackDisablesDeletionProtectionImplicitly(t *testing.T) {
 		},
 		"a replica in a rollback": {
 			typ: "DynamoDB::GlobalTable", before: protectedTable, after: plainTable, rollback: true,
-			responses: responses{"UpdateTable": {`{"TableDescription": {}}`}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE"}}`}},
+			responses: responses{"UpdateTable": {`{"TableDescription": {}}`}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE", "DeletionProtectionEnabled": true}}`}},
 			has:       []string{`"DeletionProtectionEnabled":false`, `"PointInTimeRecoveryEnabled":false`},
 		},
 		"a load balancer": {

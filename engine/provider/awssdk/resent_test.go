@@ -14,7 +14,7 @@ import (
 // tests each updatable property by changing all the others, and also returns the list of updatable
 // properties.
 func resentProperties(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) (names, updatable []string) {
-	special, d := sampleRulesByType[r.Type], provider.Drive(r, nil)
+	special, d := sampleRulesByType[r.Type], driveAsDeployed(r)
 	full := func() sample { return samples(r, typ, special)[0].sample() }
 	base := provider.Request{
 		Session: rec.session(), Stack: stack, LogicalID: "Res", Type: r.Type, Name: "made", NameProperty: r.Name, Token: "token",

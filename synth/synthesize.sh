@@ -41,12 +41,18 @@ fi
 # app's own line. A limit in the user's options comes later, so it wins.
 export NODE_OPTIONS="--stack-trace-limit=40${NODE_OPTIONS:+ $NODE_OPTIONS}"
 
+preload=
+if before_merge && [[ $(node --version) == v24.* ]]; then
+	escaped=${GITHUB_ACTION_PATH//\\/\\\\} # a Windows runner's path has backslashes
+	preload=" --require \"$escaped/garbage-collection.cjs\""
+fi
+
 directory=${PWD#"$GITHUB_WORKSPACE"}/
 commit=$(git rev-parse --verify --quiet HEAD 2>/dev/null) || commit=unknown
 
 synthesize() {
 	rm -f cdk.out/manifest.json || return # an earlier assembly must not pass for the new one
-	"${cdk[@]}" synth "${selection[@]}" --quiet --output cdk.out ${context_flags[@]+"${context_flags[@]}"}
+	NODE_OPTIONS=$NODE_OPTIONS$preload "${cdk[@]}" synth "${selection[@]}" --quiet --output cdk.out ${context_flags[@]+"${context_flags[@]}"}
 }
 
 lookups() { node "$GITHUB_ACTION_PATH/lookups.cjs" "$1"; }

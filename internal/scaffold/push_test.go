@@ -14,6 +14,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+var cdkProjects = []struct {
+	name, app, packages string
+	apps                []string
+}{
+	{"tsx", "npx tsc && npx tsx bin/app.ts", "", []string{"api", "routes"}},
+	{"ts-node", "npx ts-node --prefer-ts-exts bin/app.ts", "ts-node@10 typescript@5 esbuild", []string{"api"}},
+}
+
 // BenchmarkPush compares the median CPU time of the preview workflow's synth job with that of commit
 // 491a4102, and checks that both give the same assembly. It needs the npm registry.
 //
@@ -21,13 +29,7 @@ import (
 // which finds only what the nightly job saved.
 func BenchmarkPush(b *testing.B) {
 	old := regexp.MustCompile(`hashFiles\(.*\)`).ReplaceAllString(readText(b, "testdata/491a4102.yml"), "'unchanged'")
-	for _, project := range []struct {
-		name, app, packages string
-		apps                []string
-	}{
-		{"tsx", "npx tsc && npx tsx bin/app.ts", "", []string{"api", "routes"}},
-		{"ts-node", "npx ts-node --prefer-ts-exts bin/app.ts", "ts-node@10 typescript@5 esbuild", []string{"api"}},
-	} {
+	for _, project := range cdkProjects {
 		b.Run(project.name, func(b *testing.B) {
 			r := newCDKProject(b, project.app, project.packages)
 			for _, app := range project.apps {
@@ -37,6 +39,31 @@ func BenchmarkPush(b *testing.B) {
 					comparePushes(b, &r, old, project.app)
 				})
 			}
+		})
+	}
+}
+
+// BenchmarkComment compares the median CPU time of the comments workflow's synth job with and without the
+// action's setting for the garbage collector, and checks that both give the same assembly. It needs the npm
+// registry and Node.js 24.
+func BenchmarkComment(b *testing.B) {
+	run(b, ".", "sh", "-c", `node --version | grep '^v24\.' || { echo "needs Node.js 24"; exit 1; }`)
+	without := copyOfSynthAction(b, "without")
+	writeFiles(b, without, "synth/garbage-collection.cjs", "")
+	for _, project := range cdkProjects {
+		b.Run(project.name, func(b *testing.B) {
+			r := newCDKProject(b, project.app, project.packages)
+			check(b, Write(b.Context(), Options{Dir: r.source, App: project.app, Region: "eu-west-1", Comments: true}, io.Discard))
+			workflow, with := readWorkflow(b, r.source, "comments"), r.Actions
+			r.run(synthJob("preview: Preview-"), "schedule") // fills the package cache
+			times := pushTimes{}
+			for b.Loop() {
+				r.Actions = without
+				want := times.push(b, r, "old", workflow)
+				r.Actions = with
+				compareAssemblies(b, want, times.push(b, r, "new", workflow))
+			}
+			times.report(b)
 		})
 	}
 }
@@ -62,40 +89,52 @@ func newCDKProject(b *testing.B, app, packages string) *runner {
 }
 
 func comparePushes(b *testing.B, r *runner, old, app string) {
-	samples := map[string][]float64{}
-	push := func(name, workflow string) map[string]string {
-		result := r.run(workflow, "pull_request")
-		if result.Saved {
-			b.Error("the push missed the nightly job's cache")
-		}
-		synth := result.CPU["Synthesize"]
-		install := -synth
-		for _, cpu := range result.CPU {
-			install += cpu
-		}
-		b.Logf("%s: install %.1f s, synthesis %.1f s", name, install.Seconds(), synth.Seconds())
-		samples[name+"-install"] = append(samples[name+"-install"], install.Seconds())
-		samples[name+"-synth"] = append(samples[name+"-synth"], synth.Seconds())
-		assembly := r.files("cdk.out")
-		delete(assembly, "performance-counters.json") // differs in every synthesis
-		return assembly
-	}
+	times := pushTimes{}
 	r.run(old, "pull_request")
 	for b.Loop() {
-		want := push("old", old)
+		want := times.push(b, r, "old", old)
 		check(b, Write(b.Context(), Options{Dir: r.Workspace, App: app, Region: "eu-west-1", Previews: true, Accounts: []string{"123456789012"}}, io.Discard))
 		workflow := readWorkflow(b, r.Workspace, "previews")
 		r.run(workflow, "schedule")
-		got := push("new", workflow)
-		if len(got) != len(want) {
-			b.Errorf("the assembly has %d files, want %d", len(got), len(want))
-		}
-		for _, name := range slices.Sorted(maps.Keys(want)) {
-			if got[name] != want[name] {
-				b.Errorf("%s (-old +new):\n%.2000s", name, cmp.Diff(want[name], got[name]))
-			}
+		compareAssemblies(b, want, times.push(b, r, "new", workflow))
+	}
+	times.report(b)
+}
+
+// pushTimes has CPU seconds by variant and phase, such as "old-install".
+type pushTimes map[string][]float64
+
+// push runs a synth job, records its times, and returns the files of its assembly.
+func (samples pushTimes) push(b *testing.B, r *runner, name, workflow string) map[string]string {
+	result := r.run(workflow, "pull_request")
+	if result.Saved {
+		b.Error("the push missed the nightly job's cache")
+	}
+	synth := result.CPU["Synthesize"]
+	install := -synth
+	for _, cpu := range result.CPU {
+		install += cpu
+	}
+	b.Logf("%s: install %.1f s, synthesis %.1f s", name, install.Seconds(), synth.Seconds())
+	samples[name+"-install"] = append(samples[name+"-install"], install.Seconds())
+	samples[name+"-synth"] = append(samples[name+"-synth"], synth.Seconds())
+	assembly := r.files("cdk.out")
+	delete(assembly, "performance-counters.json") // differs in every synthesis
+	return assembly
+}
+
+func compareAssemblies(b *testing.B, want, got map[string]string) {
+	if len(got) != len(want) {
+		b.Errorf("the assembly has %d files, want %d", len(got), len(want))
+	}
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		if got[name] != want[name] {
+			b.Errorf("%s (-old +new):\n%.2000s", name, cmp.Diff(want[name], got[name]))
 		}
 	}
+}
+
+func (samples pushTimes) report(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	seconds := map[string]float64{}
 	for name, runs := range samples {

@@ -1,4 +1,4 @@
-// The apps of BenchmarkPush, for a project from cdk init. The variable APP selects one.
+// The apps of BenchmarkPush and BenchmarkComment, for a project from cdk init. The variable APP selects one.
 import * as cdk from 'aws-cdk-lib';
 import { Construct } from 'constructs';
 
@@ -68,4 +68,4 @@ function routes(scope: Construct) {
 const app = new cdk.App();
 const addStacks = process.env.APP === 'routes' ? routes : api;
 addStacks(app);
-addStacks(new cdk.Stage(app, app.node.getContext('preview')));
+if (app.node.tryGetContext('preview')) addStacks(new cdk.Stage(app, app.node.getContext('preview')));

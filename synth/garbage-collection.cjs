@@ -1,0 +1,29 @@
+// On Node.js 24, every process of a synthesis before a merge loads this file first.
+//
+// The CDK validates templates in WebAssembly, whose memory grows in small steps. These steps make the garbage
+// collector mark the app's whole heap again and again, and ts-node's type check leaves a large one. Later
+// versions of V8 have the flag below by default. https://github.com/nodejs/node/issues/63863
+//
+// NODE_OPTIONS does not accept the flag. On the command line, it would stop workers that get process.execArgv.
+
+// An app may copy NODE_OPTIONS to a function or a container, where this file does not exist.
+function dropOption() {
+  if (!process.env.NODE_OPTIONS) return;
+  process.env.NODE_OPTIONS = process.env.NODE_OPTIONS.replace(/ --require "[^"]*\/garbage-collection\.cjs"/, '');
+}
+
+if (process.versions.node.startsWith('24.') && require('node:worker_threads').isMainThread) {
+  require('node:v8').setFlagsFromString('--external-memory-accounted-in-global-limit');
+
+  // The programs that start the app must pass the option on, so only the one that loads the CDK drops it.
+  // This wraps a private function, because a hook on loading would add frames to the assembly's stack traces.
+  const Module = require('node:module');
+  const resolve = Module._resolveFilename;
+  Module._resolveFilename = function (...args) {
+    const file = resolve.apply(this, args);
+    if (/[\\/]aws-cdk-lib[\\/]/.test(file)) dropOption();
+    return file;
+  };
+} else {
+  dropOption();
+}

@@ -244,6 +244,19 @@ func (r *reader) template(file, stack, name string) *template.Template {
 	return t
 }
 
+// A SameNameError is the Err of a [Fault] about two stacks that have the same name, and may have the
+// same account and region. The stacks are not read completely.
+type SameNameError struct{ Stacks [2]*Stack }
+
+func (e *SameNameError) Error() string {
+	a, b := e.Stacks[0], e.Stacks[1]
+	text := fmt.Sprintf("two stacks are named %s: artifacts %s and %s", a.Name, a.ArtifactID, b.ArtifactID)
+	if a.Region != b.Region || a.AccountID != b.AccountID {
+		return text + "; one is environment-agnostic, so they may conflict: set env on both, or change a stackName"
+	}
+	return text + "; stack names must be unique per account and region: change the stackName or env of one"
+}
+
 // identify assigns stack IDs. It rejects two stacks with the same name whose environments may
 // overlap, because state and locks are keyed by name, region and account.
 func (r *reader) identify() {
@@ -253,13 +266,7 @@ func (r *reader) identify() {
 			if !canMatch(s.Region, other.Region) || !canMatch(s.AccountID, other.AccountID) {
 				continue
 			}
-			err := fmt.Errorf("two stacks are named %s: artifacts %s and %s", s.Name, other.ArtifactID, s.ArtifactID)
-			if s.Region != other.Region || s.AccountID != other.AccountID {
-				err = fmt.Errorf("%w; one is environment-agnostic, so they may conflict: set env on both, or change a stackName", err)
-			} else {
-				err = fmt.Errorf("%w; stack names must be unique per account and region: change the stackName or env of one", err)
-			}
-			r.fault(filepath.Join(s.Dir, ManifestFile), err)
+			r.fault(filepath.Join(s.Dir, ManifestFile), &SameNameError{Stacks: [2]*Stack{other, s}})
 		}
 		named[s.Name] = append(named[s.Name], s)
 	}

@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,17 +11,21 @@ import (
 // fix returns the heading of a kind of obstacle, with its remedy.
 func (p project) fix(kind copies.Kind) string {
 	code := p.toolchain.syntax
-	leaveOut := "\n    " + code.leaveOut
+	leaveOut, extend := "\n    "+code.leaveOut, "\n    "+code.ownName
+	if slices.ContainsFunc(p.preview.obstacles, func(o copies.Obstacle) bool { return o.Kind == kind && o.FIFO }) {
+		extend += "\nAlways extend the name of a FIFO queue or topic, with NAME as the part before .fifo:\n    " + code.fifoName
+	}
 	return map[copies.Kind]string{
 		copies.Error: "Errors that the app reports, which fail the preview's synthesis. If they come from rule checks such as\n" +
 			"cdk-nag, add those checks only outside previews:\n    " + code.outsidePreviews,
 		copies.Name: "Fixed names, which stop a second preview. A changed name would replace production's resource,\n" +
 			"so omit it in previews only:\n    " + code.omitName +
-			"\nIf it is required or repeated, or a library derives it from a construct ID, extend every occurrence:\n    " + code.ownName,
+			"\nIf it is required or repeated, or a library derives it from a construct ID, extend every occurrence:" + extend,
 		copies.Reference: "References to production, whose data a preview could change or delete. Unless you share the resource\n" +
-			"on purpose, refer to the preview's construct, or extend the name here and where it is declared:\n    " + code.ownName,
+			"on purpose, refer to the preview's construct, or extend the name here and where it is declared:" + extend,
 		copies.Protected: "Deletion protection, which fails every push that replaces or removes the resource. Set it to:\n    " + code.unlessPreview,
-		copies.Placement: "Stacks that the workflow would refuse. In previews only, pass no stack name or account.",
+		copies.Placement: "Stacks that the workflow would refuse. In previews only, pass no stack name or account.\n" +
+			"Keep production's, because a changed name creates a second, empty stack.",
 		copies.Singleton: "Resources that exist once for an account, region or domain. A preview would fail, or take them\n" +
 			"over and delete them. Leave them out of previews, along with their uses:" + leaveOut,
 		copies.Outside: "Changes and connections to things outside the app. Give previews their own, or leave these out:" + leaveOut,
@@ -45,7 +50,7 @@ cdk deploy, such as aws s3 sync, which are not part of a preview.
 
 // listObstacles formats the app's obstacles to previews, grouped by their fix.
 func (p project) listObstacles() string {
-	if p.preview.app == nil {
+	if p.preview.app == nil && p.preview.obstacles == nil {
 		return "There is no assembly to inspect. To list the edits that this app needs, and to fit the lines above\n" +
 			"to it, run cdk synth and then this command again.\n"
 	}

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -50,6 +51,46 @@ func (p project) readTrial() (*assembly.Assembly, error) {
 		return nil, nil
 	}
 	return p.opt.readAssembly(dir)
+}
+
+// inspectTrial inspects the output of trialSynth, or production if there is none.
+func (p project) inspectTrial(production *assembly.Assembly) (preview, error) {
+	trial, err := p.readTrial()
+	if err == nil {
+		return p.inspectPreview(cmp.Or(trial, production), production), nil
+	}
+	clashing := p.clashingStacks(err)
+	if clashing == nil {
+		return preview{}, err
+	}
+	// The rest of the trial cannot be read until these stacks have their own names.
+	v := p.inspectPreview(production, production)
+	v.stage, v.obstacles = p.previewOf(clashing[0]), nil
+	v.facts["errors"], v.facts["kept"] = true, false
+	for _, s := range clashing {
+		v.obstacles = append(v.obstacles, copies.FixedStackName(s))
+	}
+	return v, nil
+}
+
+// clashingStacks returns the stacks of a preview that err reports for having the name of another stack.
+func (p project) clashingStacks(err error) (stacks []*assembly.Stack) {
+	faults, ok := errors.AsType[*assembly.Faults](err)
+	if !ok {
+		return nil
+	}
+	for _, fault := range faults.List {
+		same, ok := errors.AsType[*assembly.SameNameError](fault.Err)
+		if !ok {
+			continue
+		}
+		for _, s := range same.Stacks {
+			if p.previewOf(s) != "" && !slices.Contains(stacks, s) {
+				stacks = append(stacks, s)
+			}
+		}
+	}
+	return stacks
 }
 
 // inspectPreview inspects app, which is the same as production unless there is a trial.

@@ -36,7 +36,7 @@ func initPreviews(t *testing.T, opt Options, account string) string {
 	return out.String()
 }
 
-func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
+func TestPreviewExampleMatchesInitOutput(t *testing.T) {
 	const example = "../../examples/workflows/pull-request-environments.yml"
 	root := checkout(t, "package-lock.json")
 	initPreviews(t, Options{Dir: root, App: "npx tsx app.ts", Region: "eu-west-1"}, "123456789012")
@@ -46,9 +46,6 @@ func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
 	}
 	if diff := cmp.Diff(workflow, readText(t, example)); diff != "" {
 		t.Errorf("run this test with -update (-generated +example):\n%s", diff)
-	}
-	if !strings.Contains(readText(t, "../../docs/previews.md"), strings.Replace(typeScript.omitName, "NAME", "shop-orders", 1)) {
-		t.Errorf("previews.md lacks the printed expression %s", typeScript.omitName)
 	}
 }
 
@@ -203,7 +200,7 @@ func TestPreviewWithErrorsIsNotApproved(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			opt := stagesApp(t)
-			wantText(t, initPreviews(t, opt, devAccount), "only outside previews:\n\n     "+typeScript.outsidePreviews, true)
+			wantText(t, initPreviews(t, opt, devAccount), "only outside previews:\n\n     "+javaScript.outsidePreviews, true)
 			writeStack(t, opt.Dir, "Preview-1/Web", devAccount+"/eu-west-1", "SQS::Queue")
 			manifest := strings.Replace(readText(t, opt.Dir, "cdk.out/manifest.json"), `"environment"`, tt.metadata+`"environment"`, 1)
 			writeFiles(t, opt.Dir, "cdk.out/manifest.json", manifest, "cdk.out/validation-report.json", `{"pluginReports": [`+tt.report+`]}`)

@@ -80,11 +80,9 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 	}
 	var stacks []*assembly.Stack // those that the workflows deploy
 	if opt.Previews {
-		trial, err := p.readTrial()
-		if err != nil {
+		if p.preview, err = p.inspectTrial(app); err != nil {
 			return p, err
 		}
-		p.preview = p.inspectPreview(cmp.Or(trial, app), app)
 		stacks = p.preview.stacks()
 	} else {
 		if p.stages, err = p.findStages(p.withoutPreviews(app)); err != nil {
@@ -93,6 +91,13 @@ func inspect(ctx context.Context, opt Options) (p project, err error) {
 		for _, s := range p.stages {
 			stacks = append(stacks, s.stacks...)
 		}
+	}
+	if opt.Previews {
+		code, err := p.findSources(ctx)
+		if err != nil {
+			return p, err
+		}
+		p.toolchain.syntax = p.toolchain.syntax.forCode(code)
 	}
 	if opt.Comments {
 		code, err := p.findSources(ctx)

@@ -39,7 +39,7 @@ func editExtras(arguments string) string {
 var languages = []language{
 	{
 		command:    regexp.MustCompile(`\b(node|tsx|npx|npm|pnpm|yarn|bunx?)\s`),
-		syntax:     typeScript,
+		syntax:     javaScript,
 		toolchains: []toolchain{{marker: "pnpm-lock.yaml"}, {marker: "yarn.lock"}, {marker: "bun.lock*"}, {marker: "package-lock.json"}},
 		unlocked:   []toolchain{{marker: "package.json"}},
 	},

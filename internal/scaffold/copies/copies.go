@@ -43,6 +43,7 @@ type Obstacle struct {
 	Path    string // the construct path; "" if the obstacle concerns the whole app
 	Detail  string
 	Repeats []string // for a Name or Reference, the other properties that contain the name as text
+	FIFO    bool     // for a Name or Reference, the name must end in .fifo
 }
 
 // An App is the part of an assembly that is to be copied.

@@ -49,6 +49,10 @@ func TestOnlyValuesThatCopiesShareAreObstacles(t *testing.T) {
 	}{
 		{"DynamoDB::Table", `"TableName": %s`, Name},
 		{"Budgets::Budget", `"Budget": {"BudgetName": %s}`, Name},
+		{"Bedrock::KnowledgeBase", `"Name": %s`, Name},
+		{"Bedrock::Agent", `"AgentName": %s`, Name},
+		{"Bedrock::Guardrail", `"Name": %s`, Name},
+		{"BedrockAgentCore::Gateway", `"Name": %s`, Name},
 		{"EKS::Cluster", `"Name": %s`, Name},
 		{"AppRunner::Service", `"ServiceName": %s`, Name},
 		{"ApiGateway::Stage", `"StageName": "prod", "RestApiId": %s`, Name},
@@ -164,7 +168,7 @@ func TestACopyIsJudgedByItsOwnStacks(t *testing.T) {
 }
 
 func TestOnlyDeclaredStackNamesAreListed(t *testing.T) {
-	for name, want := range map[string][]Kind{"Dev-Shop": nil, "Pipeline-Dev-Shop": nil, "shop-dev": {Placement}} {
+	for name, want := range map[string][]Kind{"Dev-Shop": nil, "Pipeline-Dev-Shop": nil, "shop-dev": {Placement}, "Shop": {Placement}} {
 		s := stack(t, "Pipeline/Dev/Shop", "SQS::Queue", "")
 		s.Name = name
 		wantKinds(t, name, obstacles("", s), want...)
@@ -204,7 +208,19 @@ func TestDeletionProtectionIsListedUntilItIsOff(t *testing.T) {
 	}
 }
 
-func TestLoggingRoleIsListedOnlyIfTheCopyHasIt(t *testing.T) {
-	wantKinds(t, "production", obstacles("", stack(t, "Shop", "ApiGateway::Account", "")))
-	wantKinds(t, "copy", obstacles("Preview-1", stack(t, "Preview-1/Shop", "ApiGateway::Account", "")), Singleton)
+func TestLoggingRoleIsListedWithTheEditThatRemovesIt(t *testing.T) {
+	const ofAPI = `"Api1A2B3C4D": {"Type": "AWS::ApiGateway::RestApi"}, "ApiAccount5E6F7A8B": {"Type": "AWS::ApiGateway::Account", "DependsOn": ["Api1A2B3C4D"]}`
+	wantKinds(t, "production's API", obstacles("", stack(t, "Shop", "SNS::Topic", "", ofAPI)))
+	for name, tt := range map[string]struct {
+		got       []Obstacle
+		bySetting bool
+	}{
+		"the copy's API":          {obstacles("Preview-1", stack(t, "Preview-1/Shop", "SNS::Topic", "", ofAPI)), true},
+		"production's CfnAccount": {obstacles("", stack(t, "Shop", "ApiGateway::Account", "")), false},
+		"the copy's CfnAccount":   {obstacles("Preview-1", stack(t, "Preview-1/Shop", "ApiGateway::Account", "")), false},
+	} {
+		if wantKinds(t, name, tt.got, Singleton); strings.Contains(fmt.Sprint(tt.got), "cloudWatchRole") != tt.bySetting {
+			t.Errorf("%s: got %+v", name, tt.got)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -54,6 +55,8 @@ var contained = strings.Fields(`
 func (a *App) effect(r resource) []Obstacle {
 	target, hasTarget := targets[r.Type]
 	switch {
+	case r.Type == "AWS::ApiGateway::Account" && !r.addedByRestAPI():
+		return r.obstacle(Singleton, "API Gateway's logging role")
 	case r.Type == "AWS::ApiGateway::Account" && a.Stage == "":
 		return nil // a copy is synthesized with a flag that omits the default one
 	case r.Type == "AWS::ApiGateway::Account":
@@ -75,6 +78,17 @@ func (a *App) effect(r resource) []Obstacle {
 		return r.obstacle(Trigger, trigger)
 	}
 	return nil
+}
+
+var accountOfAPI = regexp.MustCompile(`Account[0-9A-F]{8}$`)
+
+// addedByRestAPI reports whether API Gateway's account settings come from a REST API's cloudWatchRole, and
+// not from the app's own CfnAccount. The CDK names them Account, and makes them depend on the API.
+func (r resource) addedByRestAPI() bool {
+	return accountOfAPI.MatchString(r.LogicalID) && slices.ContainsFunc(r.DependsOn, func(id string) bool {
+		api := r.in.template.Resource(id)
+		return api != nil && api.Type == "AWS::ApiGateway::RestApi"
+	})
 }
 
 func (r resource) isSingleton() bool {

@@ -5,12 +5,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/schema"
 )
 
 // otherKeys has the unique keys that neither the catalog nor a schema shows.
 var otherKeys = map[string][]string{
+	"AWS::Bedrock::Agent":                    {"AgentName"},
+	"AWS::Bedrock::AutomatedReasoningPolicy": {"Name"},
+	"AWS::Bedrock::Guardrail":                {"Name"},
+	"AWS::Bedrock::KnowledgeBase":            {"Name"},
+	"AWS::BedrockAgentCore::Gateway":         {"Name"},
 	"AWS::Budgets::Budget":                   {"Budget.BudgetName"},
 	"AWS::CloudFront::CachePolicy":           {"CachePolicyConfig.Name"},
 	"AWS::CloudFront::Function":              {"Name"},
@@ -78,6 +84,7 @@ func (a *App) collision(r resource) []Obstacle {
 	}
 	name, _ := r.at(key[i]).(string)
 	o := Obstacle{Kind: Name, Path: r.path, Detail: r.describe(key[i]), Repeats: a.repeats(name, r.path)}
+	o.FIFO = isFIFO(plan.Readable(r.at(key[i])))
 	// AWS WAF sends logs only to destinations whose names have this prefix.
 	needsPrefix := strings.HasPrefix(name, "aws-waf-logs-")
 	if shape, known := schema.Lookup(r.Type); needsPrefix || (known && slices.Contains(shape.Required, key[i])) {
@@ -85,6 +92,8 @@ func (a *App) collision(r resource) []Obstacle {
 	}
 	return []Obstacle{o}
 }
+
+func isFIFO(name string) bool { return strings.HasSuffix(name, ".fifo") }
 
 var wildcardARN = regexp.MustCompile(`[:/]([\w.-]{3,})\*$`)
 
@@ -139,15 +148,30 @@ func (a *App) placements(account string) (all []Obstacle) {
 	for _, s := range a.Stacks {
 		fixed := !strings.HasPrefix(s.Name, a.Stage+"-")
 		if a.Stage == "" {
-			// A generated name joins the path from the outermost Stage, which may be inside a stack.
-			fromPath := strings.HasSuffix("-"+strings.ReplaceAll(s.DisplayName, "/", "-"), "-"+s.Name)
-			fixed = !fromPath && s.Name != s.ArtifactID && !pathHash.MatchString(s.Name)
+			fixed = !namedAfterPath(s) && s.Name != s.ArtifactID && !pathHash.MatchString(s.Name)
 		} else if s.AccountID != "" && s.AccountID != account {
 			all = append(all, Obstacle{Kind: Placement, Path: s.DisplayName, Detail: "account " + s.AccountID})
 		}
 		if fixed {
-			all = append(all, Obstacle{Kind: Placement, Path: s.DisplayName, Detail: "StackName " + s.Name})
+			all = append(all, FixedStackName(s))
 		}
 	}
 	return all
+}
+
+// FixedStackName returns the obstacle for a stack that has the same name in every copy.
+func FixedStackName(s *assembly.Stack) Obstacle {
+	return Obstacle{Kind: Placement, Path: s.DisplayName, Detail: "StackName " + s.Name}
+}
+
+// namedAfterPath reports whether the CDK may have generated a stack's name. Such a name joins the path from
+// the outermost Stage, which may be inside a stack. In a Stage, it is therefore more than the stack's own ID.
+func namedAfterPath(s *assembly.Stack) bool {
+	parts := strings.Split(s.DisplayName, "/")
+	for i := range max(1, len(parts)-1) {
+		if s.Name == strings.Join(parts[i:], "-") {
+			return true
+		}
+	}
+	return false
 }

@@ -40,7 +40,7 @@ func (a *App) literalNames() (names []string) {
 func (a *App) references() (all []Obstacle) {
 	for _, name := range a.productionNames {
 		if places := a.repeats(name, ""); places != nil {
-			all = append(all, Obstacle{Kind: Reference, Detail: name, Repeats: places})
+			all = append(all, Obstacle{Kind: Reference, Detail: name, Repeats: places, FIFO: isFIFO(name)})
 		}
 	}
 	return all

@@ -64,10 +64,11 @@ Parameters:
 [[Include trust.yml]]
                 # An environment's subject names neither the branch nor the workflow.
                 token.actions.githubusercontent.com:ref: "refs/heads/[[Branch]]"
-                token.actions.githubusercontent.com:environment: [[Environments]]
                 token.actions.githubusercontent.com:workflow:
                   - "CDK deploy[[Title]]"
                   - "CDK manual[[Title]]"
+              StringEqualsIgnoreCase: # as GitHub compares environments, but not branches
+                token.actions.githubusercontent.com:environment: [[Environments]]
               # The environments are named only above, because IAM limits this policy to 2,048 characters.
               StringLike:
                 token.actions.githubusercontent.com:sub:

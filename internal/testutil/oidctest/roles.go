@@ -53,6 +53,9 @@ func (r Roles) matches(s statement, account string, claims Claims) bool {
 		for key, node := range keys {
 			claim := claims[strings.TrimPrefix(key, "token.actions.githubusercontent.com:")]
 			if !slices.ContainsFunc(r.evaluate(&node, account), func(want string) bool {
+				if operator == "StringEqualsIgnoreCase" {
+					return strings.EqualFold(claim, want)
+				}
 				like := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), `\*`, ".*") + "$")
 				return (operator == "StringEquals" && claim == want) || (operator == "StringLike" && like.MatchString(claim))
 			}) {

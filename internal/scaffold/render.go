@@ -79,7 +79,7 @@ func (p project) render(name string) (string, error) {
 		"[[Prefix]]", p.prefix(), "[[RolesFile]]", p.file("roles"), "[[RequireReview]]", strconv.FormatBool(p.opt.RequireReview),
 		"[[SynthSteps]]", p.synthSteps(), "[[Restore]]", p.restoreSteps(), "[[SynthFile]]", p.file("synth"),
 		"[[NotFork]]", notFork, "[[DeployedCommit]]", deployedCommit, "[[StartingPoint]]", p.startingPoint(),
-		"[[BuildDirectory]]", p.buildDirectory(), "[[DiffCommand]]", p.diffCommand(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
+		"[[BuildDirectory]]", p.buildDirectory(), "[[DiffCommand]]", p.diffCommand(), "[[FailOn]]", p.failOn(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
 		"[[Action]]", p.actionStep(slimAction), "[[DeployAction]]", p.actionStep(p.deployAction()),
 		"[[StateBucket]]", cmp.Or(p.opt.StateBucket, "cdkd-state-${AWS::AccountId}"),
 		"[[Mappings]]", mappings, "[[Environments]]", environments,
@@ -120,6 +120,15 @@ func (p project) diffCommand() string {
 		return "command: ${{ github.event_name == 'merge_group' && 'check' || 'diff' }}"
 	}
 	return "command: diff\n          comment: ${{ github.event_name == 'pull_request' }}"
+}
+
+// failOn returns the conditions that the diff step offers. The command check accepts none.
+func (p project) failOn() string {
+	const conditions = "data-loss, likely-to-fail"
+	if p.opt.RequireReview {
+		return "${{ github.event_name == 'merge_group' && 'never' || '" + conditions + "' }}"
+	}
+	return conditions
 }
 
 func (p project) roles(kind string, accounts ...string) string {

@@ -97,7 +97,12 @@ func cleanerDependency(t *app.Target, r plan.Resource) string {
 	inStorage := func(statement *value.Object) bool {
 		return t.RefersToOwnStorage(statement) || assetStorage.MatchString(value.JSON(statement.Value("Resource")))
 	}
-	if !slices.ContainsFunc(allowing(r, "s3:DeleteObject", "s3:DeleteObjectVersion", "ecr:BatchDeleteImage"), inStorage) {
+	// A cleaner only reads and deletes. grantReadWrite, as on a site's files, also names uploads.
+	uploads := func(statement *value.Object) bool {
+		return containsValue(statement.Value("Action"), func(v any) bool { return v == "s3:PutObject" || v == "s3:PutObject*" })
+	}
+	objects := slices.DeleteFunc(allowing(r, "s3:DeleteObject", "s3:DeleteObjectVersion"), uploads)
+	if !slices.ContainsFunc(slices.Concat(objects, allowing(r, "ecr:BatchDeleteImage")), inStorage) {
 		return ""
 	}
 	return "it allows deletes in asset storage. A cleaner that keeps only the assets in CloudFormation's templates would delete assets in use. " +

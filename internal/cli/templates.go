@@ -30,7 +30,11 @@ func (s *step) planFor(ctx context.Context) func(context.Context) (*result.Run, 
 // baseAssembly returns the directory of base-app. If there is none, missing says so.
 func (s *step) baseAssembly() (dir, missing string, err error) {
 	base, err := s.project.Resolve(s.expandAssemblyOutput(s.in.BaseApp), "")
-	if base.Assembly == "" {
+	switch {
+	case base.Assembly != "":
+	case s.in.OnlyNewChanges: // a comment says this, and its readers may not know the workflow's inputs
+		missing = "the base branch was not synthesized to " + s.path(s.in.BaseApp)
+	default:
 		missing = "base-" + noFolder(s.in.BaseApp, s.in.WorkingDirectory)
 	}
 	return base.Assembly, missing, err

@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/resourcepath"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -20,20 +22,59 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 		return nil
 	}
 	return func(preview *result.Run, stores []plan.Location) bool {
-		var names []string
-		for _, l := range stores {
-			names = append(names, report.Line(storeName(preview, l)))
-		}
-		note := ""
-		if report.PlannedCounts(preview)[plan.Retain] > 0 {
-			note = " Retained stores only leave the app."
-		}
 		preview.Mapping = s.mappingAdvice()
 		if !s.in.JSON {
 			s.printRun(preview)
 		}
-		return s.confirm(ctx, "Delete "+strings.Join(names, ", ")+", including the data?"+note, false)
+		return s.confirm(ctx, deletionQuestion(preview, stores), false)
 	}
+}
+
+// deletionQuestion asks for consent to give up data stores. A retained store needs it only if a new one
+// takes its place.
+func deletionQuestion(preview *result.Run, stores []plan.Location) string {
+	var deleted, retained []string
+	for _, l := range stores {
+		name := report.Line(storeName(preview, l))
+		if isRetained(preview, l) {
+			retained = append(retained, name)
+		} else {
+			deleted = append(deleted, name)
+		}
+	}
+	deletion := "Delete " + strings.Join(deleted, ", ") + ", including the data"
+	empty := "with " + amount.Form(len(retained), "an empty store", "empty stores") + " in place of " + strings.Join(retained, ", ") +
+		amount.Form(len(retained), ", which stays in AWS with its data?", ", which stay in AWS with their data?")
+	switch {
+	case retained == nil:
+		return deletion + "?"
+	case deleted == nil:
+		return "Start " + empty
+	}
+	return deletion + ", and start " + empty
+}
+
+// isRetained reports whether a data store stays in AWS, in each of the stacks that have its stack's name.
+func isRetained(preview *result.Run, l plan.Location) bool {
+	var actions []plan.Action
+	var visit func(*plan.Plan)
+	visit = func(p *plan.Plan) {
+		if p == nil {
+			return
+		}
+		for _, c := range p.AllChanges() {
+			if p.Stack == l.Stack && state.Subject(c.LogicalID) == l.LogicalID {
+				actions = append(actions, c.Action)
+			}
+		}
+		for _, child := range p.Children {
+			visit(child)
+		}
+	}
+	for _, st := range preview.Stacks {
+		visit(st.Plan)
+	}
+	return slices.Contains(actions, plan.Retain) && !slices.Contains(actions, plan.Delete)
 }
 
 // storeName names a data store as its row in the plan does, or else by its location. A location

@@ -19,3 +19,27 @@ func TestDeletionPromptHasNoPathIfStagesShareAStackName(t *testing.T) {
 		}
 	}
 }
+
+func TestQuestionAboutARetainedStoreIsWhetherToStartEmpty(t *testing.T) {
+	stack := func(orders plan.Action) *result.Stack {
+		return &result.Stack{Name: "S", Plan: &plan.Plan{Stack: "S", Changes: []*plan.Change{
+			{LogicalID: "Orders", Action: orders}, {LogicalID: "Files", Action: plan.Delete}, {LogicalID: "Logs", Action: plan.Retain},
+		}}}
+	}
+	orders, files := plan.Location{Stack: "S", LogicalID: "Orders"}, plan.Location{Stack: "S", LogicalID: "Files"}
+	for _, tt := range []struct {
+		stacks []*result.Stack
+		stores []plan.Location
+		want   string
+	}{
+		{[]*result.Stack{stack(plan.Retain)}, []plan.Location{orders}, "Start with an empty store in place of S.Orders, which stays in AWS with its data?"},
+		{[]*result.Stack{stack(plan.Retain)}, []plan.Location{files}, "Delete S.Files, including the data?"},
+		{[]*result.Stack{stack(plan.Retain)}, []plan.Location{orders, files},
+			"Delete S.Files, including the data, and start with an empty store in place of S.Orders, which stays in AWS with its data?"},
+		{[]*result.Stack{stack(plan.Retain), stack(plan.Delete)}, []plan.Location{orders}, "Delete S.Orders, including the data?"},
+	} {
+		if got := deletionQuestion(&result.Run{Stacks: tt.stacks}, tt.stores); got != tt.want {
+			t.Errorf("got %q, want %q", got, tt.want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,19 +15,22 @@ func TestDeployOffersToKeepARenamedResourceBeforeItOffersDeletion(t *testing.T) 
 	const (
 		keep     = `Keep it, and record that in cdkd-moves.json\? \[Y/n\]`
 		guess    = `If it is the same resource, keep it and record that in cdkd-moves.json\? \[y/N\]`
+		empty    = `Start with an empty store in place of S.Orders, which stays in AWS with its data\? \[y/N\]`
 		deletion = `including the data\? \[y/N\]`
 	)
 	for name, c := range map[string]struct {
 		delay    string // another value than 1 makes the rename a guess
+		policy   string
 		flags    []string
 		dialogue [][2]string
 		kept     bool
 	}{
-		"Enter keeps a detected rename": {delay: "1", dialogue: [][2]string{{keep, "\n"}}, kept: true},
-		"no leads to the deletion":      {delay: "1", dialogue: [][2]string{{keep, "n\n"}, {deletion, "\n"}}},
-		"Enter does not accept a guess": {delay: "2", dialogue: [][2]string{{guess, "\n"}, {deletion, "\n"}}},
-		"yes accepts a guess":           {delay: "2", dialogue: [][2]string{{guess, "y\n"}}, kept: true},
-		"--yes records nothing":         {delay: "1", flags: []string{"--yes"}},
+		"Enter keeps a detected rename":   {delay: "1", dialogue: [][2]string{{keep, "\n"}}, kept: true},
+		"no leads to the deletion":        {delay: "1", dialogue: [][2]string{{keep, "n\n"}, {deletion, "\n"}}},
+		"a retained store is not deleted": {delay: "1", policy: "Retain", dialogue: [][2]string{{keep, "n\n"}, {empty, "\n"}}},
+		"Enter does not accept a guess":   {delay: "2", dialogue: [][2]string{{guess, "\n"}, {deletion, "\n"}}},
+		"yes accepts a guess":             {delay: "2", dialogue: [][2]string{{guess, "y\n"}}, kept: true},
+		"--yes records nothing":           {delay: "1", flags: []string{"--yes"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			app := t.TempDir()
@@ -36,7 +40,7 @@ func TestDeployOffersToKeepARenamedResourceBeforeItOffersDeletion(t *testing.T) 
 				}
 			}
 			declare := func(id, delay string) {
-				write("S.json", `{"Resources": {"`+id+`": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": `+delay+`}}}}`)
+				write("S.json", `{"Resources": {"`+id+`": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "`+cmp.Or(c.policy, "Delete")+`", "Properties": {"DelaySeconds": `+delay+`}}}}`)
 			}
 			write("manifest.json", `{"version": "48.0.0", "artifacts": {"S": {"type": "aws:cloudformation:stack",
 				"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "S.json"}}}}`)

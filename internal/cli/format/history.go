@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -25,8 +24,8 @@ func SetDeployments(form *value.Object, d state.Deployments) error {
 	return err
 }
 
-// HistoryText formats a stack's history: a line for each command, followed by its caller and
-// resources.
+// HistoryText formats a stack's history: a line for each command, followed by its caller. Except on
+// a terminal, its resources follow too.
 func HistoryText(h *engine.History, names Names) string {
 	details := map[string]string{} // by run ID
 	for _, r := range h.Runs {
@@ -49,7 +48,7 @@ func HistoryText(h *engine.History, names Names) string {
 		if c.Caller != "" {
 			fmt.Fprintf(&b, "  by %s\n", report.Line(c.Caller))
 		}
-		if c.Resources != nil {
+		if c.Resources != nil && !names.Terminal {
 			fmt.Fprintf(&b, "  resources: %s\n", resourcesText(h, c.Resources, names))
 		}
 	}
@@ -58,20 +57,15 @@ func HistoryText(h *engine.History, names Names) string {
 
 // resourcesText lists the resources of a command, each given as Resource or Nested/Resource.
 func resourcesText(h *engine.History, ids []string, names Names) string {
-	entries := slices.Clone(TruncateLines(ids))
 	var constructs []string
-	for i, id := range ids[:min(len(ids), lineLimit)] {
+	for _, id := range ids[:min(len(ids), lineLimit)] {
 		stack, logicalID, _ := stackname.Parent(stackname.FromSlash(stackname.Top(h.Stack) + "/" + id))
 		construct := names.construct(state.Ref{Stack: stack, Region: h.Region}, logicalID, "")
-		switch named := construct + " (" + report.Line(id) + ")"; {
-		case construct == "":
-		case names.Terminal:
-			entries[i] = named
-		default:
-			constructs = append(constructs, named)
+		if construct != "" {
+			constructs = append(constructs, construct+" ("+report.Line(id)+")")
 		}
 	}
-	return columns(report.Line(strings.Join(entries, ", ")), strings.Join(constructs, ", "))
+	return columns(report.Line(strings.Join(TruncateLines(ids), ", ")), strings.Join(constructs, ", "))
 }
 
 // EventsText lists a run's events.

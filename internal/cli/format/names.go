@@ -32,17 +32,12 @@ func (n Names) constructIn(r *state.Record, logicalID string) string {
 
 // line describes a resource of r. kind is its type, with any note, and detail follows its name.
 func (n Names) line(r *state.Record, logicalID, kind, detail string) string {
-	return columns(n.cells(r, logicalID, kind, detail)...)
-}
-
-// cells returns the parts of a line. There are several only on a terminal, where a list aligns them.
-func (n Names) cells(r *state.Record, logicalID, kind, detail string) []string {
 	construct := n.constructIn(r, logicalID)
 	logicalID, kind, detail = report.Line(logicalID), report.Line(kind), report.Line(detail)
 	if n.Terminal && construct != "" {
-		return []string{subject(construct, kind), logicalID, detail}
+		return columns(subject(construct, kind), logicalID, detail)
 	}
-	return []string{columns(logicalID+" ("+kind+") "+detail, construct)}
+	return columns(logicalID+" ("+kind+") "+detail, construct)
 }
 
 // subject names a resource as a plan's row does.

@@ -3,7 +3,6 @@ package format
 import (
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/org/cdkd-action/ci/report"
@@ -92,7 +91,6 @@ func ShownText(shown *engine.Shown, names Names, now time.Time) string {
 		fmt.Fprintf(&b, "%s; %s\n", report.Line(h.Error()), report.Line(h.Remedy()))
 	}
 	fmt.Fprintf(&b, "%s\n", amount.Of(len(r.Resources), "resource"))
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, id := range r.LogicalIDs() {
 		row := r.Row(id)
 		via := ""
@@ -101,9 +99,8 @@ func ShownText(shown *engine.Shown, names Names, now time.Time) string {
 		} else if row.ProvisionedBy == state.ByCloudFormation {
 			via = ", through CloudFormation"
 		}
-		fmt.Fprintf(table, "  %s\n", strings.Join(names.cells(r, id, row.ResourceType+via, row.PhysicalID), "\t"))
+		fmt.Fprintf(&b, "  %s\n", names.line(r, id, row.ResourceType+via, row.PhysicalID))
 	}
-	table.Flush() // cannot fail on a strings.Builder
 	b.WriteString(pendingText(shown.Pending, r, names, now))
 	if outputs := r.Outputs.Keys(); len(outputs) > 0 {
 		b.WriteString("outputs\n")

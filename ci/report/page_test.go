@@ -115,3 +115,18 @@ func TestFnJoinIsShownInFnSubSyntax(t *testing.T) {
 		}
 	}
 }
+
+func TestNoPropertyStandsUnderTheHeadingOfAnother(t *testing.T) {
+	long := strings.Repeat("x", maxDiffColumns)
+	for name, first := range map[string]edit{
+		"a long value":  {path: "A", old: long},
+		"several lines": {path: "A", lines: []string{"@@ A @@", "- " + long}},
+	} {
+		var p page
+		p.diff([]detail{{edits: []edit{{path: "Before", new: "1"}, first}}, {edits: []edit{{path: "After", new: "2"}}}})
+		want := "```diff\n+ Before: 1\n@@ A @@\n- " + long + "\n@@ After @@\n+ 2\n```\n"
+		if diff := cmp.Diff(want, p.b.String()); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}

@@ -342,13 +342,15 @@ const maxValueLines = 30
 func (p *page) diff(details []detail) {
 	var short strings.Builder
 	var long page
+	headed := false // an edit without a heading would then seem to belong to the previous one
 	for _, d := range details {
 		for _, e := range d.edits {
-			lines := e.inComment()
+			lines := e.inComment(headed)
 			if n := strings.Count(lines, "\n"); n > maxValueLines {
 				long.folded(htmlCode(printable(e.path))+": "+amount.Of(n, "line"), false, func() { long.line(fence("diff", lines)) })
 			} else {
 				short.WriteString(lines)
+				headed = headed || strings.HasPrefix(lines, "@@ ")
 			}
 		}
 	}
@@ -363,14 +365,16 @@ func (e edit) hasLongPath() bool { return columns(e.path) > maxCellColumns }
 // maxDiffColumns is the width of a code block that a comment shows without scrolling.
 const maxDiffColumns = 100
 
-// inComment is like [diffLines], but puts the path above the values if it would push them out of view.
-func (e edit) inComment() string {
+// inComment is like [diffLines], but puts the path above the values if it would push them out of view, or
+// if headed is set.
+func (e edit) inComment(headed bool) string {
 	overflows := func(value string) bool {
 		first, _, _ := strings.Cut(value, "\n")
 		return columns("- "+e.path+": "+first) > maxDiffColumns
 	}
 	repeated := e.hasLongPath() && e.old != "" && e.new != ""
-	above := repeated || overflows(e.old) || overflows(e.new)
+	wide := overflows(e.old) || overflows(e.new)
+	above := headed || repeated || wide
 	if e.lines != nil || e.path == "" || !above {
 		return diffLines(e)
 	}

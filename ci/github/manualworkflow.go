@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// generatedDrift matches the drift workflow that init writes. Its suffix names the app's directory.
-var generatedDrift = regexp.MustCompile(`/\.github/workflows/cdkd-drift([\w-]*)\.yml@`)
+// generatedWorkflow matches the workflows that init writes along with the manual one. Their suffix names the
+// app's directory.
+var generatedWorkflow = regexp.MustCompile(`/\.github/workflows/cdkd-(?:deploy|drift|manual)([\w-]*)\.yml@`)
 
 // ManualWorkflowURL returns the page of the manual workflow that init writes, or "" if the default
 // branch lacks it or the token may not read contents. It asks GitHub because the job may have no checkout.
@@ -19,7 +20,7 @@ func ManualWorkflowURL(ctx context.Context, getenv func(string) string, opt Clie
 		return ""
 	}
 	file := "cdkd-manual.yml"
-	if m := generatedDrift.FindStringSubmatch(getenv("GITHUB_WORKFLOW_REF")); m != nil {
+	if m := generatedWorkflow.FindStringSubmatch(getenv("GITHUB_WORKFLOW_REF")); m != nil {
 		file = "cdkd-manual" + m[1] + ".yml"
 	}
 	ctx, cancel := context.WithTimeout(ctx, Limit)

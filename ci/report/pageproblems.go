@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/awserror"
@@ -84,6 +83,9 @@ func placeMarkdown(region, account string) string {
 // trouble writes the problems of a stack. inHeadline says that the headline already has its outcome.
 func (p *page) trouble(t trouble, inHeadline bool) {
 	s := t.stack
+	if s.Lock != nil && s.Lock.CoversMessage {
+		t.message = ""
+	}
 	heading, message := "#### "+code(s.Name)+" in "+placeMarkdown(s.Region, s.Account), t.message
 	if !inHeadline || refusesExports(s) {
 		heading += outcomeSuffix(p.run, s)
@@ -100,18 +102,11 @@ func (p *page) trouble(t trouble, inHeadline bool) {
 	default:
 		p.line(heading)
 	}
-	p.message(message, t.remedy)
-	if l := s.Lock; l != nil {
-		text := "The lock is held by " + code(l.Owner) + " for " + code(l.Operation)
-		if l.ExpiresAt > 0 {
-			text += ", until " + time.UnixMilli(l.ExpiresAt).UTC().Format("2006-01-02 15:04:05 UTC") + " unless it is renewed"
-		}
-		p.line(text + ".")
-		if plainURL.MatchString(l.RunURL) {
-			p.line("See [the workflow run that holds the lock](" + l.RunURL + ").")
-		} else if l.RunURL != "" {
-			p.line("Workflow run: " + code(l.RunURL))
-		}
+	if s.Lock != nil {
+		p.message(message, "")
+		p.lock(t)
+	} else {
+		p.message(message, t.remedy)
 	}
 	for _, f := range t.failures {
 		p.line("**" + label(f.action) + " " + f.verb + ":** " + f.subject + physical(f.physicalID))

@@ -126,6 +126,9 @@ type Run struct {
 	NoEarlierStacks bool
 	// Mapping tells reports how the user can record PossibleMoves. The engine does not set it.
 	Mapping Mapping
+	// ManualWorkflowURL, if set, is the page of the generated workflow that can remove a lock. The engine
+	// does not set it.
+	ManualWorkflowURL string
 	// ShowValues lists the values that reports display although they are normally hidden as
 	// possible secrets. An entry looks like Handler:Environment.Variables.LOG_LEVEL; see ci/report.
 	ShowValues []string
@@ -386,6 +389,8 @@ type Lock struct {
 	Region    string `json:"region"`
 	ExpiresAt int64  `json:"expiresAt"` // Unix milliseconds, 0 when unknown
 	RunURL    string `json:"runUrl,omitempty"`
+	// CoversMessage is set if the stack's Message only describes this lock, so that a report may omit it.
+	CoversMessage bool `json:"-"`
 }
 
 // Place describes the stack's location: its region, and its account if that is not the caller's.

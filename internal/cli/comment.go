@@ -28,6 +28,7 @@ func (s *step) comment(run *result.Run) (done bool) {
 	if !s.commenting() || s.in.Command == ci.Check || otherPlan {
 		return true
 	}
+	s.findManualWorkflow(run)
 	if s.commentsAfterMerge() {
 		own := s.withJobAndTargets(report.NewResultSection(run), run)
 		own.Body += "\nSee " + s.summaryLink() + ".\n"
@@ -45,9 +46,24 @@ func (s *step) comment(run *result.Run) (done bool) {
 		own.Body, own.Review = report.Markdown(run), review.WithFingerprints(s.shown, run, s.scope())
 	default:
 		opt.Key, own.Planned = opt.Key+github.ResultKey, false
-		own.Body = s.environment.withLink(own, run) + "\nSee " + s.summaryLink() + ".\n"
+		own.Body = s.resultBody(own, run) + "\nSee " + s.summaryLink() + ".\n"
 	}
 	return s.postSection(opt, own)
+}
+
+// findManualWorkflow lets the comment on a held lock offer the manual workflow. That workflow has no role
+// for the account of previews.
+func (s *step) findManualWorkflow(run *result.Run) {
+	locked := slices.ContainsFunc(run.Stacks, func(st *result.Stack) bool { return st.Lock != nil })
+	if !locked || s.window.Interrupted() {
+		return
+	}
+	if s.deploysPreview() || s.in.Command == ci.Sweep {
+		return
+	}
+	ctx, cancel := s.window.Interruptible(context.Background())
+	defer cancel()
+	run.ManualWorkflowURL = github.ManualWorkflowURL(ctx, s.surface.Getenv, s.githubClient())
 }
 
 // commentsAfterMerge reports whether the run posts its result on the merged pull requests that it

@@ -68,21 +68,12 @@ func (e *environment) end(run *result.Run, end ci.Ending) {
 	e.step.endDeployment(e.id, status)
 }
 
-// withLink returns the body of a deploy's comment, after the deployment's URL if it has one. That URL is
-// the headline of a preview, which is an environment with disposable data that is named after its pull request.
-func (e *environment) withLink(own report.Section, run *result.Run) string {
-	switch {
-	case e == nil || !autolink.MatchString(e.url):
-		return own.Body
-	case run.Mapping.Disposable && e.namedAfterPullRequest() && run.Outcome.ExitCode() == 0:
-		return "### Preview ready: <" + e.url + ">\n\n" + strings.TrimPrefix(own.Body, "### ")
+// link returns the deployment's URL as a link for a comment, or "".
+func (e *environment) link() string {
+	if e == nil || !autolink.MatchString(e.url) {
+		return ""
 	}
-	return "**URL:** <" + e.url + ">\n\n" + own.Body
-}
-
-func (e *environment) namedAfterPullRequest() bool {
-	pr, ok, _ := github.SelectPullRequest(e.step.surface.Getenv, e.step.in.PRNumber)
-	return ok && strings.HasSuffix(e.step.in.Environment, "-"+strconv.Itoa(pr.Number))
+	return "<" + e.url + ">"
 }
 
 // autolink matches URLs that are safe to publish in a comment. They contain no password or query

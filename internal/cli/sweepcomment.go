@@ -20,7 +20,7 @@ func (s *step) commentSweep(run *result.Run) (done bool) {
 	for _, number := range slices.Sorted(maps.Keys(runs)) {
 		opt, own := s.commentOptions(), s.withJobAndTargets(report.NewSection(runs[number]), runs[number])
 		opt.PullRequest, opt.Key = number, opt.Key+github.ResultKey
-		own.Body += "\nSee " + s.summaryLink() + ".\n"
+		own.Body = sweptBody(own, runs[number]) + "\nSee " + s.summaryLink() + ".\n"
 		done = s.send(own, func(ctx context.Context, own report.Section) (string, error) {
 			url, err := github.ReplaceResults(ctx, s.surface.Getenv, opt, own)
 			if url == "" && err == nil && number == current.Number {

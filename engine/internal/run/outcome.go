@@ -39,6 +39,8 @@ func (e *Env) FailStack(s *result.Stack, err error) {
 			Owner: held.Owner, Operation: held.Operation, Stack: held.Stack, Region: held.Region,
 			RunURL: e.RunURL(held.Owner),
 		}
+		ordinary := held.Owner != "" && held.Refused == "" && !held.ExpiresAt.IsZero()
+		s.Lock.CoversMessage = ordinary && err.Error() == held.Error()
 		if !held.ExpiresAt.IsZero() {
 			s.Lock.ExpiresAt = held.ExpiresAt.UnixMilli()
 		}

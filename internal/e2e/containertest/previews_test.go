@@ -217,7 +217,7 @@ func (p *previews) closeAtOnce(numbers ...int) {
 			if log, err := p.event(number, "closed", repository); err != nil {
 				p.t.Errorf("close %d: %v\n%s", number, err, log)
 			}
-			p.wantOnlyComment(number, "Destroyed 3 stacks")
+			p.wantOnlyComment(number, "### Preview removed", "Destroyed 3 stacks")
 		})
 	}
 	runs.Wait()

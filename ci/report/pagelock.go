@@ -1,19 +1,20 @@
 package report
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
 
-// lock writes who holds a stack's lock, and the remedy. The commands are folded. The condition for running
-// them is on the remedy's first line, which stays in view.
+// lock writes who holds a stack's lock, and the remedy. Only its commands are folded, so the condition for
+// running them stays in view.
 func (p *page) lock(t trouble) {
 	p.block(t.holderText())
-	condition, commands, _ := strings.Cut(Clean(t.remedy), "\n")
-	if condition == "" {
+	if t.remedy == "" {
 		return
 	}
-	text := "**What to do:** " + advised(strings.TrimRight(condition, ":.")) + "."
+	before, commands, after := aroundCommands(Clean(t.remedy))
+	text := strings.TrimRight(adviceBlocks("**What to do:** ", strings.TrimRight(before, ":.")), "\n ") + "."
 	// The workflow's form has no region, so it would unlock the stack in all of them.
 	if at := p.run.ManualWorkflowURL; plainURL.MatchString(at) && p.run.Apart(t.stack) == "" {
 		text += " The [manual workflow](" + at + ") can remove the lock: command `force-unlock`, stack " + code(t.stack.Lock.Stack) + "."
@@ -22,6 +23,21 @@ func (p *page) lock(t trouble) {
 	if commands != "" {
 		p.folded("Commands for a terminal", false, func() { p.line(adviceBlocks("", commands)) })
 	}
+	p.block(adviceBlocks("", after))
+}
+
+// aroundCommands divides a remedy before its first command line and after its last.
+func aroundCommands(remedy string) (before, commands, after string) {
+	lines := strings.Split(remedy, "\n")
+	first := slices.IndexFunc(lines, isCommand)
+	if first < 0 {
+		return remedy, "", ""
+	}
+	end := len(lines)
+	for !isCommand(lines[end-1]) {
+		end--
+	}
+	return strings.Join(lines[:first], "\n"), strings.Join(lines[first:end], "\n"), strings.Join(lines[end:], "\n")
 }
 
 // holderText describes a lock, without its owner if the message before it has named that.

@@ -34,3 +34,9 @@ func TestManualWorkflowIsNotOfferedForAStackInSeveralRegions(t *testing.T) {
 		t.Errorf("got:\n%s", got)
 	}
 }
+
+func TestOnlyTheCommandsOfALocksRemedyAreFolded(t *testing.T) {
+	run := lockedRun()
+	run.Stacks[0].Remedy = "if the run has stopped, unlock:\n  cdkd-action force-unlock Shop\nor\n  cdkd force-unlock Shop\nthen deploy again"
+	wantParts(t, Markdown(run), "has stopped, unlock.\n\n<details>", "cdkd force-unlock Shop\n```\n\n</details>\n\nthen deploy again\n")
+}

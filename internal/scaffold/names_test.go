@@ -77,7 +77,7 @@ func TestEveryLanguageKeepsTheEndOfAFIFOName(t *testing.T) {
 	wantText(t, initPreviews(t, stagesApp(t), devAccount), "FIFO", false)
 }
 
-func outputOf(t *testing.T, program string, args ...string) string {
+func outputOf(t testing.TB, program string, args ...string) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), program, args...).Output()
 	check(t, err)

@@ -47,7 +47,10 @@ func BenchmarkPush(b *testing.B) {
 // action's setting for the garbage collector, and checks that both give the same assembly. It needs the npm
 // registry and Node.js 24.
 func BenchmarkComment(b *testing.B) {
-	run(b, ".", "sh", "-c", `node --version | grep '^v24\.' || { echo "needs Node.js 24"; exit 1; }`)
+	version := outputOf(b, "node", "--version")
+	if !strings.HasPrefix(version, "v24.") {
+		b.Skip("needs Node.js 24")
+	}
 	without := copyOfSynthAction(b, "without")
 	writeFiles(b, without, "synth/garbage-collection.cjs", "")
 	for _, project := range cdkProjects {

@@ -77,7 +77,7 @@ func (c *comparison) updateViolations(r *resource) []constraint.Violation {
 	case r.Action != plan.Replace || !byCloudFormation:
 	case r.Retyped != "": // aws/aws-sam-cli#6786
 		return []constraint.Violation{{
-			Message: "CloudFormation cannot change the type of a resource", Remedy: "revert the change, or give the construct another ID" + r.dataNote(),
+			Message: "CloudFormation cannot change the type of a resource", Remedy: r.retypeRemedy(),
 			Cause: constraint.Because("type"),
 		}}
 	case unchangeable != nil && !catalog.Of(r.Type).Unchangeable.Replaced:
@@ -87,6 +87,15 @@ func (c *comparison) updateViolations(r *resource) []constraint.Violation {
 		}}
 	}
 	return nil
+}
+
+// retypeRemedy advises on a resource whose type changes.
+func (r *resource) retypeRemedy() string {
+	if catalog.SameAfterSAM(r.Retyped, r.Type) {
+		return "keep the logical ID: SAM generates the same type under that ID, so CloudFormation may update the resource in place. " +
+			"Before you deploy, check in a change set that it is not replaced"
+	}
+	return "revert the change, or give the construct another ID" + r.dataNote()
 }
 
 // dataNote ends a remedy that leads to a new resource.

@@ -14,7 +14,7 @@ var (
 	publicAccessBlock = regexp.MustCompile(`BlockPublic(Policy|Acls)`)
 	// overridingPolicy matches the denials that an Allow in the caller's policy does not lift.
 	overridingPolicy = regexp.MustCompile(`explicit deny|(service control|VPC endpoint|session) policy`)
-	principal        = regexp.MustCompile(`:(iam|sts)::\d+:(role|assumed-role|user)/|(?i:execution role)`)
+	principal        = regexp.MustCompile(`:(iam|sts)::\d+:(role|assumed-role|user)/|(?i:execution role|state machine IAM role)`)
 )
 
 // DenialRemedy returns the advice for a call that AWS denied. It returns "" for any other error, and if

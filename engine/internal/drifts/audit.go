@@ -24,7 +24,11 @@ type audit struct {
 	skipped  string       // why the resource was not checked
 }
 
-const reasonNoBaseline = "no baseline yet; resolve the stack's drift, and then record one with state refresh-observed"
+const (
+	reasonNoBaseline = "no baseline yet; resolve the stack's drift, and then record one with state refresh-observed"
+	// This does not advise state refresh-observed, which would accept code that was edited by hand.
+	reasonNoCodeBaseline = "no baseline yet; the check resumes when a deploy uploads the function's code"
+)
 
 // auditAdvice says, by check, how to resolve what it finds.
 var auditAdvice = map[string]string{
@@ -41,7 +45,7 @@ func (in inspector) audit(ctx context.Context, client *cloud.Client, logicalID s
 	case check == catalog.CheckCode && hasSecretCode(h.row):
 		return audit{skipped: "its code contains a secret"}, nil
 	case check == catalog.CheckCode && baseline == nil:
-		return audit{skipped: reasonNoBaseline}, nil
+		return audit{skipped: reasonNoCodeBaseline}, nil
 	}
 	a, err := in.compareAudit(ctx, client, logicalID, h, cmp.Or(baseline, &state.Audit{}))
 	switch {

@@ -180,6 +180,9 @@ func TestResourcesWithoutABaselineAreNotChecked(t *testing.T) {
 	if text := report.DriftText(a.drift(checked(detect), 0)); !strings.Contains(text, "Policies.manual") {
 		t.Errorf("the report does not name the policy:\n%s", text)
 	}
+	if text := report.DriftText(a.drift(checked(detect), 0)); !strings.Contains(text, "resumes when a deploy uploads") || strings.Count(text, "refresh-observed") != 1 {
+		t.Errorf("the report must advise refresh-observed only for the policy, because it accepts edited code:\n%s", text)
+	}
 	a.refresh()
 	a.wantChecked(nil)
 

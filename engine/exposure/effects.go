@@ -1,6 +1,7 @@
 package exposure
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -63,6 +64,7 @@ func separate(c *plan.Change, properties *value.Object, rules []Rule) (all []Eff
 	for _, r := range rules {
 		r.Change = c
 		if r.statement == nil {
+			r.showFunctionURL(properties)
 			all = append(all, Effect{r, targetOf(r, self)})
 			continue
 		}
@@ -89,6 +91,18 @@ func separate(c *plan.Change, properties *value.Object, rules []Rule) (all []Eff
 		}
 	}
 	return all
+}
+
+// viaFunctionURL is the property that limits a Lambda permission to calls of the function's URL.
+const viaFunctionURL = "InvokedViaFunctionUrl"
+
+// showFunctionURL adds that condition for display. Rules are not compared by it, and anyone can meet it.
+func (r *Rule) showFunctionURL(properties *value.Object) {
+	v, declared := properties.Get(viaFunctionURL)
+	if declared {
+		r.Condition = cmp.Or(r.Condition.Clone(), value.NewObject())
+		r.Condition.Set(viaFunctionURL, v)
+	}
 }
 
 // targetOf returns the target of a rule that is not a policy statement.

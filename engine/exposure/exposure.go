@@ -89,7 +89,7 @@ func (r Rule) Public() bool {
 func (r Rule) restricted() bool {
 	for test, v := range r.Condition.All() {
 		switch values := strings.Split(texts(v), ", "); strings.ToLower(test) {
-		case "bool aws:securetransport", templateCondition, changedInput:
+		case "bool aws:securetransport", strings.ToLower(viaFunctionURL), templateCondition, changedInput:
 		case "ipaddress aws:sourceip":
 			if !slices.Contains(values, "0.0.0.0/0") && !slices.Contains(values, "::/0") {
 				return true
@@ -168,7 +168,7 @@ func removedRules(p *plan.Plan, c *plan.Change, properties *value.Object) (out [
 }
 
 // dependentRules returns the rules that reference a changing property of another resource or a changing
-// nested stack output. Their effect is known only after the deploy.
+// nested stack output, unless that only follows a replacement. Their effect is known only after the deploy.
 func dependentRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 	if !slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Carried }) {
 		return nil
@@ -192,8 +192,9 @@ func dependentRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 		}
 	}
 	for _, child := range p.Children {
-		for _, output := range child.Outputs {
-			changes(stackname.Relative(child.Stack, p.Stack), "Outputs."+output.Name)
+		id := stackname.Relative(child.Stack, p.Stack)
+		for _, name := range planfact.ChangedOutputs(p.Change(id), child) {
+			changes(id, "Outputs."+name)
 		}
 	}
 	for _, r := range rules(c, written) {
@@ -224,7 +225,7 @@ func roleAndAuthChanges(stack *plan.Plan, c *plan.Change) (out []Rule) {
 		if c.Type == "AWS::IAM::InstanceProfile" && p.Path == "Roles" {
 			p.Path, to, known = "Role", texts(p.New), true
 		}
-		hidden, indirect := p.Secret || p.NoEcho, p.Propagated || p.Carried
+		hidden, indirect := p.Secret || p.NoEcho, p.Propagated || p.Carried || followsReplacements(c, p)
 		switch {
 		case c.Action == plan.Create || hidden || indirect || c.KeepsValue(p):
 		case slices.Contains(catalog.RoleProperties, p.Path) && known:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // This file finds the access that a comparison of templates changes without an edit to a rule's text.
@@ -36,6 +37,9 @@ func rulesOfChangedInputs(c *plan.Change) (out []Rule) {
 			continue
 		}
 		for input := range strings.SplitSeq(p.Inputs, ", ") {
+			if isReplaced(c, input) {
+				continue
+			}
 			_, after := sides(c)
 			all := rules(c, after)
 			after.Set(p.Path, rewrite(p.New, func(call *value.Object) any { return alter(call, input) }))
@@ -46,6 +50,19 @@ func rulesOfChangedInputs(c *plan.Change) (out []Rule) {
 		}
 	}
 	return out
+}
+
+// isReplaced reports whether an input, such as "parameter QueueArn", changes only because a resource outside
+// c's nested stack is replaced. As within one stack, a rule that follows it grants nothing new.
+func isReplaced(c *plan.Change, input string) bool {
+	name, isParameter := strings.CutPrefix(input, "parameter ")
+	return isParameter && slices.Contains(planfact.PassedOf(c).ReplacedParameters, name)
+}
+
+// followsReplacements reports whether a property changes only through such inputs.
+func followsReplacements(c *plan.Change, p plan.PropertyChange) bool {
+	edited := func(input string) bool { return !isReplaced(c, input) }
+	return !slices.ContainsFunc(strings.Split(p.Inputs, ", "), edited) && value.Equal(p.Old, p.New)
 }
 
 // alter returns a different call if call reads input, such as "parameter Stage".

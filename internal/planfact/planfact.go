@@ -30,6 +30,8 @@ type Facts struct {
 	ResultMayBeDeleted bool
 	// DisplayPath is the construct path by which reports name a change that has no Path.
 	DisplayPath string
+	// Passed is set if a value changes on its way into or out of a nested stack. See [PassedOf].
+	Passed *Passed
 
 	Effects
 }

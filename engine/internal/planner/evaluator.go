@@ -58,6 +58,9 @@ type Evaluator struct {
 	values     []state.ValueRead // values read from other stacks and SSM; kept by the top-level evaluator
 	parameters map[string]string // SSM parameters by name
 
+	// newOutputs has, by nested stack, the known values of the outputs that its plan adds. Only planning uses it.
+	newOutputs map[string]map[string]string
+
 	keptStackID string // the ID that bindTo gave the stack, or ""
 }
 
@@ -68,6 +71,7 @@ func newEvaluator(client *cloud.Client, executor *step.Executor, options Options
 		target:   stack.Target, stack: stack, cloud: client, executor: executor, stacks: options.Stacks, upstream: options.Upstream,
 		imported: map[state.Import]any{}, outputUses: map[state.OutputRead]outputUse{},
 		parameters: map[string]string{}, sources: &sources{reads: map[sourceKey]*sourceRead{}},
+		newOutputs: map[string]map[string]string{},
 	}
 }
 
@@ -189,6 +193,9 @@ func (ev *Evaluator) Attribute(ctx context.Context, logicalID, name string) (any
 	v, err := ev.storedValue(ctx, logicalID, row, "attribute "+name, func(r attribute.Row) (any, bool) { return r.Get(name) })
 	if v != nil || err != nil {
 		return v, err
+	}
+	if text, known := ev.newOutputs[logicalID][name]; known && !ev.applying {
+		return text, nil
 	}
 	switch v, found, err := ev.liveAttribute(ctx, logicalID, row, name); {
 	case found || err != nil:

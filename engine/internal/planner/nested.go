@@ -20,7 +20,6 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
-	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -104,7 +103,11 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 		if err := cmp.Or(listErr, run.Join(run.NonNil(errs...))); err != nil {
 			return err
 		}
-		if !p.applyPreviews(previews, unfinished.unsettled) {
+		changed, err := p.applyPreviews(ctx, previews, unfinished.unsettled)
+		if err != nil {
+			return err
+		}
+		if !changed {
 			break
 		}
 		if err := pl.compute(p); err != nil {
@@ -129,6 +132,7 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 			}
 		case v.plan != nil:
 			p.Plan.AddChild(c.LogicalID, v.plan.Plan)
+			v.plan.noteReplacedOutputs(ctx, c)
 			p.nested = append(p.nested, v.plan)
 			// A nested stack that is being deleted does not report its own plan, so the parent
 			// reports its data-loss warnings.
@@ -176,9 +180,9 @@ func replacesNested(c *plan.Change) bool {
 }
 
 // applyPreviews copies two facts from the nested stacks' plans into p.input: which stacks have work
-// to do, and which of their outputs stay the same. It reports whether p.input changed. unsettled
+// to do, and which of their outputs have known values. It reports whether p.input changed. unsettled
 // names the nested stacks, at any depth, that have pending operations.
-func (p *Plan) applyPreviews(previews map[string]*preview, unsettled []string) (changed bool) {
+func (p *Plan) applyPreviews(ctx context.Context, previews map[string]*preview, unsettled []string) (changed bool, _ error) {
 	for i := range p.input.Desired {
 		r := &p.input.Desired[i]
 		if r.Type != restype.NestedStack {
@@ -190,28 +194,22 @@ func (p *Plan) applyPreviews(previews map[string]*preview, unsettled []string) (
 			r.ChildChanged, changed = true, true
 		}
 		var steady []string
+		var added map[string]string
 		if child != nil && !pending && row != nil {
-			steady = child.unchangedOutputs(row)
+			added = child.newOutputs(row)
+			steady = append(child.unchangedOutputs(row), run.SortedKeys(added)...)
 		}
-		changed = changed || !slices.Equal(steady, r.Steady)
+		learned, err := p.learnOutputs(ctx, r.LogicalID, added)
+		if err != nil {
+			return false, err
+		}
+		changed = changed || learned || !slices.Equal(steady, r.Steady)
 		r.Steady = steady
 	}
-	return changed
+	return changed, nil
 }
 
 func (p *Plan) hasWork() bool { return p.Plan.Changed() || repair.Damaged(p.prover, p.Plan) != nil }
-
-// unchangedOutputs returns the outputs of a nested stack that its plan does not change, as
-// attribute names such as Outputs.Url.
-func (p *Plan) unchangedOutputs(row *state.Resource) (attributes []string) {
-	for _, o := range p.input.Outputs {
-		if !o.Unresolved && !staterow.Masked(o.Value) && value.Equal(o.Value, row.Attributes.Value("Outputs."+o.Name)) &&
-			!slices.ContainsFunc(p.Plan.Outputs, func(c plan.OutputChange) bool { return c.Name == o.Name }) {
-			attributes = append(attributes, "Outputs."+o.Name)
-		}
-	}
-	return attributes
-}
 
 // readNested reads the state of a nested stack that is deployed or retained.
 func (pl *Planner) readNested(ctx context.Context, p *Plan, logicalID string, row *state.Resource) (*state.Record, error) {

@@ -94,7 +94,8 @@ func (c *Comparison) compareChildren() (planned bool, err error) {
 			continue
 		}
 		u.Parameters = c.passedParameters(passing{old, u.Base}, passing{new, u.Head})
-		if last := c.children[id]; last != nil && len(last.update.Parameters.Changed) >= len(u.Parameters.Changed) {
+		last := c.children[id]
+		if last != nil && last.update.Parameters.covers(u.Parameters) {
 			continue
 		}
 		if c.children[id], err = Compare(u); err != nil {
@@ -103,6 +104,11 @@ func (c *Comparison) compareChildren() (planned bool, err error) {
 		planned = true
 	}
 	return planned, nil
+}
+
+// covers reports whether p has all the changes that a later round of the comparison found.
+func (p Parameters) covers(later Parameters) bool {
+	return len(p.Changed) >= len(later.Changed) && slices.Equal(p.Replaced, later.Replaced)
 }
 
 // staysExcluded reports whether a nested stack that is not deployed keeps the condition that excluded it.
@@ -161,6 +167,9 @@ func (c *Comparison) passedParameters(old, new passing) (all Parameters) {
 		}
 		if before != nil && after != nil && (before.Type != after.Type || c.valueChange(was, is) != Same) {
 			all.Changed = append(all.Changed, p.Name)
+			if before.Type == after.Type && !IsStored(after) && c.isReplaced(was, is) {
+				all.Replaced = append(all.Replaced, p.Name)
+			}
 		}
 		if hidden || IsStored(before) || IsStored(after) {
 			continue

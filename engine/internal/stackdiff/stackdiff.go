@@ -41,6 +41,7 @@ type Parameters struct {
 	// values if changed defaults are applied.
 	Scenarios []Values
 	Changed   []string // the parameters whose unknown values may change
+	Replaced  []string // those of Changed that change only because the resource that they identify is replaced
 	Hidden    []string // the parameters that are given NoEcho values
 	// Defaults has the defaults of the new parameters that are not passed. The plan treats their values as unknown.
 	Defaults map[string]string
@@ -78,6 +79,7 @@ func Compare(u Update) (*Comparison, error) {
 		u.Parameters.Scenarios = []Values{{}}
 	}
 	u.expandLoops()
+	u.Base = alignNames(u.Stack, u.Base, u.Head, u.Moves)
 	c := &Comparison{update: u, conditions: map[scenarioCondition]bool{}, edits: map[string][]edit{}, children: map[string]*Comparison{}}
 	if err := c.bind(); err != nil {
 		return nil, err
@@ -101,6 +103,9 @@ func Compare(u Update) (*Comparison, error) {
 		if child := c.children[change.LogicalID]; child != nil {
 			c.addChild(change, child)
 		}
+	}
+	for _, change := range c.Plan.Changes {
+		c.notePassed(change)
 	}
 	return c, nil
 }

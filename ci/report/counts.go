@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/plancount"
 )
 
 // actions lists the actions in display order, most destructive first.
@@ -55,41 +56,30 @@ func PlannedCounts(run *result.Run) plan.Counts {
 	return n
 }
 
-// headlineCounts is like PlannedCounts, but counts a new revision as one update, and a nested stack
-// by its changes alone. An unchanged nested stack is one resource, as it is for a deploy.
+// headlineCounts is like PlannedCounts, but counts as package plancount does.
 func headlineCounts(run *result.Run) plan.Counts {
 	n := plan.Counts{}
 	for _, s := range run.Stacks {
-		eachPlan(s.Plan, func(p *plan.Plan) {
-			if p == s.Plan || p.Changed() {
-				n.Add(listedCounts(p))
-			}
-		})
+		n.Add(plancount.Planned(s.Plan))
 	}
 	return n
 }
 
-// listedCounts returns one plan's share of [headlineCounts].
-func listedCounts(p *plan.Plan) plan.Counts {
-	n := p.Counts()
-	for c, previous := range revisionsOf(p) {
-		n[plan.Update]++
-		n[c.Action]--
-		if previous != c {
-			n[previous.Action]--
-		}
+// doneCounts counts what a run did to some of its stacks, as its plan's headline did.
+func doneCounts(run *result.Run, stacks []*result.Stack) result.Counts {
+	if run.Command == "rollback" && run.Outcome == result.Success {
+		return restoredCounts(&result.Run{Stacks: stacks})
 	}
-	for _, c := range p.Changes {
-		if repeatsChild(p, c) {
-			n[plan.Update]--
-		}
+	recounted := &result.Run{}
+	for _, s := range stacks {
+		recounted.Stacks = append(recounted.Stacks, &result.Stack{Counts: plancount.Done(s)})
 	}
-	return n
+	return recounted.Counts()
 }
 
-// deployedCounts counts a run's changes as its plan's headline did, unless it created, replaced or
-// deleted another number of resources than planned.
-func deployedCounts(run *result.Run) result.Counts {
+// restoredCounts is [doneCounts] for a complete rollback, whose timeline can have several operations for one change.
+// It follows the headline only if the rollback created, replaced and deleted as many resources as planned.
+func restoredCounts(run *result.Run) result.Counts {
 	c, n := run.Counts(), PlannedCounts(run)
 	if c.Created == n[plan.Create] && c.Replaced == n[plan.Replace] && c.Deleted == n[plan.Delete] && n[plan.MayReplace] == 0 {
 		h, unneeded := headlineCounts(run), n[plan.Update]+n[plan.Replace]-c.Updated

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/plancount"
 )
 
 // A detail is the change of one property, attribute or output.
@@ -42,7 +43,7 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 		switch {
 		case revises:
 			d = d.asRoutine("uses the new revision")
-		case p.Path == templateURL && childPlan(in.plan, c) != nil:
+		case p.Path == plancount.TemplateURL && plancount.Child(in.plan, c) != nil:
 			d = d.asRoutine("new template")
 		case d.follows != nil:
 			// The layout names the causes.

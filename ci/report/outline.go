@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/awserror"
+	"github.com/org/cdkd-action/internal/plancount"
 )
 
 // A style marks up the parts of a sentence for one format.
@@ -85,7 +86,7 @@ func risksOf(run *result.Run, st style) *outline {
 	o := &outline{style: st, source: run, run: shown(run)}
 	o.scopes = scopesOf(o.run)
 	for _, in := range o.scopes {
-		in.revisions = revisionsOf(in.plan)
+		in.revisions = plancount.Revisions(in.plan)
 	}
 	if planned(run) {
 		if !st.piped {

@@ -9,9 +9,8 @@ import (
 
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/graph"
-	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/internal/stackname"
+	"github.com/org/cdkd-action/internal/plancount"
 )
 
 // This file decides what is routine. Reports count routine changes and may fold them. Apart from
@@ -94,60 +93,13 @@ func isNewCode(resourceType string, e edit) bool {
 	return e.old != "" && unhashed(e.old) == unhashed(e.new)
 }
 
-// childPlan returns the complete plan of the nested stack that c updates, or nil.
-func childPlan(p *plan.Plan, c *plan.Change) *plan.Plan {
-	if c.Action != plan.Update || c.Untold {
-		return nil
-	}
-	for _, child := range p.Children {
-		if stackname.LogicalID(child.Stack) == c.LogicalID {
-			return child
-		}
-	}
-	return nil
-}
-
-const templateURL = "TemplateURL"
-
 // repeatsChild reports whether a nested stack's plan says all that there is to say about its resource c.
 func repeatsChild(p *plan.Plan, c *plan.Change) bool {
-	child := childPlan(p, c)
-	return child != nil && child.Changed() && len(c.Attributes) == 0 && annotation(c) == "" &&
-		!slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path != templateURL })
+	return plancount.OnlyPassesOn(p, c, plancount.TemplateURL) && annotation(c) == ""
 }
 
-// revisions maps each change that makes a new revision of an immutable resource to the change that
-// removes the previous one. A replacement maps to itself.
+// revisions is the result of [plancount.Revisions].
 type revisions map[*plan.Change]*plan.Change
-
-// revisionID matches a logical ID to which the CDK appended a hash of the content.
-var revisionID = regexp.MustCompile(`^(.+)[0-9a-f]{32}$`)
-
-func revisionsOf(p *plan.Plan) revisions {
-	var candidates []*plan.Change
-	construct := func(c *plan.Change) string { return c.Type + " " + revisionID.ReplaceAllString(c.LogicalID, "$1") }
-	created := map[string]*plan.Change{}
-	for _, c := range p.Changes {
-		if !plan.IsRevision(c.Type) || c.Refused != "" {
-			continue
-		}
-		candidates = append(candidates, c)
-		if c.Action == plan.Create {
-			created[construct(c)] = c
-		}
-	}
-	all, destructive := revisions{}, loss.Destructive(&plan.Plan{Changes: candidates}, loss.ForAlert)
-	for _, c := range candidates {
-		switch _, harms := destructive[c]; {
-		case harms:
-		case c.Action == plan.Replace, c.Action == plan.MayReplace:
-			all[c] = c
-		case c.Action == plan.Delete && created[construct(c)] != nil:
-			all[created[construct(c)]] = c
-		}
-	}
-	return all
-}
 
 // followsRevision reports whether a property only moves from a revision to its successor.
 func (in *scope) followsRevision(p plan.PropertyChange) bool {

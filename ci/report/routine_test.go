@@ -84,6 +84,9 @@ func TestRoutineChangesShareRowsAndRaiseNoAlarm(t *testing.T) {
 	}
 	run := routineRun(6, false)
 	run.Command, run.Stacks[0].Counts = "deploy", result.Counts{Created: 3, Updated: 4, Replaced: 1, Deleted: 1}
+	for _, c := range run.Stacks[0].Plan.Changes {
+		run.Stacks[0].Timeline = append(run.Stacks[0].Timeline, result.Span{LogicalID: c.LogicalID, Action: c.Action})
+	}
 	run.Add(&result.Stack{Name: "Idle", Outcome: result.NoChange})
 	if got, want := Title(run), "Deployed Shop: 5 updated, 2 created"; got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -95,7 +95,7 @@ func (st style) title(run *result.Run) string {
 	if undoesNothing(run) {
 		return "Nothing to undo in " + subject
 	}
-	c := deployedCounts(run)
+	c := doneCounts(run, run.Stacks)
 	c.Unchanged = 0
 	text := resultCountsText(run.Command, c)
 	if n := len(movesOf(run)); n > 0 {

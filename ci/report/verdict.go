@@ -197,7 +197,7 @@ const maxNamed = 3
 
 func (o *outline) sumUpResult() {
 	run := o.run
-	counts := run.Counts()
+	counts := doneCounts(run, run.Stacks)
 	if run.Outcome == result.Success {
 		counts = result.Counts{Unchanged: counts.Unchanged} // the headline has the other counts
 	}
@@ -303,7 +303,7 @@ func (o *outline) noteProgress(one, many string, match func(*result.Stack) bool)
 		return
 	}
 	text := o.stackNames(stacks) + amount.Form(len(stacks), one, many)
-	counts := (&result.Run{Stacks: stacks}).Counts()
+	counts := doneCounts(o.run, stacks)
 	counts.Unchanged, counts.Failed, counts.Skipped = 0, 0, 0
 	if changes := resultCountsText(o.run.Command, counts); changes != "" {
 		text += ": " + strings.ReplaceAll(changes, " · ", ", ")

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/plancount"
 	"github.com/org/cdkd-action/internal/resourcepath"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -39,7 +40,12 @@ func (s *step) follow(ev engine.Event) {
 		}
 		t.Note(k, ev.Text)
 	case engine.ResourceSucceeded, engine.ResourceRetained:
-		t.End(k, false)
+		_, uncounted := s.uncounted.Load(operationOf(ev))
+		if uncounted {
+			t.Leave(k)
+		} else {
+			t.End(k, false)
+		}
 	case engine.ResourceFailed:
 		if ev.Stopped {
 			t.Leave(k)
@@ -55,6 +61,16 @@ func (s *step) follow(ev engine.Event) {
 
 func resourceKey(ev engine.Event) progress.Key {
 	return progress.Key{Stack: ev.Stack, Region: ev.Region, Account: ev.Account, LogicalID: ev.LogicalID}
+}
+
+// An operation is a change to a resource. A replacement has two: it also deletes.
+type operation struct {
+	progress.Key
+	deletes bool
+}
+
+func operationOf(ev engine.Event) operation {
+	return operation{resourceKey(ev), ev.Action == plan.Delete}
 }
 
 // plannedPath returns the path by which the log names an event's resource, or "".
@@ -100,15 +116,22 @@ func (s *step) key(ev engine.Event) progress.Key {
 }
 
 // notePlanned remembers the construct paths in a stack's plan. It returns the table's names of
-// the resources that change.
+// the changes that its headline counts.
 func (s *step) notePlanned(ev engine.Event) (names []string) {
 	s.notePaths(ev, ev.Plan)
+	recounted := plancount.Recounted(ev.Plan)
 	for _, c := range ev.Plan.Changes {
 		ev.LogicalID = c.LogicalID
 		if !c.Gone() && c.Action != plan.Create {
 			s.staying.Store(resourceKey(ev), true)
 		}
-		if c.Action != plan.NoChange {
+		if c.Action == plan.Replace || c.Action == plan.MayReplace {
+			s.uncounted.Store(operation{resourceKey(ev), true}, true)
+		}
+		action, found := recounted[c]
+		if found && action == plancount.Uncounted {
+			s.uncounted.Store(operation{resourceKey(ev), c.Action == plan.Delete}, true)
+		} else if c.Action != plan.NoChange {
 			names = append(names, s.key(ev).LogicalID)
 		}
 	}

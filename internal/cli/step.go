@@ -43,6 +43,7 @@ type step struct {
 	postWriter  *postStateWriter // values saved for the post step
 	project     *synth.Project
 	output      *flock.Flock // lock on the assembly directory, held until the process exits
+	assemblyDir string       // set if the app has already run to resolve a path
 	engine      *engine.Engine
 	environment *environment // set for a deploy
 	// failedLookups holds the lookups that failed in the latest synthesis, or is nil.
@@ -64,6 +65,7 @@ type step struct {
 	failedStacks sync.Map        // by ci.StackID; see [step.repeatsNestedFailure]
 	paths        sync.Map        // the construct path of each planned resource, by progress.Key
 	staying      sync.Map        // the resources that exist before and after their plans, by progress.Key
+	uncounted    sync.Map        // the operations that are part of another change, by operation
 	table        *progress.Table // live progress; nil if not displayed
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/plancount"
 )
 
 // phase holds the flags and channels that stop a stack's work.
@@ -162,11 +163,18 @@ func (s *Stack) verify() error {
 func (s *Stack) Interrupted(p *plan.Plan) error {
 	e := &run.InterruptedError{}
 	if p != nil && s.State.IsOpen() {
-		n := s.Report.Snapshot().Counts
+		res := s.Report.Snapshot()
+		res.Plan = p
+		n := plancount.Done(&res)
 		e.Done, e.Unrecorded = n.Created+n.Updated+n.Deleted, len(s.State.unsaved()) > 0
+		for action, planned := range plancount.Planned(p) {
+			if action != plan.NoChange {
+				e.Planned += planned
+			}
+		}
 		// More changes may be done than were planned, because some nested stacks cannot be planned
 		// in advance.
-		e.Planned = max(run.CountChanges(p), e.Done)
+		e.Planned = max(e.Planned, e.Done)
 	}
 	return e
 }

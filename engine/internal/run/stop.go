@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/org/cdkd-action/engine/amount"
-	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/internal/advice"
@@ -76,13 +75,4 @@ func (e *InterruptedError) Remedy() string {
 		return ""
 	}
 	return advice.RerunCommand
-}
-
-// CountChanges returns the number of changed resources, including those of nested stacks.
-func CountChanges(p *plan.Plan) int {
-	n := len(p.Changes) - p.Counts()[plan.NoChange]
-	for _, child := range p.Children {
-		n += CountChanges(child)
-	}
-	return n
 }

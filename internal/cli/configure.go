@@ -171,6 +171,9 @@ func (s *step) stateBucket() (state.Wanted, error) {
 // assembly returns the cloud assembly directory, running the app if necessary. If state is true, it
 // opens the state bucket while the app runs.
 func (s *step) assembly(ctx context.Context, state bool) (string, error) {
+	if s.assemblyDir != "" {
+		return s.assemblyDir, nil
+	}
 	app, err := s.resolveApp()
 	if err != nil {
 		return "", err

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/ci"
@@ -10,7 +11,9 @@ import (
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/cli/format"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func (s *step) stateRefresh(ctx context.Context) error {
@@ -22,6 +25,7 @@ func (s *step) stateRefresh(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	shown := s.show(format.RefreshedJSON(all), format.RefreshedText(all, s.in.DryRun))
+	s.noteUnrefreshed(ctx, all)
 	if err != nil {
 		return s.refuseAfterOutput(err)
 	}
@@ -50,6 +54,20 @@ func (s *step) stateRefresh(ctx context.Context) error {
 	}
 	s.surface.Error(ci.Annotation{Title: "cdkd-action", Message: fmt.Sprintf("%s could not be read; the stored baseline is unchanged", amount.Of(failed, "resource")), Page: guide.NotReadable.URL(version)})
 	return s.partial(result.ReasonResource)
+}
+
+// noteUnrefreshed names the nested stacks of the refreshed ones that were not selected too.
+func (s *step) noteUnrefreshed(ctx context.Context, all []engine.RefreshedStack) {
+	paths := s.newPathFinder()
+	for _, parent := range all {
+		for _, r := range parent.Resources {
+			child := state.Ref{Stack: stackname.Child(parent.Stack, r.LogicalID), Region: parent.Region}
+			isChild := func(other engine.RefreshedStack) bool { return other.Ref == child }
+			if r.Type == format.NestedStackType && !slices.ContainsFunc(all, isChild) {
+				s.noteNestedLeftOut(ctx, paths, parent.Ref, r.LogicalID)
+			}
+		}
+	}
 }
 
 // partial ends a command that only partly succeeded, and sets the step's outputs accordingly. The

@@ -15,9 +15,12 @@ import (
 	"github.com/org/cdkd-action/engine/synth"
 )
 
+// wildcards are the characters that make an entry of the stacks input a pattern.
+const wildcards = "*?[{!"
+
 // hasPatterns reports whether a stack is given by construct path or pattern.
 func (s *step) hasPatterns() bool {
-	return strings.ContainsAny(strings.Join(s.in.Stacks, ""), "/*?[{!")
+	return strings.ContainsAny(strings.Join(s.in.Stacks, ""), "/"+wildcards)
 }
 
 // resolveStackPaths replaces construct paths and patterns in the stacks input with stack names and
@@ -27,7 +30,12 @@ func (s *step) hasPatterns() bool {
 // use one name in several environments. The app is not run if only stack names are given, so that
 // these commands work when the app is broken.
 func (s *step) resolveStackPaths(ctx context.Context) error {
-	if !s.hasPatterns() {
+	switch {
+	case s.runs(ci.Drift):
+		return s.resolveDriftPaths(ctx)
+	case s.runs(ci.Import):
+		return s.resolveImportPath(ctx)
+	case !s.hasPatterns():
 		return nil
 	}
 	takesOne := false
@@ -40,57 +48,80 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 	default:
 		return nil
 	}
-	sel, err := s.selection(ctx)
+	dir, err := s.assembly(ctx, false)
 	if err != nil {
-		return s.suggestStackNames(err)
+		return s.suggestStackNames(ctx, err, s.in.Stacks)
 	}
-	app, err := assembly.Read(sel.Assembly)
-	if err != nil {
-		return err
-	}
-	sel.Exclusively = true
-	stacks, err := app.Select(sel.Selection)
+	app, err := assembly.Read(dir)
 	if err != nil {
 		return err
 	}
+	nested, others, err := s.splitNested(app, s.in.Stacks)
+	if err != nil {
+		return err
+	}
+	err = s.selectByName(ctx, app, nested, others)
+	if err == nil && takesOne && len(s.in.Stacks) > 1 {
+		return selectionError("name one of them", "%s takes one stack, but the pattern matches %s", s.in.Command, strings.Join(s.in.Stacks, ", "))
+	}
+	return err
+}
+
+func selectionError(next, format string, args ...any) error {
+	return &engine.InputError{What: fmt.Sprintf(format, args...), Next: next, Page: guide.StackSelection}
+}
+
+// selectByName sets the stacks and stack-region inputs to the stacks that patterns select, and the nested ones.
+func (s *step) selectByName(ctx context.Context, app *assembly.Assembly, nested []appStack, patterns []string) error {
+	var stacks []appStack
+	if patterns != nil {
+		tops, err := app.Select(assembly.Selection{Patterns: patterns, All: s.in.All, Exclusively: true, ByPath: s.in.CDKCompat})
+		if err != nil {
+			return err
+		}
+		for _, top := range tops {
+			stacks = append(stacks, appStack{top, top.Name})
+		}
+	}
+	stacks = append(stacks, nested...)
 	account, err := s.engine.Account(ctx)
 	if err != nil {
 		return err
 	}
-	refuse := func(next, format string, args ...any) error {
-		return &engine.InputError{What: fmt.Sprintf(format, args...), Next: next, Page: guide.StackSelection}
-	}
 	var names []string
 	requested := strings.ToLower(s.in.StackRegion)
-	region := cmp.Or(requested, stacks[0].Region, s.engine.Region())
-	for _, stack := range stacks {
+	region := cmp.Or(requested, stacks[0].top.Region, s.engine.Region())
+	for _, selected := range stacks {
+		stack := selected.top
 		if cmp.Or(stack.AccountID, account) != account {
-			return refuse("use credentials for that account", "stack %s is in account %s, not %s", stack.DisplayName, stack.AccountID, account)
+			return selectionError("use credentials for that account", "stack %s is in account %s, not %s", stack.DisplayName, stack.AccountID, account)
 		}
 		if own := cmp.Or(stack.Region, requested, s.engine.Region()); own != region {
-			return refuse("select the stacks of one region at a time", "stack %s is in %s, not %s", stack.DisplayName, own, region)
+			return selectionError("select the stacks of one region at a time", "stack %s is in %s, not %s", stack.DisplayName, own, region)
 		}
-		if !slices.Contains(names, stack.Name) {
-			names = append(names, stack.Name)
+		if !slices.Contains(names, selected.name) {
+			names = append(names, selected.name)
 		}
-	}
-	if takesOne && len(names) > 1 {
-		return refuse("name one of them", "%s takes one stack, but the pattern matches %s", s.in.Command, strings.Join(names, ", "))
 	}
 	s.in.Stacks, s.in.StackRegion = names, region
 	return s.engine.CheckNames(names...)
 }
 
 // suggestStackNames replaces a "no app" error with advice to use stack names, if the app was needed
-// only to resolve construct paths or patterns. It returns other errors unchanged.
-func (s *step) suggestStackNames(err error) error {
-	if !s.hasPatterns() || !errors.As(err, new(*synth.NoAppError)) {
+// only to resolve the construct paths or patterns among entries. It returns other errors unchanged.
+func (s *step) suggestStackNames(ctx context.Context, err error, entries []string) error {
+	given := strings.Join(entries, ", ")
+	if !strings.ContainsAny(given, "/"+wildcards) || !errors.As(err, new(*synth.NoAppError)) {
 		return err
 	}
-	given := strings.Join(s.in.Stacks, ", ")
 	next := "set app, or use stack names from `cdkd-action state list`"
-	if !strings.ContainsAny(given, "*?[{!") {
-		next += ", by default " + strings.ReplaceAll(given, "/", "-")
+	if !strings.ContainsAny(given, wildcards) {
+		nested := s.storedNestedStacks(ctx, entries)
+		if nested == nil {
+			next += ", by default " + defaultStackName(given)
+		} else {
+			next += "; the nested stacks are " + strings.Join(nested, ", ")
+		}
 	}
 	return &engine.InputError{What: "cannot resolve " + given + " without the app", Next: next, Page: guide.UnknownStack}
 }

@@ -7,6 +7,7 @@ package resourcepath
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -38,4 +39,31 @@ func In(p *plan.Plan, id string) string {
 		}
 	}
 	return ""
+}
+
+// Construct returns a construct path without the "/Resource" that the CDK adds for a construct's
+// main resource. For the resource of a nested stack, it returns the path of that stack.
+func Construct(path string) string {
+	if strings.HasSuffix(path, ".NestedStackResource") { // as in Api/Jobs.NestedStack/Jobs.NestedStackResource
+		if end := strings.LastIndex(path, ".NestedStack/"); end > 0 {
+			return path[:end]
+		}
+	}
+	return strings.TrimSuffix(path, "/Resource")
+}
+
+// hashedID matches a logical ID that the CDK derived from a construct path.
+var hashedID = regexp.MustCompile(`^(.+)[0-9A-F]{8}(?:[0-9a-f]{16}){0,2}$`)
+
+// Unhashed returns the name of a resource that has no known path: its logical ID without what the CDK added.
+func Unhashed(logicalID string) (name string, hashed bool) {
+	m := hashedID.FindStringSubmatch(logicalID)
+	if m == nil {
+		return logicalID, false
+	}
+	twice, nested := strings.CutSuffix(m[1], "NestedStackResource")
+	if nested {
+		m[1], _, _ = strings.Cut(twice, "NestedStack")
+	}
+	return m[1], true
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/resourcepath"
 )
 
 // Replacements are the user's choices about replacing resources. A resource is named
@@ -187,6 +188,10 @@ func (t *Target) listed(entries []string, logicalID string) bool {
 func (t *Target) entriesFor(logicalID string) []string {
 	entries := []string{t.Name + ":" + logicalID, t.Name + "." + logicalID}
 	if t.Parent != nil {
+		path := resourcepath.Construct(t.Parent.ConstructPath(t.ParentLogicalID))
+		if strings.Contains(path, "/") {
+			entries = append(entries, path+":"+logicalID)
+		}
 		return entries
 	}
 	// Accept the display name only if it is a path such as Stage/Stack. Without a slash, it could

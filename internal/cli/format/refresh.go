@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/ci/report"
@@ -9,12 +10,19 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
+// NestedStackType is the type of a nested stack that has its own state.
+const NestedStackType = "AWS::CloudFormation::Stack"
+
 // RefreshedText counts the baselines that were refreshed in each stack.
 func RefreshedText(all []engine.RefreshedStack, dryRun bool) string {
 	var b strings.Builder
 	for _, s := range all {
+		// A nested stack has no baseline of its own.
+		resources := slices.DeleteFunc(slices.Clone(s.Resources), func(r engine.RefreshedResource) bool {
+			return r.Type == NestedStackType && r.Refresh == engine.Unreadable
+		})
 		counts := map[engine.Refresh]int{}
-		for _, r := range s.Resources {
+		for _, r := range resources {
 			counts[r.Refresh]++
 		}
 		done := "refreshed"
@@ -34,7 +42,7 @@ func RefreshedText(all []engine.RefreshedStack, dryRun bool) string {
 			}
 		}
 		b.WriteString("\n")
-		for _, r := range s.Resources {
+		for _, r := range resources {
 			if r.Reason != "" {
 				fmt.Fprintf(&b, "  %s (%s): %s\n", report.Line(r.LogicalID), report.Line(r.Type), report.Line(r.Reason))
 			}

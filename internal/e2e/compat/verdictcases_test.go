@@ -108,8 +108,9 @@ type verdictCase struct {
 	form     string
 	mode     verdictMode
 	behavior behavior
-	nested   bool // Shop's template is that of a nested stack
-	sampled  bool // runs without -every-verdict
+	nested   bool  // Shop's template is that of a nested stack
+	shape    shape // "" for the templates as they are written
+	sampled  bool  // runs without -every-verdict
 	tier     tier.Tier
 }
 
@@ -209,6 +210,9 @@ func (c verdictCase) deployedApp() map[string]string {
 // writeAssembly writes one side of the case. Every other stack depends on Shop.
 func (c verdictCase) writeAssembly(t *testing.T, dir string, app map[string]string) {
 	files := maps.Clone(app)
+	if c.shape != "" {
+		files = c.shaped(app)
+	}
 	var artifacts []string
 	for _, name := range slices.Sorted(maps.Keys(app)) {
 		artifacts = append(artifacts, fmt.Sprintf(`%q: {"type": "aws:cloudformation:stack", "environment": "aws://123456789012/us-east-1",

@@ -68,6 +68,9 @@ func (c verdictCase) observe(t *testing.T, expected verdict) verdict {
 
 // readDiff tries each fail-on condition. Those that pass in expected share one run, unless that run fails.
 func (r *verdictRun) readDiff(expected verdict) {
+	if r.renames[0] != "" {
+		check(r.t, os.WriteFile(filepath.Join(r.dir, "cdkd-moves.json"), []byte(r.mappingFile()), 0o644))
+	}
 	r.readJSON()
 	var alone, together []string
 	for _, condition := range failConditions {
@@ -202,6 +205,8 @@ func (r *verdictRun) readJSON() {
 var (
 	workflowAnnotation = regexp.MustCompile(`(?m)^::(error|warning)\b(.*)$`)
 	routingAnnotation  = regexp.MustCompile(`\[(?:via |returning to |recreate via )[^]]*]`)
+	headline           = regexp.MustCompile(`(?m)^#.*`)
+	headlineCount      = regexp.MustCompile(`\d+ to (possibly )?\w+|undoes \d+`)
 	digestOutput       = regexp.MustCompile(`(?m)^plan-digest<<.*\n(.*)`)
 	randomID           = regexp.MustCompile(`::(Secret|SecurityGroup|BackupPlan|Collection|DSQL::Cluster)"`) // the digest covers physical IDs
 	declaredID         = regexp.MustCompile(`"(\w+)": {"Type": "\w+::[\w:]+", "Properties"`)
@@ -232,6 +237,9 @@ func (r *verdictRun) readStep(conditions ...string) int {
 	}
 	if m := digestOutput.FindStringSubmatch(outputs); m != nil && !randomID.MatchString(r.before["Shop"]) {
 		r.found["digest"] = m[1][max(0, len(m[1])-12):]
+	}
+	if r.shape != "" {
+		r.found["headline"] = strings.ReplaceAll(strings.Join(headlineCount.FindAllString(headline.FindString(r.read("summary")), -1), ","), " ", "-")
 	}
 	outcome := strconv.Itoa(code)
 	var annotations []string
@@ -271,7 +279,7 @@ func (r *verdictRun) findSecret(place, text string) {
 func (r *verdictRun) resourcesIn(text string) string {
 	named := map[string]bool{}
 	for _, m := range declaredID.FindAllStringSubmatch(fmt.Sprint(r.deployedApp(), r.before, r.after), -1) {
-		if strings.Contains(text, m[1]) {
+		if strings.Contains(text, m[1]) || strings.Contains(text, translateName(m[1])) {
 			named[m[1]] = true
 		}
 	}

@@ -31,6 +31,7 @@ var everyVerdict = flag.Bool("every-verdict", false, "compare each edit in all o
 //	revert-risks               whether drift lists risks of the revert, and for which resources
 //	changes, risks             the resources in the JSON
 //	annotations                the level of each workflow annotation that names resources, and those resources
+//	headline                   the counts in the summary's heading; only for a case with a shape
 //	digest                     the end of plan-digest
 //	routing                    the routing annotations, and where they appear
 //	secret                     where the planted secret appears

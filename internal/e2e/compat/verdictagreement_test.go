@@ -70,8 +70,9 @@ type shapeGroup struct {
 	others []verdictCase
 }
 
-// shapeGroups crosses the common edits with the modes and shapes. The unit tier has one nested shape of each
-// edit, and every shape of [referenceEdits] in one mode. The integration tier has one shape in each mode.
+// shapeGroups crosses the common edits with the modes and shapes. The unit tier has each of [referenceEdits] in
+// one mode, with its store and its users at different depths. The integration tier has all their cases, and
+// one nested shape of every other edit.
 func shapeGroups() (all []shapeGroup) {
 	var edits []verdictCase
 	for _, e := range valueEdits {
@@ -112,9 +113,12 @@ func (c verdictCase) groups() (all []shapeGroup) {
 		}
 		group := shapeGroup{flat: c}
 		for j, s := range shapes {
-			other, ownMode, ownShape := c, turn%len(modes) == i, (turn+i)%len(shapes) == j
-			other.shape, other.sampled = s, ownShape || c.form == referenceForm
-			other.tier = pick(ownMode && other.sampled, tier.Integration, tier.Unit)
+			other, ownMode := c, turn%len(modes) == i
+			other.shape, other.tier = s, tier.Integration
+			other.sampled = c.form == referenceForm || (ownMode && turn%len(shapes) == j)
+			if c.form == referenceForm && ownMode && (j+j/2+turn)%2 == 0 {
+				other.tier = tier.Unit
+			}
 			group.others = append(group.others, other)
 		}
 		all = append(all, group)
@@ -122,8 +126,8 @@ func (c verdictCase) groups() (all []shapeGroup) {
 	if c.has(againstCloudFormation) {
 		c.mode = onlyNewChanges
 		other := c
-		other.shape, other.sampled = nonASCII, true
-		other.tier = pick(c.form == "literal" || c.form == referenceForm, tier.Integration, tier.Unit)
+		other.shape, other.sampled = nonASCII, c.form != passedParameter && c.form != "reference"
+		other.tier = pick(slices.Contains([]string{"harmless", "named-table-key", "remove-one-of-two"}, c.name), tier.Integration, tier.Unit)
 		all = append(all, shapeGroup{c, []verdictCase{other}})
 	}
 	return all

@@ -16,7 +16,7 @@ import (
 )
 
 // longConditions holds the number of conditions with at least so many terms. Lower it when you name one.
-var longConditions = map[int]int{4: 599, 6: 7}
+var longConditions = map[int]int{4: 598, 6: 7}
 
 const (
 	headerFix = "put the statement on its own line:\n\ts.takeBack(ctx)\n\tif s.Await {"

@@ -55,11 +55,16 @@ func WithOverwritten(properties, released *value.Object, previous *state.Resourc
 				continue
 			}
 			v = slices.Concat(declared, accepted)
-		} else if catalog.At(restored, path) != nil {
+		} else if catalog.At(restored, path) != nil && !extends(previous.Overwritten.List(path), restored.List(path)) {
 			continue
 		}
 		catalog.SetAt(restored, path, value.Clone(v))
 		paths = append(paths, path)
 	}
 	return restored, paths
+}
+
+// extends reports whether a recorded list is a declared one followed by accepted elements.
+func extends(recorded, declared []any) bool {
+	return len(declared) > 0 && len(recorded) > len(declared) && value.Equal(recorded[:len(declared)], declared)
 }

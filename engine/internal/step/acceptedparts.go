@@ -39,14 +39,10 @@ func (s Update) touchedElements(path string, live any) any {
 	if !isList { // a map of tags, or one value in it
 		return withMembersOf(live, declared)
 	}
-	key, shared := catalog.SharedList(s.Change.Type, path)
-	if !shared {
-		key = []string{"Key"}
-	}
 	own := slices.Concat(listOf(declared), catalog.DisplacedEntries(path))
 	var touched []any
 	for _, entry := range elements {
-		i := slices.IndexFunc(own, func(d any) bool { return catalog.SameEntry(d, entry, key) })
+		i := s.indexOfEntry(path, own, entry)
 		if i < 0 {
 			continue
 		}
@@ -58,6 +54,48 @@ func (s Update) touchedElements(path string, live any) any {
 	}
 	if len(touched) == 0 {
 		return nil
+	}
+	return touched
+}
+
+// indexOfEntry returns the position in declared of a live tag or entry of a shared list, or -1.
+func (s Update) indexOfEntry(path string, declared []any, entry any) int {
+	key, shared := catalog.SharedList(s.Change.Type, path)
+	if !shared {
+		key = []string{"Key"}
+	}
+	return slices.IndexFunc(declared, func(d any) bool { return catalog.SameEntry(d, entry, key) })
+}
+
+// withEarlierElements returns what a rollback restores at path, given the elements that this update touches.
+// Those that state declares, or that an unfinished update sent, are in AWS because of a deploy. That update
+// saved the ones that it touched.
+func (s Update) withEarlierElements(path string, touched, saved any, sent *value.Object) any {
+	declared, earlier := listOf(catalog.At(s.Row.Properties, path)), catalog.At(sent, path)
+	switch touched := touched.(type) {
+	case []any:
+		deployed := slices.Concat(declared, listOf(earlier))
+		touched = slices.DeleteFunc(touched, func(entry any) bool { return s.indexOfEntry(path, deployed, entry) >= 0 })
+		if len(touched) == 0 {
+			return saved
+		}
+		if saved != nil {
+			declared = listOf(saved)
+		}
+		return slices.Concat(declared, touched)
+	case *value.Object:
+		keys, _ := earlier.(*value.Object)
+		for _, key := range keys.Keys() {
+			touched.Delete(key)
+		}
+		if touched.Len() == 0 {
+			return saved
+		}
+		tags, _ := saved.(*value.Object)
+		return staterow.Merge(tags, touched)
+	}
+	if earlier != nil || touched == nil {
+		return saved
 	}
 	return touched
 }
@@ -98,7 +136,7 @@ func withMembersOf(v, model any) any {
 func (s Update) readBefore(ctx context.Context, x *Executor) (*value.Object, error) {
 	row := s.Row.Clone()
 	row.Properties = staterow.OrEmpty(row.Properties).Clone()
-	for _, path := range s.acceptedPaths() {
+	for _, path := range s.acceptedPaths(x.router) {
 		if _, shared := catalog.SharedList(s.Change.Type, path); shared && s.stored().Has(path) {
 			row.Properties.Set(path, s.stored().Value(path))
 		}

@@ -27,22 +27,26 @@ import (
 func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Resource, current bool) {
 	id := s.Change.LogicalID
 	read := iosync.OnceValues(func() (*value.Object, error) { return s.readBefore(ctx, x) })
-	var earlier *value.Object
+	var earlier, sent *value.Object
 	// An unfinished earlier update may already have changed the resource in AWS. Prefer the
 	// original values that it saved to the values that AWS has now.
 	if op := x.inventory.InDoubt(id); op != nil && op.Previous != nil {
-		earlier = op.Previous.Overwritten
+		earlier, sent = op.Previous.Overwritten, op.Properties
 	}
 	overwritten, current := value.NewObject(), true
-	for _, path := range s.acceptedPaths() {
+	for _, path := range s.acceptedPaths(x.router) {
 		v, saved := earlier.Get(path)
 		current = current && !saved
-		if !saved {
+		if byElement := s.updatesByElement(x.router, path); !saved || byElement {
 			live, err := read()
 			if err != nil {
 				live, current = x.cloud.Storable(staterow.OrEmpty(s.Row.Observed), s.Row.Properties), false
 			}
-			v = s.acceptedValue(x.router, path, live)
+			if found := s.acceptedValue(x.router, path, live); byElement {
+				v = s.withEarlierElements(path, found, v, sent)
+			} else {
+				v = found
+			}
 		}
 		// A rollback would send a secret's reference or mask as the value.
 		if !staterow.HasSecret(v) {

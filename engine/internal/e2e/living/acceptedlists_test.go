@@ -21,6 +21,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -420,4 +421,31 @@ func TestUpdateStoresNoMemberThatNobodyAccepted(t *testing.T) {
 	a.rollBack(declared)
 	got := enginetest.Must(client.GetFunctionConfiguration(t.Context(), &lambda.GetFunctionConfigurationInput{FunctionName: a.IDOf("It")}))
 	a.wantInAWS(fmt.Sprint(got.Environment.Variables), "map[LOG:current]")
+}
+
+// The first release declares another element, and the second one the accepted element too.
+func TestRollbackOfTwoReleasesKeepsAnAcceptedElementThatOnlyTheSecondDeclared(t *testing.T) {
+	t.Parallel()
+	policies := sharedList{path: "ManagedPolicyArns", element: policyARN}
+	for _, halfway := range []bool{false, true} {
+		t.Run(fmt.Sprint("the first update fails halfway: ", halfway), func(t *testing.T) {
+			t.Parallel()
+			a := newAdopter(t, sandbox.Moto, "IAM::Role", trust)
+			a.release()
+			h := sdkHands["IAM::Role ManagedPolicyArns"](a)
+			h.add(kept)
+			a.accept()
+			declared := a.SavedState().Row("It").Properties
+			if halfway {
+				fault := a.AddFault(sandbox.Fault{Action: "TagRole", Code: "InvalidInput"})
+				a.Want(a.deploy(engine.DeployOptions{NoRollback: true}, a.it([]string{policies.property(added), `"Tags": [` + team + `]`})), result.Failed)
+				a.RemoveFault(fault)
+			} else {
+				a.failAfter(policies.property(added))
+			}
+			a.failAfter(policies.property(kept, added))
+			a.rollBack(declared)
+			a.wantInAWS(h.has(), kept)
+		})
+	}
 }

@@ -50,6 +50,7 @@ type Target struct {
 	ParentLogicalID string
 	Hidden          []string // parameters that receive NoEcho values from the parent
 	Unknown         []string // parameters whose values are not known yet
+	SameTemplate    bool     // the parent deployed this template before
 	Renewed         []string // parameters whose values may have changed since the previous deploy
 	// Withheld has the parameters whose values derive from top-level NoEcho parameters that the
 	// user did not pass. It maps each to the names of those NoEcho parameters.

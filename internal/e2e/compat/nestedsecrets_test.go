@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -63,6 +64,10 @@ func TestNestedStacksThatAnEarlierReleaseSearchedForSecretsAreUnchanged(t *testi
 		a.editApp("Inner.json", `"{{resolve:secretsmanager:database:SecretString:password}}"`, `{"Ref": "Chance"}`)
 		a.wantPlanned(app, "Whole")
 
+		// A new reader gets the text of an attribute that repeats a masked property.
+		a.editApp("Deep.json", `"Resources": {`, `"Resources": {
+			"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Both", "Value"]}}},`)
+
 		// A save stores the text.
 		a.editApp("Deep.json", `"VisibilityTimeout": 30`, `"VisibilityTimeout": 31`)
 		a.wantExit(0, "deploy --app "+app)
@@ -73,6 +78,9 @@ func TestNestedStacksThatAnEarlierReleaseSearchedForSecretsAreUnchanged(t *testi
 		stored, _ := a.S3.Object(bucket, "cdkd/App~Inner~Deep/"+region+"/state.json")
 		if !bytes.Contains(stored.Body, []byte(`"QueueName": "deep-word-hidden-word"`)) {
 			a.t.Errorf("state lacks the queue's name:\n%s", stored.Body)
+		}
+		if !slices.Contains(a.resources(), "App-Inner-Deep-Reader=deep-word-hidden-word-plain-other-hidden-word") {
+			a.t.Errorf("the reader lacks the attribute's text: %q", a.resources())
 		}
 		if n := queues(); n > 0 {
 			a.t.Errorf("%d queues were created or deleted", n)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/plan"
@@ -60,4 +62,37 @@ func TestNameBuiltFromANoEchoValueStaysHiddenInANestedStack(t *testing.T) {
 	if got := row.Properties.String("Value"); strings.Contains(got, word) || s.CountRequests("CreateLogGroup") != 2 {
 		t.Errorf("state has the value %q, and %d log groups were created", got, s.CountRequests("CreateLogGroup"))
 	}
+}
+
+// deployChild deploys a nested stack with a new template.
+func (s *shortSecretStack) deployChild(release int, passed, parameter string, resources ...string) {
+	s.T.Helper()
+	s.Write("Child.json", `{"Parameters": {"P": `+parameter+`}, "Resources": {`+strings.Join(resources, ",")+`}}`)
+	s.deploy(result.Success, fmt.Sprintf(`"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "Child.json"},
+		"Properties": {"TemplateURL": "https://example.com/%d.json", "Parameters": {%s}}}`, release, passed))
+}
+
+func (s *shortSecretStack) wantValue(name, want string) {
+	s.T.Helper()
+	got := enginetest.Must(ssm.NewFromConfig(s.Config()).GetParameter(s.T.Context(), &ssm.GetParameterInput{Name: &name}))
+	if *got.Parameter.Value != want {
+		s.T.Errorf("%s is %q in AWS, want %q", name, *got.Parameter.Value, want)
+	}
+}
+
+func TestNestedStackGetsItsDefaultInPlaceOfASecretThatIsNoLongerPassed(t *testing.T) {
+	s := startShortSecret(t, noEchoSecret, "zq9x7kv2m4")
+	const optional = `{"Type": "String", "Default": "disabled"}`
+	copied := linkedParameter("Copy", "/copy", `{"Ref": "P"}`)
+	s.deployChild(1, `"P": SECRET`, optional, copied)
+	s.deployChild(1, "", optional, copied)
+	s.wantValue("/copy", "disabled")
+}
+
+func TestNestedStackGetsAParameterInPlaceOfItsOwnReference(t *testing.T) {
+	s := startShortSecret(t, referencedSecret, "old.example.com")
+	const passed, plain = `"P": "https://new.example.com"`, `{"Type": "String"}`
+	s.deployChild(1, passed, plain, linkedParameter("Copy", "/copy", `"https://`+shortReference+`"`))
+	s.deployChild(2, passed, plain, linkedParameter("Copy", "/copy", `{"Ref": "P"}`))
+	s.wantValue("/copy", "https://new.example.com")
 }

@@ -101,13 +101,17 @@ func plannedParts(n plan.Counts) (parts []string) {
 	return parts
 }
 
-// outputsToDo formats the counts of output changes, such as "1 output to add".
+// outputsToDo formats the counts of changes to outputs and exports, such as "1 output to add".
 func outputsToDo(run *result.Run) []string {
-	n := plan.Counts{}
+	outputs, exports := plan.Counts{}, plan.Counts{}
 	for _, in := range scopesOf(run) {
 		for _, o := range in.plan.Outputs {
-			if !madeByCDK(o.Name) && !in.passesReference(o.Name) {
-				n[o.Action]++
+			switch {
+			case madeByCDK(o.Name), in.passesReference(o.Name):
+			case o.Export:
+				exports[o.Action]++
+			default:
+				outputs[o.Action]++
 			}
 		}
 	}
@@ -116,8 +120,11 @@ func outputsToDo(run *result.Run) []string {
 		action plan.Action
 		what   string
 	}{{plan.Delete, "to remove"}, {plan.Update, "to change"}, {plan.Create, "to add"}} {
-		if n[kind.action] > 0 {
-			parts = append(parts, amount.Of(n[kind.action], "output")+" "+kind.what)
+		if n := outputs[kind.action]; n > 0 {
+			parts = append(parts, amount.Of(n, "output")+" "+kind.what)
+		}
+		if n := exports[kind.action]; n > 0 {
+			parts = append(parts, amount.Of(n, "export")+" "+kind.what)
 		}
 	}
 	return parts

@@ -130,3 +130,12 @@ func TestNoPropertyStandsUnderTheHeadingOfAnother(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExportIsNotCountedAsASecondOutput(t *testing.T) {
+	p := rows(plan.Create, 1)
+	p.Outputs = []plan.OutputChange{
+		{Name: "Url", Action: plan.Create, New: "a", HasNew: true},
+		{Name: "shop-url", Action: plan.Create, New: "a", HasNew: true, Export: true},
+	}
+	wantParts(t, pageOf("diff", p), "1 output to add · 1 export to add")
+}

@@ -3,12 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
-	"slices"
 	"sync"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/cli/format"
+	"github.com/org/cdkd-action/internal/resourcepath"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -29,21 +29,28 @@ func (s *step) newPathFinder() *pathFinder {
 	})}
 }
 
-// declared returns a resource's path in the assembly, or "".
-func (f *pathFinder) declared(ref state.Ref, logicalID string) string {
+// topStack returns the assembly's stack that is, or contains, a stack in state, or nil.
+func (f *pathFinder) topStack(ref state.Ref) *assembly.Stack {
 	app, err := f.app()
 	if err != nil {
+		return nil
+	}
+	for _, a := range app.Stacks {
+		if f.step.deployedAs(a, f.step.engine.KnownAccount(), stackname.Split(ref.Stack)[0], ref.Region) {
+			return a
+		}
+	}
+	return nil
+}
+
+// declared returns a resource's path in the assembly, or "".
+func (f *pathFinder) declared(ref state.Ref, logicalID string) string {
+	top := f.topStack(ref)
+	if top == nil {
 		return ""
 	}
-	names := stackname.Split(ref.Stack)
-	i := slices.IndexFunc(app.Stacks, func(a *assembly.Stack) bool {
-		return f.step.deployedAs(a, f.step.engine.KnownAccount(), names[0], ref.Region)
-	})
-	if i < 0 {
-		return ""
-	}
-	stack := &assembly.Nested{Template: app.Stacks[i].Template, Nested: app.Stacks[i].Nested}
-	for _, id := range names[1:] {
+	stack := &assembly.Nested{Template: top.Template, Nested: top.Nested}
+	for _, id := range stackname.Split(ref.Stack)[1:] {
 		stack = stack.Nested[id]
 		if stack == nil {
 			return ""
@@ -55,6 +62,15 @@ func (f *pathFinder) declared(ref state.Ref, logicalID string) string {
 	return ""
 }
 
+// of returns a resource's path, or "". stored is the one in its state entry, which does not count if the
+// app has since given the stack another path.
+func (f *pathFinder) of(ref state.Ref, logicalID, stored string) string {
+	if top := f.topStack(ref); top != nil {
+		return cmp.Or(f.declared(ref, logicalID), resourcepath.Below(top.DisplayName, stored))
+	}
+	return stored
+}
+
 // find returns a resource's path, or "". It reads the stack's state if the assembly has none.
 func (f *pathFinder) find(ctx context.Context, ref state.Ref, logicalID string) string {
 	if path := f.declared(ref, logicalID); path != "" {
@@ -64,7 +80,7 @@ func (f *pathFinder) find(ctx context.Context, ref state.Ref, logicalID string) 
 		f.records[ref], _ = f.step.engine.StateResources(ctx, ref.Stack, ref.Region) // paths are optional
 	}
 	if row := f.records[ref].Row(logicalID); row != nil {
-		return row.ConstructPath
+		return f.of(ref, logicalID, row.ConstructPath)
 	}
 	return ""
 }
@@ -82,11 +98,11 @@ func (f *pathFinder) adviseIfUnknown(path string) {
 
 // stateNames returns the names for a view of state that has already been read.
 func (s *step) stateNames() format.Names {
-	return format.Names{Path: s.newPathFinder().declared, Terminal: s.surface.Terminal()}
+	return format.Names{Path: s.newPathFinder().of, Terminal: s.surface.Terminal()}
 }
 
 // historyNames returns the names for a view of a stack's history.
 func (s *step) historyNames(ctx context.Context) format.Names {
 	paths := s.newPathFinder()
-	return format.Names{Path: func(ref state.Ref, id string) string { return paths.find(ctx, ref, id) }, Terminal: s.surface.Terminal()}
+	return format.Names{Path: func(ref state.Ref, id, _ string) string { return paths.find(ctx, ref, id) }, Terminal: s.surface.Terminal()}
 }

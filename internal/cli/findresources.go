@@ -42,7 +42,7 @@ func (s *step) findResources(ctx context.Context) error {
 			if s.in.Resources != nil && !slices.ContainsFunc(s.in.Resources, func(given string) bool { return identifies(given, row) }) {
 				continue
 			}
-			path := cmp.Or(paths.declared(stack.Ref, id), row.ConstructPath)
+			path := paths.of(stack.Ref, id, row.ConstructPath)
 			paths.adviseIfUnknown(path)
 			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", format.RefText(stack.Ref), report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID), report.Line(path))
 			list = append(list, value.NewObject("stackName", stack.Stack, "region", format.RegionJSON(stack.Ref), "logicalId", id,

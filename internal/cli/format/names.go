@@ -1,7 +1,6 @@
 package format
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -12,14 +11,14 @@ import (
 // Names says how to name resources. A terminal gets the construct path first, as in a plan, with the
 // logical ID beside it. In a pipe, the path only follows the line that scripts already read.
 type Names struct {
-	// Path returns a resource's construct path, or "". It takes precedence over the path in a state entry.
-	Path     func(stack state.Ref, logicalID string) string
+	// Path returns a resource's construct path, or "". stored is the path in its state entry, if known.
+	Path     func(stack state.Ref, logicalID, stored string) string
 	Terminal bool
 }
 
 // construct returns a resource's construct path as plans show it, or "". stored may be "".
 func (n Names) construct(stack state.Ref, logicalID, stored string) string {
-	return report.Line(report.ConstructName(cmp.Or(n.Path(stack, logicalID), stored)))
+	return report.Line(report.ConstructName(n.Path(stack, logicalID, stored)))
 }
 
 func (n Names) constructIn(r *state.Record, logicalID string) string {

@@ -15,13 +15,22 @@ function dropOption() {
 if (process.versions.node.startsWith('24.') && require('node:worker_threads').isMainThread) {
   require('node:v8').setFlagsFromString('--external-memory-accounted-in-global-limit');
 
-  // The programs that start the app must pass the option on, so only the one that loads the CDK drops it.
+  // The package managers and runners that start the app must pass the option on, so a process drops it when it
+  // loads the app's own code or the CDK.
+  const { isAbsolute } = require('node:path');
+  const isOfApp = (file) => isAbsolute(file) && (!/[\\/]node_modules[\\/]/.test(file) || /[\\/]aws-cdk-lib[\\/]/.test(file));
+  try {
+    if (isOfApp(require('node:fs').realpathSync(process.argv[1]))) dropOption(); // an ES module bypasses the function below
+  } catch {
+    // The process has no script, or names it without its extension.
+  }
+
   // This wraps a private function, because a hook on loading would add frames to the assembly's stack traces.
   const Module = require('node:module');
   const resolve = Module._resolveFilename;
   Module._resolveFilename = function (...args) {
     const file = resolve.apply(this, args);
-    if (/[\\/]aws-cdk-lib[\\/]/.test(file)) dropOption();
+    if (isOfApp(file)) dropOption();
     return file;
   };
 } else {

@@ -50,9 +50,10 @@ func TestWorkersStartWithTheArgumentsOfTheirProcess(t *testing.T) {
 
 func TestAppSeesTheSameOptionsAndFramesAsAfterTheMerge(t *testing.T) {
 	for name, script := range map[string]string{
-		"options":           `require('aws-cdk-lib'); record(process.env.NODE_OPTIONS);`,
-		"options in ESM":    `import('aws-cdk-lib').then(() => { require('aws-cdk-lib/index.js'); record(process.env.NODE_OPTIONS); });`,
-		"frames of loading": `record(require('aws-cdk-lib'));`,
+		"options":                `require('aws-cdk-lib'); record(process.env.NODE_OPTIONS);`,
+		"options before the CDK": `record(process.env.NODE_OPTIONS);`,
+		"options in ESM":         `import('aws-cdk-lib').then(() => { require('aws-cdk-lib/index.js'); record(process.env.NODE_OPTIONS); });`,
+		"frames of loading":      `record(require('aws-cdk-lib'));`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withNode(t, "24.1.0", `const record = (text) => require('node:fs').writeFileSync('seen', text);`+script)
@@ -64,6 +65,14 @@ func TestAppSeesTheSameOptionsAndFramesAsAfterTheMerge(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRunnerPassesTheCollectorOnToTheApp(t *testing.T) {
+	r := withNode(t, "24.1.0", `console.log('app ran');`)
+	writeFiles(t, r.source, "node_modules/runner/start.js", `require('./spawn.js');`,
+		"node_modules/runner/spawn.js", `require('child_process').spawnSync(process.execPath, ['app.cjs'], { stdio: 'inherit' });`)
+	r.stub("npx", "node node_modules/runner/start.js || exit; "+fakeSynth)
+	wantText(t, r.run(synthJob(""), "pull_request").Log, collectorFlag+"\n"+collectorFlag+"\napp ran\n", true)
 }
 
 // copyOfSynthAction returns a directory for Runner.Actions.

@@ -80,7 +80,7 @@ func (a *App) effect(r resource) []Obstacle {
 	return nil
 }
 
-var accountOfAPI = regexp.MustCompile(`Account[0-9A-F]{8}$`)
+var accountOfAPI = regexp.MustCompile(`(^Account|Account[0-9A-F]{8})$`)
 
 // addedByRestAPI reports whether API Gateway's account settings come from a REST API's cloudWatchRole, and
 // not from the app's own CfnAccount. The CDK names them Account, and makes them depend on the API.

@@ -39,6 +39,6 @@ jobs:
           [[DiffCommand]]
           app: cdk.out
           stacks: "[[Stacks]]"
-          # fail-on: [[FailOn]] # EDIT: without it, a risky plan passes this check
+          # fail-on: [[FailOn]] # EDIT: without it, some risky plans pass this check
           role-arn: [[PlanRoles]]
 [[End]]

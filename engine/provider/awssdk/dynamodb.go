@@ -236,6 +236,15 @@ func putTimeToLive(ctx context.Context, r *provider.Request) error {
 		return resetTimeToLive(ctx, r)
 	}
 	_, err := provider.Invoke(ctx, r, dynamoClient, (*dynamodb.Client).UpdateTimeToLive, timeToLiveInput)
+	return unlessAlready("enabled", err)
+}
+
+// unlessAlready ignores DynamoDB's refusal of the TTL status that a table has, which a role that may not read
+// it cannot foresee. A TTL on another attribute is refused with another message.
+func unlessAlready(status string, err error) error {
+	if isRefusal(err, "ValidationException", "TimeToLive is already "+status) {
+		return nil
+	}
 	return err
 }
 
@@ -250,7 +259,7 @@ func resetTimeToLive(ctx context.Context, r *provider.Request) error {
 			AttributeName: aws.String(text(before, "AttributeName")), Enabled: aws.Bool(false),
 		},
 	})
-	return err
+	return unlessAlready("disabled", err)
 }
 
 func putContributorInsights(ctx context.Context, r *provider.Request) error {

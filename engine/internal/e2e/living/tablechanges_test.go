@@ -230,6 +230,29 @@ func TestRoleOfAnEarlierReleaseCanMakeEveryTableUpdate(t *testing.T) {
 	}
 }
 
+func TestRoleThatCannotReadTheTimeToLiveSetsItTwiceWithoutAFailure(t *testing.T) {
+	t.Parallel()
+	expiring := provisionedTable.with(func(s *tableSettings) { s.ttl = "expires" })
+	denial := sandbox.Fault{Action: "DescribeTimeToLive", Code: "AccessDeniedException"}
+
+	l := newLiveTable(t, false, provisionedTable)
+	l.setByHand(expiring)
+	l.AddFault(denial)
+	l.Want(l.deploy(expiring), result.Success)
+
+	// The update fails before it sends the TTL, which its rollback cannot know.
+	l = newLiveTable(t, false, provisionedTable)
+	l.AddFault(denial)
+	l.AddFault(sandbox.Fault{Action: "UpdateTable", Mentions: "byDate", Code: "ValidationException"})
+	failed := l.deploy(expiring.withIndexes("byDate").with(func(s *tableSettings) { s.stream = "KEYS_ONLY" }))
+	if !failed.RolledBack || failed.Unaddressed != nil {
+		t.Errorf("want a complete rollback, got %+v\n%s", failed.Unaddressed, &l.Output)
+	}
+	if again := l.deploy(provisionedTable); again.Outcome.ExitCode() != 0 {
+		t.Errorf("the previous app fails: %+v", again.Failures)
+	}
+}
+
 func TestInvalidTableEditsAreRefusedByThePlan(t *testing.T) {
 	t.Parallel()
 	app := provisionedTable.with(func(s *tableSettings) { s.indexes, s.ttl = []string{"byDate"}, "expires" })

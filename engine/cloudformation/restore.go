@@ -21,12 +21,22 @@ func restored(deployed any, sources ...any) any {
 		return restoredObject(deployed, sources)
 	}
 	for _, source := range sources {
-		text, isText := source.(string)
-		if isText && Lossy(text) == deployed {
-			return text
+		for _, element := range asList(source) {
+			if text, isText := element.(string); isText && Lossy(text) == deployed {
+				return text
+			}
 		}
 	}
 	return deployed
+}
+
+// asList treats a string as a list of one element, because the CDK writes such a list in a policy as a string.
+func asList(v any) []any {
+	if text, isText := v.(string); isText {
+		return []any{text}
+	}
+	list, _ := v.([]any)
+	return list
 }
 
 // restoredList tries the same index of a source first, and then its other elements, which an insertion or
@@ -39,7 +49,7 @@ func restoredList(deployed, sources []any) []any {
 		}
 		var elements []any
 		for _, source := range sources {
-			declared, _ := source.([]any)
+			declared := asList(source)
 			at := min(n, len(declared))
 			elements = slices.Concat(elements, declared[at:], declared[:at])
 		}

@@ -25,7 +25,9 @@ func TestDeployedTextIsRestoredFromTheSamePlace(t *testing.T) {
 			app: `{"L": [{"Prefix": "tmp", "Days": 1}, {"Prefix": "記録", "Days": 30}]}`},
 		"a similar element does not lend its other members": {deployed: `{"L": [{"Prefix": "記録", "Days": 30}], "B": 1}`,
 			base: `{"L": [{"Prefix": "記録", "Days": 60}], "B": 2}`, app: `{"L": [{"Prefix": "請求", "Days": 30}]}`},
-		"a source of another type": {deployed: `{"A": "注文", "L": ["東京"], "O": {"K": "大阪"}}`, app: `{"A": ["注文"], "L": {"K": "東京"}, "O": "大阪"}`,
+		"a list becomes a string": {deployed: `{"Resource": ["請求書/*", "tmp/*"]}`, app: `{"Resource": "請求書/*"}`},
+		"a string becomes a list": {deployed: `{"Resource": "請求書/*"}`, app: `{"Resource": ["tmp/*", "請求書/*"]}`},
+		"a source of another type": {deployed: `{"A": "注文", "L": ["東京"], "O": {"K": "大阪"}}`, app: `{"A": {"K": "注文"}, "L": {"K": "東京"}, "O": "大阪"}`,
 			want: `{"A": "??", "L": ["??"], "O": {"K": "??"}}`},
 	} {
 		parse := func(text string) *value.Object {

@@ -153,6 +153,9 @@ func (r *Recorder) end(c *Call, output any, err error) {
 }
 
 func isRejection(err error) bool {
+	if err != nil && strings.Contains(err.Error(), "TimeToLive is already ") {
+		return false // DynamoDB confirms that the table has what was sent
+	}
 	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && response.HTTPStatusCode()/100 != 4 {
 		return false
 	}

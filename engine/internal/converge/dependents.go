@@ -67,6 +67,9 @@ func (g *Template) staleReference(ctx context.Context, c *plan.Change) string {
 			return ref.LogicalID
 		}
 		was, had := planner.Dotted(before.Attributes, ref.Attribute)
+		if !had {
+			was, had = evaluator.PlannedOutput(ref.LogicalID, ref.Attribute)
+		}
 		is, has := planner.Dotted(now.Attributes, ref.Attribute)
 		if had && !has {
 			// The update removed the attribute from state, so read its new value from AWS.

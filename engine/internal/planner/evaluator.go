@@ -58,7 +58,7 @@ type Evaluator struct {
 	values     []state.ValueRead // values read from other stacks and SSM; kept by the top-level evaluator
 	parameters map[string]string // SSM parameters by name
 
-	// newOutputs has, by nested stack, the known values of the outputs that its plan adds. Only planning uses it.
+	// newOutputs has, by nested stack, the known values of the outputs that its plan adds.
 	newOutputs map[string]map[string]string
 
 	keptStackID string // the ID that bindTo gave the stack, or ""

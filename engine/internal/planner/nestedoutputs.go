@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/planfact"
 )
@@ -35,6 +36,9 @@ func (p *Plan) unchangedOutputs(row *state.Resource) (attributes []string) {
 // secrets, and values that the deploy may change. row is the stack's entry in its parent's state.
 func (p *Plan) newOutputs(row *state.Resource) map[string]string {
 	known := map[string]string{}
+	if p.Scope == nil || readsParameterStore(p.target.Template) {
+		return known
+	}
 	for _, o := range p.Plan.Outputs {
 		text, isText := o.New.(string)
 		isNew := o.Action == plan.Create && !o.Export && !row.Attributes.Has(outputPrefix+o.Name)
@@ -42,11 +46,33 @@ func (p *Plan) newOutputs(row *state.Resource) map[string]string {
 			continue
 		}
 		isSecret := o.Secret || staterow.HasSecret(text) || p.stack.Run.Env.Config.Secrets.Contains(text)
-		if !isSecret {
+		if !isSecret && !p.hasSecretName(text) {
 			known[outputPrefix+o.Name] = text
 		}
 	}
 	return known
+}
+
+// readsParameterStore reports whether a template reads an SSM parameter. Another stack of the same family may
+// write that during the deploy.
+func readsParameterStore(t *template.Template) bool {
+	text := value.JSON(t.Body)
+	return strings.Contains(text, "{{resolve:ssm:") || strings.Contains(text, "AWS::SSM::Parameter::Value<")
+}
+
+// hasSecretName reports whether text contains the ID of a resource that is named after a secret. A plan
+// resolves no reference, so it cannot search for the secret itself.
+func (p *Plan) hasSecretName(text string) bool {
+	return slices.ContainsFunc(p.compared.LogicalIDs(), func(id string) bool {
+		row := p.compared.Row(id)
+		return row.PhysicalID != "" && strings.Contains(text, row.PhysicalID) && p.cloud.NamedAfterSecret(row)
+	})
+}
+
+// PlannedOutput returns the value that the plan assumed for a new output of a nested stack.
+func (ev *Evaluator) PlannedOutput(logicalID, attribute string) (text string, known bool) {
+	text, known = ev.newOutputs[logicalID][attribute]
+	return text, known
 }
 
 // learnOutputs records the result of [Plan.newOutputs] for a nested stack. If that differs from the last

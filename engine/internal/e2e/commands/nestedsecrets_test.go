@@ -96,3 +96,48 @@ func TestNestedStackGetsAParameterInPlaceOfItsOwnReference(t *testing.T) {
 	s.deployChild(2, passed, plain, linkedParameter("Copy", "/copy", `{"Ref": "P"}`))
 	s.wantValue("/copy", "https://new.example.com")
 }
+
+// withOutput writes a nested stack whose output is read by the parameter Reader, and returns both resources.
+func (s *shortSecretStack) withOutput(name, v, resource string) string {
+	s.Write("Child.json", fmt.Sprintf(`{"Resources": {%s}, "Outputs": {%q: {"Value": %s}}}`, resource, name, v))
+	return `"Inner": {"Type": "AWS::CloudFormation::Stack", "DependsOn": "Login", "Metadata": {"aws:asset:path": "Child.json"},
+		"Properties": {"TemplateURL": "https://example.com/` + name + `"}}, ` + linkedParameter("Reader", "/reader", `{"Fn::GetAtt": ["Inner", "Outputs.`+name+`"]}`)
+}
+
+func TestParentsPlanDoesNotLearnANewOutputThatIsNamedAfterASecret(t *testing.T) {
+	s := startShortSecret(t, referencedSecret, "zq9x7kv2m4")
+	const queue = `"Jobs": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "jobs-` + shortReference + `"}}`
+	s.deploy(result.Success, s.withOutput("Old", `{"Ref": "Jobs"}`, queue))
+	s.Declare(s.withOutput("New", `{"Ref": "Jobs"}`, queue), linkedParameter("Login", "/login", s.expression))
+	run := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection}))
+	if desired := run.Stacks[0].Plan.Change("Reader").Desired; !plan.Unresolved(desired) {
+		t.Errorf("the plan has %v", desired.Value("Value"))
+	}
+}
+
+// A nested stack reads an SSM parameter that the top-level stack writes, which no plan foresees.
+func TestReaderOfARenamedOutputFollowsAChangeDuringTheDeploy(t *testing.T) {
+	t.Parallel()
+	for _, deep := range []bool{false, true} {
+		t.Run(fmt.Sprint("two levels down: ", deep), func(t *testing.T) {
+			s := startShortSecret(t, referencedSecret, "unused")
+			resource, v := linkedParameter("Copy", "/copy", `"{{resolve:ssm:/login}}"`), `{"Fn::GetAtt": ["Copy", "Value"]}`
+			if deep {
+				s.Write("Deep.json", `{"Resources": {`+resource+`}, "Outputs": {"Text": {"Value": `+v+`}}}`)
+				resource = `"Deep": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "Deep.json"}, "Properties": {"TemplateURL": "https://example.com/deep"}}`
+				v = `{"Fn::GetAtt": ["Deep", "Outputs.Text"]}`
+				// The reader is then an unplanned dependent, and the check looks for its cause only in its own stack.
+				enginetest.ReportViolations(t, s.Sandbox, func(err error) {
+					if !strings.Contains(err.Error(), "Reader") {
+						t.Error(err)
+					}
+				})
+			}
+			for _, text := range []string{"Old", "New"} {
+				s.Declare(linkedParameter("Login", "/login", `"`+text+`"`), s.withOutput(text, v, resource))
+				s.Want(s.Process().Deploy(), result.Success)
+			}
+			s.wantValue("/reader", "New")
+		})
+	}
+}

@@ -97,6 +97,14 @@ func TestNestedStackGetsAParameterInPlaceOfItsOwnReference(t *testing.T) {
 	s.wantValue("/copy", "https://new.example.com")
 }
 
+func TestNestedStackGetsAParameterInPlaceOfTheReferenceInAName(t *testing.T) {
+	s := startShortSecret(t, referencedSecret, "old-tenant")
+	const passed, plain = `"P": "/app/new-tenant"`, `{"Type": "String"}`
+	s.deployChild(1, passed, plain, linkedParameter("Copy", "/app/"+shortReference, `"text"`))
+	s.deployChild(2, passed, plain, `"Copy": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": {"Ref": "P"}, "Value": "text"}}`)
+	s.wantValue("/app/new-tenant", "text")
+}
+
 // withOutput writes a nested stack whose output is read by the parameter Reader, and returns both resources.
 func (s *shortSecretStack) withOutput(name, v, resource string) string {
 	s.Write("Child.json", fmt.Sprintf(`{"Resources": {%s}, "Outputs": {%q: {"Value": %s}}}`, resource, name, v))

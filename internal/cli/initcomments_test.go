@@ -191,7 +191,7 @@ func TestCommentsWorkflowFailsOnlyForAPullRequestsOwnRisks(t *testing.T) {
 		{name: "rerun after the label was removed", base: "Orders Archive", head: "Archive", eventLabels: "accept-data-loss", fails: true, advisesLabel: true},
 		{name: "changes a key", base: "Orders Archive", head: "Orders.id Archive", fails: true, advisesLabel: true, logs: "file=infra/app.js,line=4"},
 		{name: "an account without a role", base: elsewhere, head: elsewhere, fails: true, logs: "210987654321"},
-		{name: "broken base", base: brokenApp, head: "Orders Archive Jobs", shows: []string{"Jobs", "base-app"}},
+		{name: "broken base", base: brokenApp, head: "Orders Archive Jobs", shows: []string{"Jobs", "the base branch was not synthesized"}},
 		{name: "broken base, so a pending deletion counts", base: brokenApp, head: "Orders", fails: true, advisesLabel: true, shows: []string{"Archive"}},
 		{name: "broken head, despite the label", base: "Orders", head: brokenApp, labels: "accept-data-loss", fails: true, logs: "If the app did not synthesize"},
 		{name: "harmless fork", base: "Orders", head: "Orders Jobs", fork: true, shows: []string{"Jobs", "base branch"}},
@@ -212,8 +212,8 @@ func TestCommentsWorkflowWithoutAnAccountComparesWithTheBase(t *testing.T) {
 	for i, p := range []proposal{
 		{name: "harmless", base: "Orders", head: "Orders Jobs", shows: []string{"Jobs", "base branch"}},
 		{name: "deletes a table", base: "Orders Archive", head: "Archive", fails: true, advisesLabel: true, shows: []string{"Orders"}},
-		{name: "broken base", base: brokenApp, head: "Orders", fails: true, advisesLabel: true, shows: []string{"base-app"}},
-		{name: "broken base, with the label", base: brokenApp, head: "Orders", labels: "accept-data-loss", shows: []string{"base-app"}},
+		{name: "broken base", base: brokenApp, head: "Orders", fails: true, advisesLabel: true, shows: []string{"the base branch was not synthesized"}},
+		{name: "broken base, with the label", base: brokenApp, head: "Orders", labels: "accept-data-loss", shows: []string{"the base branch was not synthesized"}},
 	} {
 		r.propose(10+i, p)
 	}

@@ -118,7 +118,7 @@ func (a *account) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	target := r.Header.Get("X-Amz-Target")
 	_, operation, _ := strings.Cut(target, ".")
-	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter", "CreateTable"}, operation) {
+	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter", "CreateTable", "UpdateTable"}, operation) {
 		a.ServeHTTP(w, r)
 		return
 	}

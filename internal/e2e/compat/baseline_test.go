@@ -17,21 +17,22 @@ var record = flag.String("record", "", "write testdata/`COMMIT`; for record.sh o
 type release string
 
 const (
-	firstRelease    release = "c9346ab"
-	secondRelease   release = "8793a6f"
-	thirdRelease    release = "f6be3eb7"
-	fourthRelease   release = "6740fd92"
-	fifthRelease    release = "3eaba9bd"
-	sixthRelease    release = "491a4102"
-	seventhRelease  release = "11dd8904"
-	eighthRelease   release = "c98e0975"
-	ninthRelease    release = "ebbe7358"
-	tenthRelease    release = "cc0e93c7"
-	eleventhRelease release = "d8fa85a0"
-	twelfthRelease  release = "a49f5373"
+	firstRelease      release = "c9346ab"
+	secondRelease     release = "8793a6f"
+	thirdRelease      release = "f6be3eb7"
+	fourthRelease     release = "6740fd92"
+	fifthRelease      release = "3eaba9bd"
+	sixthRelease      release = "491a4102"
+	seventhRelease    release = "11dd8904"
+	eighthRelease     release = "c98e0975"
+	ninthRelease      release = "ebbe7358"
+	tenthRelease      release = "cc0e93c7"
+	eleventhRelease   release = "d8fa85a0"
+	twelfthRelease    release = "a49f5373"
+	thirteenthRelease release = "a01747fb"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease, twelfthRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease, twelfthRelease, thirteenthRelease}
 
 // A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
@@ -44,7 +45,7 @@ func (r release) behaviors() []behavior {
 		return []behavior{"", "2"}
 	case fourthRelease:
 		return []behavior{"3"}
-	case fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease, twelfthRelease:
+	case fifthRelease, sixthRelease, seventhRelease, eighthRelease, ninthRelease, tenthRelease, eleventhRelease, twelfthRelease, thirteenthRelease:
 		return []behavior{"4"}
 	}
 	return []behavior{""}

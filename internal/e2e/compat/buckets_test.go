@@ -189,7 +189,7 @@ var afterFailedRelease = []continuation{
 }
 
 // singleRelease lists the scenarios whose stored form only their first release wrote.
-var singleRelease = []string{"masked-output", "retained-properties"}
+var singleRelease = []string{"masked-output", "retained-properties", "reviewed-header"}
 
 func scenarioNamed(name string) scenario {
 	return scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })]

@@ -145,10 +145,21 @@ var releaseMark = regexp.MustCompile(`\b[0-9a-f]{7,40}\b|\b20\d\d-\d\d-\d\d\b|[R
 
 func TestUpgradingIsAShortListOfStepsAndNotAHistory(t *testing.T) {
 	const page = "docs/upgrading.md"
-	if n := words(read(t, page)); n > 1800 {
-		t.Errorf("%s has %d words, want at most 1,800; merge the steps that end in the same action", page, n)
+	if n := words(read(t, page)); n > 900 {
+		t.Errorf("%s has %d words, want at most 900; merge the steps that end in the same action", page, n)
 	}
 	if marks := releaseMark.FindAllString(prose(t, page), -1); marks != nil {
 		t.Errorf("%s names commits, dates or releases: %q", page, marks)
+	}
+}
+
+func TestPageForEarlyBuildsNamesOneCommitInItsFirstSentence(t *testing.T) {
+	const page = "docs/upgrading-early-builds.md"
+	first, rest, _ := strings.Cut(prose(t, page), ". ")
+	if len(releaseMark.FindAllString(first, -1)) != 1 {
+		t.Errorf("%s does not start by naming one commit: %q", page, first)
+	}
+	if marks := releaseMark.FindAllString(rest, -1); marks != nil {
+		t.Errorf("%s names further commits, dates or releases: %q", page, marks)
 	}
 }

@@ -16,6 +16,7 @@ var (
 	codeBlock   = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```")
 	link        = regexp.MustCompile(`\]\(([^) ]+)\)`)
 	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	htmlAnchor  = regexp.MustCompile(`<a id="([^"]+)">`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 )
 
@@ -50,11 +51,14 @@ func prose(t *testing.T, page string) string {
 	return codeBlock.ReplaceAllString(read(t, page), "")
 }
 
-// anchors returns the anchors that GitHub generates for a page's headings.
+// anchors returns the anchors that GitHub generates for a page's headings, and those that the page declares.
 func anchors(t *testing.T, page string) (all []string) {
 	t.Helper()
 	for _, m := range heading.FindAllStringSubmatch(prose(t, page), -1) {
 		all = append(all, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	for _, m := range htmlAnchor.FindAllStringSubmatch(prose(t, page), -1) {
+		all = append(all, m[1])
 	}
 	return all
 }

@@ -34,7 +34,7 @@ func TestPartOfStageMatchesOnlyTheSingleStar(t *testing.T) {
 func TestExamplesSelectAWholeStageWithTwoStars(t *testing.T) {
 	helpAndAdvice := glob(t, "action.yml", "ci/*.go", "engine/assembly/*.go", "internal/cli/*.go", "internal/scaffold/*.go", "internal/scaffold/templates/*.*")
 	// These pages tell users which patterns to correct.
-	corrections := []string{"CHANGELOG.md", "docs/upgrading.md"}
+	corrections := []string{"CHANGELOG.md", "docs/upgrading-early-builds.md"}
 	for _, name := range slices.Concat(pages(t), glob(t, "examples/workflows/*.yml"), helpAndAdvice) {
 		if strings.HasSuffix(name, "_test.go") || slices.Contains(corrections, name) {
 			continue

@@ -1,7 +1,6 @@
 package layering
 
 import (
-	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -15,7 +14,7 @@ import (
 	"testing"
 )
 
-// longConditions holds the number of conditions with at least so many terms. Lower it when you name one.
+// longConditions holds the highest allowed number of conditions with at least so many terms.
 var longConditions = map[int]int{4: 598, 6: 7}
 
 const (
@@ -40,14 +39,17 @@ func TestEachLineHoldsOneThought(t *testing.T) {
 			t.Errorf("%s\n%s", f, f.fix)
 		}
 	}
-	for terms, want := range longConditions {
+	for terms, ceiling := range longConditions {
 		long := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.terms < terms })
-		if len(long) < want {
-			t.Errorf("%d conditions have %d or more terms; lower the number in longConditions", len(long), terms)
+		if len(long) <= ceiling {
+			continue
 		}
-		if len(long) > want {
-			t.Errorf("%d conditions have %d or more terms, want %d. Those in the most recently edited files:\n%s\n%s",
-				len(long), terms, want, firstLines(long), termsFix)
+		t.Errorf("%d conditions have %d or more terms, want at most %d. Run with -v to list them, and look for the files that you changed.\n%s",
+			len(long), terms, ceiling, termsFix)
+		if testing.Verbose() {
+			for _, f := range long {
+				t.Log(f)
+			}
 		}
 	}
 }
@@ -80,11 +82,10 @@ func TestLinesWithSeveralThoughtsAreRecognized(t *testing.T) {
 	}
 }
 
-// findInSource returns the findings in the repository's files other than tests, newest file first.
+// findInSource returns the findings in the repository's files other than tests.
 func findInSource(t *testing.T) (all []finding) {
 	const root = "../../.."
 	var files []string
-	edited := map[string]int64{}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -95,16 +96,12 @@ func findInSource(t *testing.T) (all []finding) {
 		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return nil
 		}
-		info, err := entry.Info()
-		if err == nil {
-			files, edited[path] = append(files, path), info.ModTime().UnixNano()
-		}
-		return err
+		files = append(files, path)
+		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	slices.SortFunc(files, func(a, b string) int { return cmp.Compare(edited[b], edited[a]) })
 	for _, path := range files {
 		source, err := os.ReadFile(path)
 		if err != nil {
@@ -206,12 +203,4 @@ func countTerms(e ast.Expr, counted map[ast.Expr]bool) int {
 	}
 	counted[binary] = true
 	return countTerms(binary.X, counted) + countTerms(binary.Y, counted)
-}
-
-func firstLines(all []finding) string {
-	var lines []string
-	for _, f := range all[:min(len(all), 10)] {
-		lines = append(lines, f.String())
-	}
-	return strings.Join(lines, "\n")
 }

@@ -3,6 +3,8 @@ package strict
 import (
 	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/amount"
@@ -29,6 +31,43 @@ var checks = []struct {
 	{"elasticloadbalancing: CreateLoadBalancer CreateTargetGroup", func(in *wire.Node) bool {
 		return len(in.Value("Name")) > 32 || strings.HasSuffix(in.Value("Name"), "-")
 	}, Rejection{400, "ValidationError", "The name cannot be longer than '32' characters or end with a hyphen", "API, CreateLoadBalancer and CreateTargetGroup"}},
+
+	{"apigateway: UpdateStage", hasInvalidAccessLogDestination,
+		Rejection{400, "BadRequestException", "Access log destination must only contain characters a-z, A-Z, 0-9, '_', '-', '/', '.', '#', and ':'",
+			"suite, apigateway-access-logs-custom-format-positive"}},
+	{"lambda: CreateEventSourceMapping UpdateEventSourceMapping", func(in *wire.Node) bool {
+		return in.Has("DestinationConfig.OnFailure") && !in.Has("DestinationConfig.OnFailure.Destination")
+	}, Rejection{400, "InvalidParameterValueException", "The Destination field is required for an OnFailure configuration", "aws-controllers-k8s/community issue 2865"}},
+	{"cloudfront: CreateDistribution UpdateDistribution", hasBesideCachePolicy("MinTTL"),
+		Rejection{400, "InvalidArgument", "The parameter MinTTL cannot be used when a cache policy is associated to the cache behavior.", "suite, distribution-forwarded-values-with-cache-policy-rejected"}},
+	{"cloudfront: CreateDistribution UpdateDistribution", hasBesideCachePolicy("ForwardedValues"),
+		Rejection{400, "InvalidArgument", "The parameter ForwardedValues cannot be used when a cache policy is associated to the cache behavior.", "Terraform issue 17626"}},
+
+	// DynamoDB's and Systems Manager's API models have no pattern for these names, and no model is
+	// loaded with kumo.
+	{"dynamodb: CreateTable", hasCharacterOutside("TableName", `a-zA-Z0-9_.-`),
+		Rejection{400, "ValidationException", "1 validation error detected: Value at 'tableName' failed to satisfy constraint: Member must satisfy regular expression pattern: [a-zA-Z0-9_.-]+", "DynamoDB Developer Guide, naming rules"}},
+	{"logs: CreateLogGroup", hasCharacterOutside("logGroupName", `.\-_/#A-Za-z0-9`),
+		Rejection{400, "InvalidParameterException", `1 validation error detected: Value at 'logGroupName' failed to satisfy constraint: Member must satisfy regular expression pattern: [\.\-_/#A-Za-z0-9]+`, "API, CreateLogGroup"}},
+	{"ssm: PutParameter", hasCharacterOutside("Name", `a-zA-Z0-9_./-`),
+		Rejection{400, "ValidationException", "Parameter name: each sub-path can be formed as a mix of letters, numbers and the following 3 symbols .-_", "API, PutParameter"}},
+}
+
+// hasCharacterOutside returns a function that reports whether the text at a path has a character
+// that is not in a regular expression's character class.
+func hasCharacterOutside(path, class string) func(*wire.Node) bool {
+	other := regexp.MustCompile("[^" + class + "]")
+	return func(in *wire.Node) bool { return other.MatchString(in.Value(path)) }
+}
+
+var isInvalidDestination = hasCharacterOutside("value", `a-zA-Z0-9_/.#:-`)
+
+func hasInvalidAccessLogDestination(in *wire.Node) bool {
+	return slices.ContainsFunc(in.Named("patchOperations"), func(list *wire.Node) bool {
+		return slices.ContainsFunc(list.Children, func(operation *wire.Node) bool {
+			return operation.Value("path") == "/accessLogSettings/destinationArn" && isInvalidDestination(operation)
+		})
+	})
 }
 
 // ModelSource is the Rejection.Source of requests that violate a constraint in the service's API

@@ -8,14 +8,16 @@
 //   - checks: the request is invalid, by the API model or by a documented rule;
 //   - tableRules: a DynamoDB table's settings, indexes or recent changes forbid the request.
 //
+// It also merges the members of an HTTP API's CORS configuration, as AWS does.
+//
 // A lag lasts for a number of requests, so a client that retries succeeds however briefly it
 // pauses.
 //
 // Each rule names its source: "API" is the service's API reference, "Terraform" is
 // hashicorp/terraform-provider-aws, "cdkd" is go-to-k/cdkd, and "recorded" is a real AWS response
 // in LocalStack's snapshot tests. "ACK 148" is the measurement DDB-TABLE-148 in docs/api-quirks of
-// aws-controllers-k8s/dynamodb-controller. Error messages that were not recorded only approximate
-// AWS's wording.
+// aws-controllers-k8s/dynamodb-controller, and "suite" is a check of aws/aws-emulator-evaluation-suite.
+// Error messages that were not recorded only approximate AWS's wording.
 package strict
 
 import (
@@ -61,6 +63,7 @@ type Layer struct {
 	children map[parent]map[string]bool
 	tables   map[tableKey]*table
 	backfill time.Duration
+	cors     map[string]corsMembers // by the HTTP API's ID
 }
 
 // A parent is the key under which one rule tracks concurrent writes to a resource, or the
@@ -75,13 +78,13 @@ type parent struct {
 func New(models *apimodel.Models) *Layer {
 	return &Layer{
 		models: models, writing: map[parent]bool{}, children: map[parent]map[string]bool{},
-		tables: map[tableKey]*table{}, backfill: defaultBackfill,
+		tables: map[tableKey]*table{}, backfill: defaultBackfill, cors: map[string]corsMembers{},
 	}
 }
 
 // Serve either rejects a call, or forwards it and returns the response body to send.
 func (l *Layer) Serve(c Call, forward func() (body []byte, succeeded bool)) ([]byte, *Rejection) {
-	for _, reject := range []func(Call) *Rejection{l.validate, l.checkLags, l.checkQuotas, l.checkTable} {
+	for _, reject := range []func(Call) *Rejection{l.validate, l.checkLags, l.checkQuotas, l.checkTable, l.checkCORS} {
 		if r := reject(c); r != nil {
 			return nil, r
 		}
@@ -91,22 +94,31 @@ func (l *Layer) Serve(c Call, forward func() (body []byte, succeeded bool)) ([]b
 		return nil, r
 	}
 	defer endWrite()
-	body, succeeded := forward()
+	body, succeeded := l.emulate(c, forward)
 	if succeeded {
-		body = l.reportBusy(c, l.trackTable(c, body))
+		body = l.reportBusy(c, body)
 		l.startLags(c, body)
 		l.countChildren(c)
 	}
 	return body, nil
 }
 
-// ServeExempt is like [Layer.Serve], but rejects nothing. The call still changes the model of its table.
+// ServeExempt is like [Layer.Serve], but rejects nothing. The call still changes the model of its table or API.
 func (l *Layer) ServeExempt(c Call, forward func() (body []byte, succeeded bool)) ([]byte, *Rejection) {
-	body, succeeded := forward()
-	if succeeded {
-		body = l.trackTable(c, body)
-	}
+	body, _ := l.emulate(c, forward)
 	return body, nil
+}
+
+// emulate forwards a call, and corrects the request and the response where the emulators differ
+// from AWS.
+func (l *Layer) emulate(c Call, forward func() (body []byte, succeeded bool)) (body []byte, succeeded bool) {
+	l.mergeCORS(c)
+	body, succeeded = forward()
+	if !succeeded {
+		return body, false
+	}
+	l.trackCORS(c, body)
+	return withoutLegacyCacheSettings(c, l.trackTable(c, body)), true
 }
 
 // operations selects API calls by a service's signing name and a space-separated list of action

@@ -60,7 +60,7 @@ func (b *policyBuilder) ref(t *app.Target, name string) string {
 		}
 	}
 	place := b.place(t)
-	pseudo := map[string]string{"AWS::Partition": place.Partition, "AWS::Region": place.Region, "AWS::AccountId": place.AccountID, "AWS::StackName": place.Stack}
+	pseudo := map[string]string{"AWS::Partition": place.Partition, "AWS::Region": place.Region, "AWS::AccountId": place.AccountID, "AWS::StackName": b.stackName(t)}
 	return cmp.Or(pseudo[name], b.nameOfParameter(t, t.Template.Resource(name), ""))
 }
 

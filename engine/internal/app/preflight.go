@@ -194,7 +194,11 @@ func (s *Stacks) CheckTemplates(ctx context.Context) error {
 // calling AWS.
 func (t *Target) TemplateErrors(ctx context.Context) (faults []error) {
 	for _, stack := range t.tree() {
-		scope, err := stack.Template.Offline(ctx, stack.Name, t.Region, t.Account)
+		name := stack.Name
+		if stack.Parent != nil {
+			name = "" // unknown, because it depends on the stack's state
+		}
+		scope, err := stack.Template.Offline(ctx, name, t.Region, t.Account)
 		if err == nil && scope != nil {
 			_, _, err = Order(scope, false)
 		}

@@ -122,6 +122,15 @@ func (t *Target) ProviderStack(account, stackID string) provider.Stack {
 	return provider.Stack{Name: t.Name, ID: stackID, Region: t.Region, AccountID: account, Partition: partition.Of(t.Region)}
 }
 
+// StackName returns the value of AWS::StackName. record is the stack's state, or nil. A nested stack
+// whose state records no name keeps the name with tildes, from which its resources may derive theirs.
+func (t *Target) StackName(record *state.Record) string {
+	if record == nil {
+		record = state.NewRecord(t.Name, t.Region)
+	}
+	return cmp.Or(record.NestedName, t.Name)
+}
+
 // StackID returns the value of AWS::StackId. A stack keeps the ID that its state records, such as
 // its ID in CloudFormation. The cdkd CLI uses a fixed ID that ends in "stack/NAME/cdkd"; that ID
 // is kept too if a property or output in state contains it.

@@ -12,7 +12,7 @@ func init() {
 		},
 		"AWS::SecretsManager::Secret": {
 			Keys:                []Key{{Property: "Name", IsName: true}},
-			Name:                Name{Property: "Name", Max: 512, Also: "/_"},
+			Name:                Name{Property: "Name", Max: 512, Also: "/_", OneHyphen: true},
 			UncheckedUniqueName: true,
 			ComparesSecretValue: true,
 			ValueProperties:     []string{"SecretString", "GenerateSecretString"},

@@ -33,12 +33,13 @@ func (s Stack) StackDependencies(all bool) (warnings []string) {
 	for _, c := range s.Plan.Changes {
 		written[c.LogicalID] = c.Action != plan.NoChange && !c.MetadataOnly()
 	}
-	readers := findStackReaders(s.Target, s.Resources)
+	name := s.Target.StackName(s.Record)
+	readers := findStackReaders(s.Target, name, s.Resources)
 	for _, r := range s.Resources {
 		if !all && !written[r.LogicalID] {
 			continue
 		}
-		if text := cmp.Or(stackDependency(s.Target.Name, r.Type, r.Written), readers.dependency(r), cleanerDependency(s.Target, r)); text != "" {
+		if text := cmp.Or(stackDependency(name, r.Type, r.Written), readers.dependency(r), cleanerDependency(s.Target, r)); text != "" {
 			warnings = append(warnings, fmt.Sprintf("%s (%s) needs a CloudFormation stack: %s", r.LogicalID, r.Type, text))
 		}
 	}

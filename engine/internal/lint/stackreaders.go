@@ -15,12 +15,13 @@ import (
 // stackReaders finds the handlers that expect to read one of the app's stacks from CloudFormation.
 type stackReaders struct {
 	target    *app.Target
+	stackName string // the value of AWS::StackName
 	functions map[string]plan.Resource
 	roles     map[string]bool // the roles that may describe every stack, by logical ID
 }
 
-func findStackReaders(t *app.Target, resources []plan.Resource) stackReaders {
-	s := stackReaders{t, map[string]plan.Resource{}, map[string]bool{}}
+func findStackReaders(t *app.Target, stackName string, resources []plan.Resource) stackReaders {
+	s := stackReaders{t, stackName, map[string]plan.Resource{}, map[string]bool{}}
 	everyStack := func(statement *value.Object) bool {
 		return containsValue(statement.Value("Resource"), func(v any) bool { return v == "*" || strings.Contains(plan.Readable(v), ":stack/*") })
 	}
@@ -67,7 +68,7 @@ func (s stackReaders) dependency(r plan.Resource) string {
 	arns := value.JSON(granted)
 	for _, stack := range s.target.AppStacks {
 		isName := func(v any) bool {
-			text := withStackName(v, s.target.Name)
+			text := withStackName(v, s.stackName)
 			named := stackNameParameter.FindStringSubmatch(text)
 			return text == stack || (named != nil && named[1] == stack)
 		}

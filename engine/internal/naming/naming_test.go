@@ -3,6 +3,7 @@ package naming
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,7 +46,7 @@ func TestNameSuffixCanBeReadBackFromThePhysicalID(t *testing.T) {
 
 func TestSimilarNamesAreNotMistakenForGeneratedNames(t *testing.T) {
 	r := Resource{Stack: "App", LogicalID: "Role", Type: "AWS::IAM::Role"}
-	for _, id := range []string{"MyApp-Role", "App-Role2", "App-Role-1A2B3C4D5E6F", "App-Role-readonly", ""} {
+	for _, id := range []string{"MyApp-Role", "App-Role2", "App-Role-1A2B3C4D5E6F", "App-Role-readonly", "App_Role-1a2b3c4d", ""} {
 		if suffix, ok := r.SuffixIn(id); ok {
 			t.Errorf("SuffixIn(%q) = %q, true", id, suffix)
 		}
@@ -64,6 +65,39 @@ func TestIAMNamePatternMatchesResourcesAddedToTheStackLater(t *testing.T) {
 					t.Fatalf("%s matches %s: %t, want %t", pattern, name, got, want)
 				}
 			}
+		}
+	}
+}
+
+func TestNewSecretNameHasOneHyphen(t *testing.T) {
+	for stack, want := range map[string]string{
+		"Shop":           `^Shop-Secret$`,
+		"Prod-Shop":      `^Prod_Shop_Secret-[0-9a-f]{8}$`,
+		"Shop~Data":      `^Shop_Data_Secret-[0-9a-f]{8}$`,
+		"Prod-Shop~Data": `^Prod_Shop_Data_Secret-[0-9a-f]{8}$`,
+	} {
+		r := Resource{Stack: stack, LogicalID: "Secret", Type: "AWS::SecretsManager::Secret"}
+		var suffix Suffix
+		if r.NeedsSuffix() {
+			suffix = r.Next("")
+		}
+		name := r.Name(suffix).Value
+		if !regexp.MustCompile(want).MatchString(name) {
+			t.Errorf("%s: got %s, want %s", stack, name, want)
+		}
+		replacement := r.Name(r.FirstFree(suffix, []string{name})).Value
+		if replacement == name || strings.Count(replacement, "-") != 1 {
+			t.Errorf("%s is replaced by %s, want another name with one hyphen", name, replacement)
+		}
+	}
+}
+
+func TestSecretNamesOfEarlierReleasesAreRecognized(t *testing.T) {
+	r := Resource{Stack: "Prod-Shop", LogicalID: "Secret", Type: "AWS::SecretsManager::Secret"}
+	for _, name := range []string{"Prod-Shop-Secret", "Prod-Shop-Secret-1a2b3c4d"} {
+		suffix, ok := r.SuffixIn("arn:aws:secretsmanager:us-east-1:1:secret:" + name + "-a1b2c3")
+		if got := r.Name(suffix).Value; !ok || got != name {
+			t.Errorf("%s: got %s, %t", name, got, ok)
 		}
 	}
 }

@@ -58,7 +58,7 @@ func (s ledgerSearch) locate(ctx context.Context, entry state.Entry) *value.Obje
 	if err != nil {
 		return nil
 	}
-	scope, err := t.Offline(ctx, s.stack.Target.Name, s.stack.Target.Region, s.cloud.Account())
+	scope, err := t.Offline(ctx, s.cloud.Environment().StackName, s.stack.Target.Region, s.cloud.Account())
 	if err != nil || scope == nil {
 		return nil
 	}

@@ -58,8 +58,8 @@ type account struct {
 	interrupt func(request) bool
 }
 
-// A request is an API call that changes a queue, an SSM parameter or a table. Requests are recorded
-// so that a later test can replay them to recreate the resources.
+// A request is an API call that changes a queue, an SSM parameter, a secret or a table. Requests are
+// recorded so that a later test can replay them to recreate the resources.
 type request struct {
 	Target string
 	Body   json.RawMessage
@@ -118,7 +118,7 @@ func (a *account) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	target := r.Header.Get("X-Amz-Target")
 	_, operation, _ := strings.Cut(target, ".")
-	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter", "CreateTable", "UpdateTable"}, operation) {
+	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter", "CreateSecret", "DeleteSecret", "CreateTable", "UpdateTable"}, operation) {
 		a.ServeHTTP(w, r)
 		return
 	}
@@ -149,6 +149,8 @@ func (a *account) send(req request) *httptest.ResponseRecorder {
 		service, version = "sqs", "1.0"
 	} else if strings.HasPrefix(req.Target, "DynamoDB_") {
 		service, version = "dynamodb", "1.0"
+	} else if strings.HasPrefix(req.Target, "secretsmanager.") {
+		service = "secretsmanager"
 	}
 	r := httptest.NewRequest(http.MethodPost, a.URL+"/", bytes.NewReader(req.Body))
 	r.Header.Set("X-Amz-Target", req.Target)
@@ -249,20 +251,40 @@ func backdated(object []byte) []byte {
 	})
 }
 
-func (a *account) restore(archive []byte) {
-	var cloud cloudState
-	for _, f := range txtar.Parse(archive).Files {
-		if f.Name == cloudFile {
-			check(a.t, json.Unmarshal(f.Data, &cloud))
-		} else if strings.HasPrefix(f.Name, "cdkd-password-hashes/") {
-			a.S3.PutObject(bucket, f.Name, bytes.TrimSpace(f.Data)) // remove the newline that txtar added
-		} else {
-			a.S3.PutObject(bucket, f.Name, backdated(f.Data))
+// secretARN matches a secret's ARN. Group 1 omits its random end, which differs in a replay.
+var secretARN = regexp.MustCompile(`(arn:aws:secretsmanager:[\w:/-]+)-\w{6}\b`)
+
+// replay sends recorded requests. It returns a function that gives the secrets in a text their new ARNs.
+func (a *account) replay(requests []request) (withNewARNs func([]byte) []byte) {
+	arns := map[string]string{}
+	withNewARNs = func(text []byte) []byte {
+		return secretARN.ReplaceAllFunc(text, func(arn []byte) []byte {
+			return []byte(cmp.Or(arns[string(secretARN.FindSubmatch(arn)[1])], string(arn)))
+		})
+	}
+	for _, r := range requests {
+		r.Body = withNewARNs(r.Body)
+		w := a.send(r)
+		if w.Code != http.StatusOK {
+			a.t.Fatalf("replay %s: %s", r.Target, w.Body)
+		}
+		if match := secretARN.FindStringSubmatch(w.Body.String()); match != nil {
+			arns[match[1]] = match[0]
 		}
 	}
-	for _, r := range cloud.Requests {
-		if w := a.send(r); w.Code != http.StatusOK {
-			a.t.Fatalf("replay %s: %s", r.Target, w.Body)
+	return withNewARNs
+}
+
+func (a *account) restore(archive []byte) {
+	var cloud cloudState
+	files := txtar.Parse(archive).Files // [account.save] writes cloudFile first
+	check(a.t, json.Unmarshal(files[0].Data, &cloud))
+	withNewARNs := a.replay(cloud.Requests)
+	for _, f := range files[1:] {
+		if strings.HasPrefix(f.Name, "cdkd-password-hashes/") {
+			a.S3.PutObject(bucket, f.Name, bytes.TrimSpace(f.Data)) // remove the newline that txtar added
+		} else {
+			a.S3.PutObject(bucket, f.Name, backdated(withNewARNs(f.Data)))
 		}
 	}
 	for _, r := range cloud.Buckets {

@@ -189,7 +189,11 @@ var afterFailedRelease = []continuation{
 }
 
 // singleRelease lists the scenarios whose stored form only their first release wrote.
-var singleRelease = []string{"masked-output", "retained-properties", "reviewed-header"}
+var singleRelease = []string{
+	"stage", "stage-rolled-back", "stage-destroyed", "stage-cancelled", "stage-killed",
+	"stack-name", "stack-name-rolled-back", "stack-name-retained", "stack-name-killed", "stack-name-migrated",
+	"masked-output", "retained-properties", "reviewed-header",
+}
 
 func scenarioNamed(name string) scenario {
 	return scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })]

@@ -8,6 +8,7 @@ import (
 )
 
 func TestDeployedTextIsRestoredFromTheSamePlace(t *testing.T) {
+	const oldHash, newHash = "0123456789abcdef0123456789abcdef", "fedcba9876543210fedcba9876543210"
 	for name, tt := range map[string]struct{ deployed, base, app, want string }{
 		"the base comes before the app":       {deployed: `{"A": "注文"}`, base: `{"A": "注文"}`, app: `{"A": "番号"}`},
 		"without a base, the app":             {deployed: `{"A": "注文", "B": 1}`, app: `{"A": "注文", "B": 2}`},
@@ -27,6 +28,18 @@ func TestDeployedTextIsRestoredFromTheSamePlace(t *testing.T) {
 			base: `{"L": [{"Prefix": "記録", "Days": 60}], "B": 2}`, app: `{"L": [{"Prefix": "請求", "Days": 30}]}`},
 		"a list becomes a string": {deployed: `{"Resource": ["請求書/*", "tmp/*"]}`, app: `{"Resource": "請求書/*"}`},
 		"a string becomes a list": {deployed: `{"Resource": "請求書/*"}`, app: `{"Resource": ["tmp/*", "請求書/*"]}`},
+		"a list becomes a function call": {deployed: `{"Resource": [{"Fn::Join": ["", [{"Ref": "B"}, "/帳票/*"]]}, {"Fn::Join": ["", [{"Ref": "B"}, "/logs/*"]]}]}`,
+			app: `{"Resource": {"Fn::Join": ["", [{"Ref": "B"}, "/帳票/*"]]}}`},
+		"a function call becomes a list": {deployed: `{"Resource": {"Fn::Join": ["", [{"Ref": "B"}, "/帳票/*"]]}}`,
+			app: `{"Resource": [{"Fn::Join": ["", [{"Ref": "B"}, "/logs/*"]]}, {"Fn::Join": ["", [{"Ref": "B"}, "/帳票/*"]]}]}`},
+		"a sole element of another length": {deployed: `{"Resource": [{"Fn::Sub": "${B}/帳票/*"}, "logs/*"]}`, app: `{"Resource": {"Fn::Sub": "${B}/請求書/*"}}`,
+			want: `{"Resource": [{"Fn::Sub": "${B}/??/*"}, "logs/*"]}`},
+		"the next revision": {deployed: `{"ApiB17BE62D` + oldHash + `": {"Description": "注文のAPI"}}`,
+			app: `{"WebB17BE62D` + newHash + `": {"Description": "顧客のAPI"}, "ApiB17BE62D` + newHash + `": {"Description": "注文のAPI"}}`},
+		"a revision that is still declared": {deployed: `{"ApiB17BE62D` + oldHash + `": {"Description": "注文"}}`,
+			app: `{"ApiB17BE62D` + newHash + `": {"Description": "顧客"}, "ApiB17BE62D` + oldHash + `": {"Description": "注文"}}`},
+		"a revision with text of another length": {deployed: `{"ApiB17BE62D` + oldHash + `": {"Description": "注文"}}`,
+			app: `{"ApiB17BE62D` + newHash + `": {"Description": "注文書"}}`, want: `{"ApiB17BE62D` + oldHash + `": {"Description": "??"}}`},
 		"a source of another type": {deployed: `{"A": "注文", "L": ["東京"], "O": {"K": "大阪"}}`, app: `{"A": {"K": "注文"}, "L": {"K": "東京"}, "O": "大阪"}`,
 			want: `{"A": "??", "L": ["??"], "O": {"K": "??"}}`},
 	} {

@@ -1,6 +1,7 @@
 package stackdiff
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,6 +73,37 @@ func TestValuesKeepTheirReasonsBetweenNestedStacks(t *testing.T) {
 		}
 		if value.JSON(base.Template.Body) != written {
 			t.Errorf("%s: the base template was modified", name)
+		}
+	}
+}
+
+// Scripts know such an output by its name. Here it has the same value as one that the parent reads.
+func TestRenamingAnOutputThatTheParentDoesNotReadIsAChange(t *testing.T) {
+	const output = `{"Value": {"Fn::GetAtt": ["Worker", "Arn"]}}`
+	for name, tt := range map[string]struct{ base, head []string }{
+		"alone": {
+			base: []string{`"RoleArn": {`, `"Arn": ` + output + `, "RoleArn": {`},
+			head: []string{`"RoleArn": {`, `"ForScripts": ` + output + `, "RoleArn": {`}},
+		"before a renamed output that is read": {
+			base: []string{`"RoleArn": {`, `"Arn": ` + output + `, "RoleArn": {`},
+			head: []string{`"RoleArn": {`, `"WorkerArn": ` + output + `, "ForScripts": {`, "RoleArn", "WorkerArn"}},
+	} {
+		c, err := Compare(Update{Stack: "Shop", Base: siblingApp(t, tt.base...), Head: siblingApp(t, tt.head...)})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		var got []string
+		for _, child := range c.Plan.Children {
+			for _, o := range child.Outputs {
+				got = append(got, string(o.Action)+" "+o.Name)
+			}
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, []string{"create ForScripts", "delete Arn"}) || !c.Plan.Changed() {
+			t.Errorf("%s: the outputs' changes are %q", name, got)
+		}
+		if exposure.Broadens(c.Plan) {
+			t.Errorf("%s: the function is said to switch roles", name)
 		}
 	}
 }

@@ -175,6 +175,23 @@ func TestOnlyDeclaredStackNamesAreListed(t *testing.T) {
 	}
 }
 
+func TestAStackNameMayBeginInsideTheIDOfItsStage(t *testing.T) {
+	for _, tt := range []struct {
+		path, name string
+		want       []Kind
+	}{
+		{"shop-prod/Api", "prod-Api", nil}, // the Stage has the stageName prod
+		{"shop-prod/Db", "shop-Db", []Kind{Placement}},
+		{"Prod/shop-Db", "shop-Db", []Kind{Placement}},
+		{"Prod/shop-Db", "Db", []Kind{Placement}},
+		{"shop-Db", "Db", []Kind{Placement}},
+	} {
+		s := stack(t, tt.path, "SQS::Queue", "")
+		s.Name = tt.name
+		wantKinds(t, tt.path+" as "+tt.name, obstacles("", s), tt.want...)
+	}
+}
+
 func TestReferencesToProductionAreListed(t *testing.T) {
 	production := &assembly.Assembly{Stacks: []*assembly.Stack{
 		stack(t, "Shop", "S3::Bucket", `"BucketName": "shop-files"`),
@@ -222,5 +239,14 @@ func TestLoggingRoleIsListedWithTheEditThatRemovesIt(t *testing.T) {
 		if wantKinds(t, name, tt.got, Singleton); strings.Contains(fmt.Sprint(tt.got), "cloudWatchRole") != tt.bySetting {
 			t.Errorf("%s: got %+v", name, tt.got)
 		}
+	}
+}
+
+// A stack that overrides allocateLogicalId has IDs without the CDK's hash.
+func TestLoggingRoleOfAnAPIIsRecognizedByItsPath(t *testing.T) {
+	for path, want := range map[string][]Kind{"Shop/Api/Account": nil, "Shop/ApiAccount": {Singleton}} {
+		resources := `"Api": {"Type": "AWS::ApiGateway::RestApi"},
+			"ApiAccount": {"Type": "AWS::ApiGateway::Account", "DependsOn": ["Api"], "Metadata": {"aws:cdk:path": "` + path + `"}}`
+		wantKinds(t, path, obstacles("", stack(t, "Shop", "SNS::Topic", "", resources)), want...)
 	}
 }

@@ -55,6 +55,7 @@ func (o *outline) details(in *scope, c, source *plan.Change) (all []detail) {
 			if d.edits = propertyEdits(c, p); d.edits == nil && d.marks == "" {
 				d.marks = " " + noVisibleDifference
 			}
+			showReferences(d.edits, source, source.Properties[i])
 			d = in.named(d).withoutCode(c.Type, o.codeLabel())
 			o.noteHidden(source, i, d)
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/planfact"
 )
 
 // AddExpressions records, in the plan and its nested plans, the template expressions that the
@@ -31,5 +33,15 @@ func (p *Plan) AddExpressions(ctx context.Context) {
 	}
 	for _, nested := range p.nested {
 		nested.AddExpressions(ctx)
+	}
+}
+
+// noteWrittenProperties sets [planfact.Facts.Written] on each change of properties.
+func (p *Plan) noteWrittenProperties(ctx context.Context) {
+	for _, c := range p.Plan.Changes {
+		if r := p.Scope.Resource(c.LogicalID); r != nil && len(c.Properties) > 0 {
+			written, _ := p.Scope.Decided(ctx, r.Properties).(*value.Object)
+			planfact.Edit(c, func(f *planfact.Facts) { f.Written = written })
+		}
 	}
 }

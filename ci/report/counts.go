@@ -132,6 +132,11 @@ func outputsToDo(run *result.Run) []string {
 
 // resultCountsText formats result counts, such as "1 failed · 2 created".
 func resultCountsText(command string, c result.Counts) string {
+	return strings.Join(resultParts(command, c), " · ")
+}
+
+// resultParts returns a phrase such as "2 created" for each count that is not zero.
+func resultParts(command string, c result.Counts) []string {
 	updated := "updated"
 	if command == "rollback" {
 		updated = "restored"
@@ -145,7 +150,7 @@ func resultCountsText(command string, c result.Counts) string {
 			parts = append(parts, fmt.Sprintf("%d %s", p.n, p.what))
 		}
 	}
-	return strings.Join(parts, " · ")
+	return parts
 }
 
 // reasons explains why a change deletes, retains or replaces a resource.

@@ -20,3 +20,10 @@ func TestInstallationTokensAreHidden(t *testing.T) {
 		}
 	}
 }
+
+func TestSTSErrorAboutATokenStaysReadable(t *testing.T) {
+	const text = "InvalidIdentityToken: Couldn't retrieve verification key from your identity provider"
+	if got := Discreet(text); got != text {
+		t.Errorf("Discreet(%q) = %q; want it unchanged", text, got)
+	}
+}

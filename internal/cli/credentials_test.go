@@ -39,12 +39,18 @@ func TestJobWithoutAWSCredentialsAssumesRoleWithItsOIDCToken(t *testing.T) {
 		keys    bool
 		asked   int // number of token requests
 		action  string
+		repeats int // number of further requests to STS
+		sts     sandbox.Fault
 		refused string
 	}{
 		"the job's token":                  {status: 200, asked: 1, action: "AssumeRoleWithWebIdentity"},
 		"credentials of an earlier step":   {status: 200, keys: true, action: "AssumeRole"},
 		"GitHub returns a server error":    {status: 503, asked: 3, refused: "rerun the job later"},
 		"GitHub does not give out a token": {status: 403, asked: 1, refused: "get the job's OIDC token from GitHub"},
+
+		// The SDK makes three attempts with each token if STS calls it invalid.
+		"STS briefly lacks GitHub's keys": {status: 200, asked: 3, action: "AssumeRoleWithWebIdentity", repeats: 6,
+			sts: sandbox.Fault{Count: 6, Status: 400, Code: "InvalidIdentityToken", Message: "Couldn't retrieve verification key from your identity provider"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			aws, err := startSandbox(t, sandbox.Options{})
@@ -53,6 +59,10 @@ func TestJobWithoutAWSCredentialsAssumesRoleWithItsOIDCToken(t *testing.T) {
 			}
 			t.Cleanup(func() { aws.Close() })
 			aws.S3.AddBucket(stateBucket, "us-east-1", "")
+			if tt.sts.Code != "" {
+				tt.sts.Action = tt.action
+				aws.AddFault(tt.sts)
+			}
 			asked := 0
 			github := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				asked++
@@ -94,8 +104,9 @@ func TestJobWithoutAWSCredentialsAssumesRoleWithItsOIDCToken(t *testing.T) {
 					roles = append(roles, r.Action)
 				}
 			}
-			if got := strings.Join(roles, ","); got != tt.action {
-				t.Errorf("role assumed by %q, want %q\n%s", got, tt.action, out)
+			want := tt.action + strings.Repeat(","+tt.action, tt.repeats)
+			if got := strings.Join(roles, ","); got != want {
+				t.Errorf("role assumed by %q, want %q\n%s", got, want, out)
 			}
 			for _, line := range strings.Split(out.String(), "\n") {
 				if strings.Contains(line, token) && line != "::add-mask::"+token {

@@ -77,6 +77,11 @@ func Split(text string) (parts []Part) {
 	return append(parts, Part{Prose, text[end:]})
 }
 
+// CopyLinkTarget is the remedy for an asset's symlink that points outside the assembly. The CDK applies
+// neither option to a bundler's output. It also reuses that output after a local bundler has changed.
+const CopyLinkTarget = "if bundling created the link, copy the target in that command (npm install --install-links, cp -RL), " +
+	"and synthesize into an empty directory; otherwise set the asset's followSymlinks or exclude"
+
 // The remedies for a cancelled run, on a terminal and in a workflow.
 const (
 	RerunCommand = "rerun the command to finish" + approveAgain

@@ -108,6 +108,7 @@ func (s *pass) predict(ctx context.Context) {
 	}
 	s.checkReferences(ctx)
 	s.checkLimits()
+	s.checkLinks()
 	s.checkVersions()
 	unchecked := s.finish(ctx)
 	var risks []result.Risk

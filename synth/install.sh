@@ -69,7 +69,8 @@ pnpm)
 	if ! command -v pnpm >/dev/null; then
 		pins_package_manager ||
 			warn "package.json has no packageManager field, so this job gets the newest pnpm, which may reject the project." \
-				"Beside pnpm-lock.yaml, run: npm pkg set packageManager=pnpm@\$(pnpm --version)"
+				"Run 'npm pkg set packageManager=pnpm@\$(pnpm --version)' beside pnpm-lock.yaml." \
+				"Then remove version from any pnpm/action-setup step, which fails if the two versions differ."
 		enable_corepack
 	fi
 	pnpm install --frozen-lockfile

@@ -44,6 +44,8 @@ func (p project) lacksLookups() bool {
 		return value != "" && slices.Contains(p.reads.variables, variable) && !slices.Contains(captures(key, cached), value)
 	}
 	elsewhere := lacks(defaultAccountVariable, p.defaultAccount(), lookupAccount) || lacks("CDK_DEFAULT_REGION", p.opt.Region, lookupRegion)
-	unusable := elsewhere || !lookupAccount.MatchString(cached)
+	// Results for other accounts do not count, because an app can also name its account in its code.
+	mayUse := func(account string) bool { return len(p.opt.Accounts) == 0 || slices.Contains(p.opt.Accounts, account) }
+	unusable := elsewhere || !slices.ContainsFunc(captures(lookupAccount, cached), mayUse)
 	return len(p.reads.lookups) > 0 && unusable
 }

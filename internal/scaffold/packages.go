@@ -109,5 +109,6 @@ func (p project) pnpmWarning() string {
 		command += " --prefix '" + dir + "'"
 	}
 	return "\nWarning: " + path.Join(dir, "package.json") + " has no packageManager field, so the workflows get the newest pnpm,\n" +
-		"which may reject the project. From the repository root, pin your version:\n\n     " + command + "\n"
+		"which may reject the project. From the repository root, pin your version:\n\n     " + command + "\n\n" +
+		"Then remove version from any pnpm/action-setup step, which fails if the two versions differ.\n"
 }

@@ -96,6 +96,15 @@ func TestInitReadsNothingOutsideTheRepository(t *testing.T) {
 	wantText(t, initAgain(t, root), "PRIVATE", false)
 }
 
+func TestInitAsksForLookupsIfOnlyOtherAccountsHaveThem(t *testing.T) {
+	for stored, lacks := range map[string]bool{prodAccount: true, devAccount: false} {
+		root, _ := initApp(t, "infra/app.ts", cdkImport+"new Vpc(stack({ account: '"+devAccount+"' }))",
+			"infra/cdk.context.json", `{"availability-zones:account=`+stored+`:region=eu-west-1": []}`)
+		commitAll(t, root)
+		wantText(t, initAgain(t, root), "no results are stored for its account", lacks)
+	}
+}
+
 func TestInitAsksForLookupsUntilACloneHasThem(t *testing.T) {
 	const command = "git add --force 'infra/cdk.context.json'"
 	root, printed := initApp(t, ".gitignore", "cdk.context.json",

@@ -152,17 +152,22 @@ func TestUnpinnedPNPMIsReportedUntilItIsPinned(t *testing.T) {
 }
 
 func TestPNPMMayBePinnedInAParentDirectory(t *testing.T) {
+	// That action fails if its version differs from package.json's: https://github.com/pnpm/action-setup/pull/122
+	const otherWorkflows = "Then remove version from any pnpm/action-setup step"
 	for manifest, warns := range map[string]bool{`{"packageManager": "pnpm@10.1.0"}`: false, "{}": true} {
 		root := checkout(t, "apps/infra/pnpm-lock.yaml", "apps/infra/package.json", "apps/infra/cdk.json")
 		writeFiles(t, root, "package.json", manifest)
 		opt := Options{Dir: filepath.Join(root, "apps/infra"), App: "node app.js", Region: "eu-west-1"}
-		wantText(t, initPreviews(t, opt, devAccount), "the newest pnpm", warns)
+		printed := initPreviews(t, opt, devAccount)
 
 		r := withStubs(t, root)
 		// The action warns only on a runner that lacks pnpm.
 		writeFiles(t, root, "hide.sh", `command() { [[ $* != "-v pnpm" ]] && builtin command "$@"; }`)
 		r.Env = append(r.Env, "BASH_ENV="+filepath.Join(root, "hide.sh"))
-		wantText(t, r.run(synthJob("working-directory: apps/infra"), "push").Log, "the newest pnpm", warns)
+		for _, text := range []string{printed, r.run(synthJob("working-directory: apps/infra"), "push").Log} {
+			wantText(t, text, "the newest pnpm", warns)
+			wantText(t, text, otherWorkflows, warns)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 const account = "111111111111"
@@ -67,13 +68,17 @@ func TestOnlyValuesThatCopiesShareAreObstacles(t *testing.T) {
 		{"Events::Rule", `"EventPattern": {"resources": [%s]}`, Trigger},
 		{"Events::Rule", `"EventPattern": {"source": ["a"]}, "EventBusName": %s`, Trigger},
 	} {
-		for _, v := range []string{`"shop-20260101"`, `"orders-1a2b3c4d"`, `{"Ref": "P"}`, `{"Fn::Sub": "a-${AWS::AccountId}"}`} {
+		for _, v := range []string{
+			`"shop-20260101"`, `"orders-1a2b3c4d"`, `{"Ref": "P"}`, `{"Fn::Sub": "a-${AWS::AccountId}"}`,
+			`"jobs20240115"`, `"jobs_20240115"`, `"Jobs_20240115"`, `"shop_20240115"`, `"listener/app/Shared/e1b2f12c63757117"`,
+		} {
 			// A rule's event bus is also listed as an import, because the rule may stay.
 			isBus := func(o Obstacle) bool { return o.Kind == Input && strings.HasPrefix(o.Detail, "EventBusName ") }
 			wantKinds(t, tt.typ+v, slices.DeleteFunc(obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))), isBus), tt.want)
 		}
 		for _, v := range []string{
 			`{"Ref": "Own"}`, `{"Fn::GetAtt": ["Own", "TopicName"]}`, `{"Fn::Sub": "${AWS::StackName}-a"}`, `"Shop-a"`, `"Truncated1A2B3C4D"`, `"shopgroup1a2b3c4d"`,
+			`"Truncated12345678"`, `"Truncated-group12345678"`, `"shopgroup12345678"`, `"c8adc83b19e793491b1c6ea0fd8b46cd9f32e592fc"`,
 			`{"Fn::ImportValue": "Shop:Own"}`, `{"Fn::GetStackOutput": {"StackName": "Shop", "OutputName": "O"}}`,
 		} {
 			wantKinds(t, tt.typ+v, obstacles("", stack(t, "Shop", tt.typ, fmt.Sprintf(tt.properties, v))))
@@ -165,6 +170,23 @@ func TestACopyIsJudgedByItsOwnStacks(t *testing.T) {
 	misplaced := stack(t, "Preview-1/Shop", "ECR::Repository", "", `"Q": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}`)
 	misplaced.Name, misplaced.AccountID = "shop", "222222222222"
 	wantKinds(t, "misplaced", obstacles("Preview-1", misplaced), Placement, Placement, Kept, Kept)
+}
+
+func TestLookupsOfAccountsThatNoStackUsesAreNotListed(t *testing.T) {
+	const production, retired = "222222222222", "333333333333"
+	cached := value.NewObject()
+	for _, id := range []string{account, production, retired} {
+		cached.Set("availability-zones:account="+id+":region=eu-west-1", []any{})
+	}
+	// A stack that names no account may be deployed to any.
+	for second, want := range map[string][]string{production: {production}, "": {production, retired}} {
+		shop, web := stack(t, "Shop", "SQS::Queue", ""), stack(t, "Web", "SQS::Queue", "")
+		shop.AccountID, web.AccountID = production, second
+		got := Of(&assembly.Assembly{Stacks: []*assembly.Stack{shop, web}}, "").Obstacles(account, cached)
+		if !slices.EqualFunc(got, want, func(o Obstacle, id string) bool { return o.Kind == Lookup && strings.Contains(o.Detail, id) }) {
+			t.Errorf("second stack in account %q: got %+v, want the lookups of %q", second, got, want)
+		}
+	}
 }
 
 func TestOnlyDeclaredStackNamesAreListed(t *testing.T) {

@@ -2,8 +2,10 @@ package copies
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/internal/dynamicref"
@@ -71,15 +73,23 @@ func (a *App) parameters(s *scope) (all []Obstacle) {
 }
 
 // lookups reports the lookups that have no result for the account. Until the app has a copy, the
-// results for other accounts show which lookups it will make.
+// results for its stacks' accounts show which lookups it will make.
 func (a *App) lookups(account string, cached []string) (all []Obstacle) {
 	for _, m := range a.assembly.MissingFor(a.Stacks) {
 		all = append(all, Obstacle{Kind: Lookup, Detail: m.Key})
 	}
 	for _, key := range cached {
-		if a.Stage == "" && strings.Contains(key, ":account=") && !strings.Contains(key, ":account="+account) {
+		elsewhere := strings.Contains(key, ":account=") && !strings.Contains(key, ":account="+account)
+		if a.Stage == "" && elsewhere && a.mayUseLookup(key) {
 			all = append(all, Obstacle{Kind: Lookup, Detail: key})
 		}
 	}
 	return all
+}
+
+// mayUseLookup reports whether a stack names the account of a stored lookup, or names no account.
+func (a *App) mayUseLookup(key string) bool {
+	return slices.ContainsFunc(a.Stacks, func(s *assembly.Stack) bool {
+		return s.AccountID == "" || strings.Contains(key, ":account="+s.AccountID)
+	})
 }

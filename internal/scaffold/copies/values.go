@@ -78,9 +78,19 @@ func (a *App) referenceVaries(s *scope, name string) bool {
 var (
 	// pathHash matches the hashes of a construct's path in Names.uniqueId and node.addr.
 	pathHash    = regexp.MustCompile(`[0-9A-F]{8}\b|c8[0-9a-f]{38}`)
-	number      = regexp.MustCompile(`\b\d+\b`)
+	number      = regexp.MustCompile(`(\b|_)\d+\b`)
+	nameInText  = regexp.MustCompile(`[\w-]+`)
 	punctuation = strings.NewReplacer("-", "", "_", "")
 )
+
+// hasHash reports whether a text contains the hash of a construct's path. Eight digits can also end a date
+// or a hexadecimal ID, so they count only in a name with a capital letter.
+func hasHash(text string) bool {
+	return slices.ContainsFunc(nameInText.FindAllString(number.ReplaceAllString(text, ""), -1), func(name string) bool {
+		hasCapital := name != strings.ToLower(name)
+		return slices.ContainsFunc(pathHash.FindAllString(name, -1), func(hash string) bool { return hasCapital || !number.MatchString(hash) })
+	})
+}
 
 // derivesFromPath reports whether the app built a text from a construct's path, which includes the
 // copy's Stage.
@@ -89,7 +99,6 @@ func (a *App) derivesFromPath(s *scope, text string) bool {
 		return false
 	}
 	fold := func(text string) string { return punctuation.Replace(strings.ToLower(text)) }
-	hasHash := func(text string) bool { return pathHash.MatchString(number.ReplaceAllString(text, "")) }
 	// A hash in lowercase can also be a fixed random suffix, so it needs the stack's name beside it.
 	hashed := hasHash(text) || (hasHash(strings.ToUpper(text)) && strings.Contains(fold(text), fold(s.stack.Name)))
 	if a.Stage == "" {

@@ -36,11 +36,16 @@ func (s *Surface) TextOptions() report.TextOptions {
 	return opt
 }
 
-// PrintColored is like [Surface.Print] for a text report. On a terminal it adds colors, unless
-// NO_COLOR is set.
-func (s *Surface) PrintColored(text string) {
+// Colors reports whether results go to a terminal that has colors, and NO_COLOR is not set.
+func (s *Surface) Colors() bool {
 	kind := s.Getenv("TERM")
-	if !s.Terminal() || s.Getenv("NO_COLOR") != "" || kind == "" || kind == "dumb" {
+	capable := kind != "" && kind != "dumb"
+	return s.Terminal() && capable && s.Getenv("NO_COLOR") == ""
+}
+
+// PrintColored is like [Surface.Print] for a text report. It adds colors if [Surface.Colors] allows them.
+func (s *Surface) PrintColored(text string) {
+	if !s.Colors() {
 		s.Print(text)
 		return
 	}

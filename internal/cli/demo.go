@@ -17,7 +17,7 @@ var without []ci.Name
 func demo(ctx context.Context, surface *ci.Surface, verbose bool) int {
 	self, err := os.Executable()
 	if err == nil {
-		err = demonstration.Run(ctx, os.Stdout, self, verbose)
+		err = demonstration.Run(ctx, os.Stdout, self, demonstration.Options{Verbose: verbose, Color: surface.Colors()})
 	}
 	if err != nil {
 		surface.Error(ci.Annotation{Title: "Demo", Message: fmt.Sprintf("the demo failed: %v", err)})

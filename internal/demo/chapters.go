@@ -2,6 +2,7 @@ package demo
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -35,7 +36,7 @@ func (s *show) plan(ctx context.Context) error {
 		}
 	}
 	s.say("The shop's two stacks are deployed. A pull request changes a queue and an alarm, and adds a topic.")
-	s.say("The topic has a property that only Cloud Control supports, as its routing annotation says.")
+	s.say("One of the topic's properties needs AWS's Cloud Control API, which the plan marks with [via CC API].")
 	if _, err := s.run(ctx, 0, "diff --app cdk.out.changed"); err != nil {
 		return err
 	}
@@ -46,8 +47,8 @@ func (s *show) plan(ctx context.Context) error {
 	_, heading, _ := strings.Cut(comment, "### ")
 	heading, _, _ = strings.Cut(heading, "\n")
 	s.say("The Action posts the same plan on the pull request: %q", heading)
-	if s.verbose {
-		s.indented(visible(comment), outputMargin)
+	if s.Verbose {
+		s.quote(visible(comment))
 	}
 	return s.prepare(ctx, "deploy --all --app cdk.out.changed")
 }
@@ -82,7 +83,7 @@ func (s *show) rename(ctx context.Context) error {
 	if err := s.renameQueue(); err != nil {
 		return fmt.Errorf("rename the queue in the example: %w", err)
 	}
-	s.say("The queue DeadLetters holds the message %q. Someone renames it to FailedOrders.", message)
+	s.say("The queue DeadLetters holds the message %q. Someone renames its construct to FailedOrders.", message)
 	output, err := s.run(ctx, 1, "diff --app cdk.out.renamed")
 	if err != nil {
 		return err
@@ -178,7 +179,29 @@ func (s *show) partial(ctx context.Context) error {
 		if found == nil {
 			return fmt.Errorf("the step has no output %s", name)
 		}
-		s.indented(name+" = "+found[1], outputMargin)
+		if name != "unaddressed" || s.Verbose {
+			s.quote(name + " = " + found[1])
+			continue
+		}
+		err = s.quoteUnaddressed(found[1])
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// quoteUnaddressed prints the resource and the remedy of each entry in the output unaddressed.
+func (s *show) quoteUnaddressed(output string) error {
+	var entries []struct{ LogicalID, Type, Remedy string }
+	err := json.Unmarshal([]byte(output), &entries)
+	if err != nil {
+		return fmt.Errorf("read the output unaddressed: %w", err)
+	}
+	for i, entry := range entries {
+		s.quote(fmt.Sprintf("unaddressed[%d].logicalId = %s", i, entry.LogicalID))
+		s.quote(fmt.Sprintf("unaddressed[%d].type = %s", i, entry.Type))
+		s.quote(fmt.Sprintf("unaddressed[%d].remedy = %s", i, entry.Remedy))
 	}
 	return nil
 }
@@ -193,6 +216,7 @@ func (s *show) drift(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("change the queue: %w", err)
 	}
+	s.say("The app declares 180 seconds, and the queue now has 900. This command finds that and restores the app's value.")
 	_, err = s.run(ctx, 0, "drift ShopOrders --revert --resource Queue4A7E3555 --yes")
 	return err
 }

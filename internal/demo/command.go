@@ -11,14 +11,12 @@ import (
 	"strings"
 )
 
-const outputMargin = "   │ "
-
 // A process is a command that has been started.
 type process struct {
 	s      *show
 	cmd    *exec.Cmd
 	shown  bool
-	output strings.Builder
+	output <-chan string
 }
 
 // run shows a command and its output. Another exit code than the given one fails the demo.
@@ -32,7 +30,7 @@ func (s *show) run(ctx context.Context, exit int, command string) (output string
 
 // prepare runs a command that must succeed, and shows it only in verbose mode.
 func (s *show) prepare(ctx context.Context, command string) error {
-	p, err := s.start(ctx, command, s.verbose)
+	p, err := s.start(ctx, command, s.Verbose)
 	if err == nil {
 		_, err = p.wait(0)
 	}
@@ -83,31 +81,37 @@ func (s *show) step(ctx context.Context, exit int, inputs ...string) (string, er
 func (s *show) start(ctx context.Context, command string, shown bool, env ...string) (*process, error) {
 	p := &process{s: s, shown: shown, cmd: exec.CommandContext(ctx, s.program, strings.Fields(command)...)}
 	own := []string{"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "CDKD_STATE_BUCKET=" + bucket, "CDKD_BEHAVIOR_VERSION=4"}
+	own = append(own, "TERM=dumb") // plain lines, without a live table
 	p.cmd.Dir, p.cmd.Env = s.path(), slices.Concat(s.aws.Env(), own, env)
-	p.cmd.Stdout, p.cmd.Stderr = &p.output, &p.output
 	if shown {
 		fmt.Fprintf(s.out, "\n   $ cdkd-action %s\n", command)
 	}
 	s.aws.Settle()
-	if err := p.cmd.Start(); err != nil {
+	output, err := startOnTerminal(p.cmd)
+	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", s.program, err)
 	}
+	p.output = output
 	return p, nil
 }
 
-// wait waits for the process to end with the given exit code. Otherwise it prints the output, even of
+// wait waits for the process to end with the given exit code. Otherwise it prints the whole output, even of
 // a command that is not shown.
 func (p *process) wait(exit int) (output string, _ error) {
 	err := p.cmd.Wait()
+	output = <-p.output
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		return "", fmt.Errorf("run %s: %w", p.s.program, err)
 	}
 	code := p.cmd.ProcessState.ExitCode()
-	if p.shown || code != exit {
-		p.s.indented(strings.TrimSpace(p.output.String()), outputMargin)
-	}
 	if code != exit {
+		p.s.quote(output)
 		return "", fmt.Errorf("%s exited with %d instead of %d", p.cmd.Args[1], code, exit)
 	}
-	return p.output.String(), nil
+	if p.shown && p.s.Verbose {
+		p.s.quote(output)
+	} else if p.shown {
+		p.s.quote(excerpt(output))
+	}
+	return output, nil
 }

@@ -2,7 +2,8 @@
 // deploy and drift.
 //
 // It needs only Go: AWS and GitHub are emulated in this process. The demo starts the real binary with
-// the command lines that it shows, and prints their output unchanged.
+// the command lines that it shows, on a pseudo-terminal. It selects and wraps their output, and never
+// rewords it.
 package demo
 
 import (
@@ -15,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/examples"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -22,22 +24,32 @@ import (
 const (
 	bucket = "demo-state"
 	assets = "cdk-hnb659fds-assets-123456789012-us-east-1"
+
+	outputMargin = "   │ "
+	outputWidth  = 115 // 120 columns with the margin
 )
+
+// Options configure Run.
+type Options struct {
+	// Verbose adds the whole progress log, the commands that prepare each part, and the pull request comment.
+	Verbose bool
+	// Color gives the commands' output the colors that it has on a terminal.
+	Color bool
+}
 
 // A show is one run of the demo.
 type show struct {
+	Options
 	out     io.Writer
 	program string // path of the binary to run
 	dir     string
 	aws     *sandbox.Sandbox
 	github  *pullRequest
 	chapter int
-	verbose bool
 }
 
-// Run writes the demo to out. program is the path of cdkd-action. With verbose,
-// the output includes the commands that prepare each part, and the pull request comment.
-func Run(ctx context.Context, out io.Writer, program string, verbose bool) error {
+// Run writes the demo to out. program is the path of cdkd-action.
+func Run(ctx context.Context, out io.Writer, program string, opt Options) error {
 	start := time.Now()
 	writer := &errWriter{to: out}
 	program, err := exec.LookPath(program)
@@ -47,7 +59,7 @@ func Run(ctx context.Context, out io.Writer, program string, verbose bool) error
 	if err != nil {
 		return fmt.Errorf("find the program: %w", err)
 	}
-	s := &show{out: writer, program: program, verbose: verbose}
+	s := &show{Options: opt, out: writer, program: program}
 	if s.dir, err = os.MkdirTemp("", "cdkd-action-demo-"); err != nil {
 		return fmt.Errorf("create a temporary directory: %w", err)
 	}
@@ -65,15 +77,19 @@ func Run(ctx context.Context, out io.Writer, program string, verbose bool) error
 	defer s.github.close()
 
 	fmt.Fprintln(s.out, "This demo deploys examples/shop to a built-in AWS emulator. No AWS account is used.")
-	fmt.Fprintln(s.out, "Each command's own output follows it.")
+	if s.Verbose {
+		fmt.Fprintln(s.out, "Each command's own output follows it.")
+	} else {
+		fmt.Fprintln(s.out, "Each command's own output follows it, without timestamps, digests and most of the progress log.")
+	}
 	for _, chapter := range []func(context.Context) error{s.plan, s.rollBack, s.rename, s.cancel, s.partial, s.drift, s.cleanUp} {
 		if err := chapter(ctx); err != nil {
 			return err
 		}
 	}
 	fmt.Fprintf(s.out, "\nFinished in %s.\n", time.Since(start).Round(time.Second))
-	if !verbose {
-		fmt.Fprintln(s.out, "Run with --verbose to see every command and the pull request comment.")
+	if !s.Verbose {
+		fmt.Fprintln(s.out, "Run with --verbose to see every command, the whole log and the pull request comment.")
 	}
 	if writer.err != nil {
 		return fmt.Errorf("write the output: %w", writer.err)
@@ -103,12 +119,14 @@ func (s *show) title(text string) {
 
 func (s *show) say(format string, args ...any) { fmt.Fprintf(s.out, "   "+format+"\n", args...) }
 
-func (s *show) indented(text, margin string) {
-	for line := range strings.Lines(text) {
-		fmt.Fprint(s.out, margin+line)
+// quote prints text that the program wrote, behind a margin.
+func (s *show) quote(text string) {
+	text = wrap(strings.Trim(text, "\n"), outputWidth)
+	if s.Color {
+		text = report.Colored(text)
 	}
-	if !strings.HasSuffix(text, "\n") {
-		fmt.Fprintln(s.out)
+	for line := range strings.SplitSeq(text, "\n") {
+		fmt.Fprintln(s.out, strings.TrimRight(outputMargin+line, " "))
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/org/cdkd-action/internal/cli"
 	"github.com/org/cdkd-action/internal/demo"
@@ -28,27 +30,46 @@ func TestDemoRunsToCompletionAndReportsItsResults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out strings.Builder
-			err := demo.Run(t.Context(), &out, os.Args[0], verbose)
+			err := demo.Run(t.Context(), &out, os.Args[0], demo.Options{Verbose: verbose})
 			t.Log(out.String())
 			if err != nil {
 				t.Fatal(err)
 			}
-			// The lines after a margin are the program's own. These forms are the ones that scripts may rely on.
+			// The lines after a margin are the program's own, in its layout for a terminal.
 			for _, want := range []string{
-				"│ Stack ShopOrders:", "│ 1 to create, 2 to update, 0 to delete", "[via CC API: MaximumMessageSize]",
-				"│ exit-code = 2", `"logicalId":"Invoices"`, "│ Drift reverted for 1 of 1",
+				"│ update  ShopOrders/Queue (SQS::Queue)", "[via CC API: MaximumMessageSize]", "ShopOrders: rolling back",
 				"$ cdkd-action refactor --write --app cdk.out.renamed", `The queue still holds "order 4711"`,
+				"│ The lock was released.", "│ exit-code = 2", "retries the deletion", "│ Drift reverted for 1 of 1",
 			} {
 				if !regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(want), "│ ", "│ +")).MatchString(out.String()) {
 					t.Errorf("the output lacks %q", want)
 				}
 			}
-			if lines := strings.Count(out.String(), "\n"); !verbose && lines > 179 {
-				t.Errorf("got %d lines, want at most 179", lines)
+			for _, detail := range []string{`│ \d\d:\d\d:\d\d `, `plan-digest`, `created  ShopOrders/Queue`, `"logicalId":"Invoices"`} {
+				if shown := regexp.MustCompile(detail).MatchString(out.String()); shown != verbose {
+					t.Errorf("%s shown: got %t, want %t", detail, shown, verbose)
+				}
+			}
+			if !verbose {
+				wantCompact(t, out.String())
 			}
 			if shown := strings.Contains(out.String(), "$ cdkd-action destroy"); shown != verbose {
 				t.Errorf("preparing commands shown: got %t, want %t", shown, verbose)
 			}
 		})
+	}
+}
+
+func wantCompact(t *testing.T, output string) {
+	t.Helper()
+	lines := strings.Split(strings.TrimSuffix(output, "\n"), "\n")
+	if len(lines) > 150 {
+		t.Errorf("got %d lines, want at most 150", len(lines))
+	}
+	for _, line := range lines {
+		tooWide := utf8.RuneCountInString(line) > 120 && !strings.Contains(line, "https://")
+		if tooWide || strings.ContainsFunc(line, unicode.IsControl) {
+			t.Errorf("want at most 120 columns of plain text, got %q", line)
+		}
 	}
 }

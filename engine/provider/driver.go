@@ -341,6 +341,7 @@ func (d *Driver) prepare(r *Request) *Request {
 	}
 	if d.res.Recast != nil {
 		c.Properties, c.Previous = d.res.Recast.To(c.Properties), d.res.Recast.To(c.Previous)
+		c.LastCompleted = d.res.Recast.To(c.LastCompleted)
 	}
 	if d.res.Name == "" || c.Name == "" {
 		return &c

@@ -24,6 +24,7 @@ type tableSettings struct {
 	indexes           []string // sorted
 	read, write       int64    // zero on demand
 	indexRead         int64    // the read capacity of each index, if it is not 5
+	indexWrite        int64    // likewise, its write capacity
 	limit, indexLimit int64    // on-demand write limits
 	stream, ttl, key  string
 	protected, cold   bool
@@ -56,7 +57,7 @@ func (s tableSettings) declare(global bool) string {
 	var indexes []string
 	for _, name := range s.indexes {
 		indexes = append(indexes, `{"IndexName": "`+name+`", "KeySchema": [{"AttributeName": "at", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}`+
-			members(capacity, s.read > 0, cmp.Or(s.indexRead, 5), 5)+members(limit, s.indexLimit > 0, s.indexLimit)+`}`)
+			members(capacity, s.read > 0, cmp.Or(s.indexRead, 5), cmp.Or(s.indexWrite, 5))+members(limit, s.indexLimit > 0, s.indexLimit)+`}`)
 	}
 	regional := members(protected, s.protected) + members(`"TableClass": "STANDARD_INFREQUENT_ACCESS"`, s.cold)
 	if global {
@@ -147,6 +148,9 @@ func (l *liveTable) settings() tableSettings {
 		}
 		if read := *index.ProvisionedThroughput.ReadCapacityUnits; read != 5 {
 			s.indexRead = read
+		}
+		if write := *index.ProvisionedThroughput.WriteCapacityUnits; write != 5 {
+			s.indexWrite = write
 		}
 	}
 	slices.Sort(s.indexes)

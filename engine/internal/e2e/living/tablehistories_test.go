@@ -1,6 +1,7 @@
 package living_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -11,6 +12,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
@@ -39,6 +43,7 @@ type tableHistory struct {
 	*liveTable
 	random *rand.Rand
 	app    tableSettings // the last successful release
+	scaled int64         // the read capacity that autoscaling last gave the declared indexes
 }
 
 func (h *tableHistory) chance(percent int) bool { return h.random.IntN(100) < percent }
@@ -78,6 +83,41 @@ func isTableRequest(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("X-Amz-Target"), "DynamoDB")
 }
 
+// warmReads is the warm throughput of an autoscaled index. It tells that index from one that was deleted
+// and created again.
+const warmReads = 20_000
+
+// autoscale raises the read capacity of the declared indexes, which no release changes.
+func (h *tableHistory) autoscale() {
+	h.scaled += 80
+	for _, name := range h.app.indexes {
+		if !h.global && h.index(name) != nil {
+			h.scale(name, h.scaled)
+			h.changeIndex(types.UpdateGlobalSecondaryIndexAction{IndexName: &name, WarmThroughput: &types.WarmThroughput{ReadUnitsPerSecond: new(warmReads + h.scaled)}})
+		}
+	}
+}
+
+func (h *tableHistory) checkAutoscaled() {
+	h.T.Helper()
+	for _, index := range h.describe().GlobalSecondaryIndexes {
+		if warm := index.WarmThroughput; warm != nil && aws.ToInt64(warm.ReadUnitsPerSecond) == warmReads+h.scaled {
+			h.wantIndexReads(*index.IndexName, h.scaled)
+		}
+	}
+}
+
+// cancelAt cancels a process at its nth request to DynamoDB.
+func (h *tableHistory) cancelAt(p *enginetest.Process, nth int) {
+	var requests atomic.Int32
+	h.Intercept = func(r *http.Request) *http.Response {
+		if isTableRequest(r) && int(requests.Add(1)) == nth {
+			p.Signals <- syscall.SIGINT
+		}
+		return nil
+	}
+}
+
 // attempt deploys a release that does not succeed, and reports whether it was killed.
 func (h *tableHistory) attempt(app tableSettings) (killed bool) {
 	h.options.NoRollback = h.chance(50)
@@ -90,13 +130,7 @@ func (h *tableHistory) attempt(app tableSettings) (killed bool) {
 		action := []string{"UpdateTimeToLive", "UpdateTable"}[nth%2]
 		defer h.RemoveFault(h.AddFault(sandbox.Fault{Action: action, Nth: 1 + nth%3, Count: 1, Code: "ValidationException", Optional: true}))
 	case "a cancel":
-		var requests atomic.Int32
-		h.Intercept = func(r *http.Request) *http.Response {
-			if isTableRequest(r) && int(requests.Add(1)) == nth {
-				p.Signals <- syscall.SIGINT
-			}
-			return nil
-		}
+		h.cancelAt(p, nth)
 	case "a kill":
 		revive := h.KillAt(nth, h.chance(50), isTableRequest)
 		defer func() { killed = revive() }()
@@ -111,6 +145,7 @@ func (h *tableHistory) round() {
 	live = h.edit(live, live)
 	h.T.Logf("by hand: %+v", live)
 	h.setByHand(live)
+	h.autoscale()
 
 	apps, killed := []tableSettings{h.edit(h.app, live)}, false
 	for n := range 1 + h.random.IntN(3) {
@@ -119,21 +154,53 @@ func (h *tableHistory) round() {
 		}
 		h.Settle()
 		killed = h.attempt(apps[len(apps)-1]) || killed
+		h.checkAutoscaled()
 	}
 	if h.chance(30) {
+		h.Settle()
 		h.complete(apps[len(apps)-1])
 		return
 	}
 	h.T.Log("rollback")
 	h.rollBackAll()
 	h.checkRollback(live, apps, killed)
+	h.Settle()
 	h.complete(h.app) // a killed run has no journal, and leaves its update pending
 	h.checkHandMade(live)
 }
 
+// cancelledRound cancels a release, and at once deploys a different one. No time passes between them, so
+// they change only the settings that have no cooldown.
+func (h *tableHistory) cancelledRound() {
+	h.Settle()
+	h.SetBackfill(2 * time.Minute)
+	h.autoscale()
+	edit := func(s tableSettings, percent int) tableSettings {
+		return s.with(func(s *tableSettings) {
+			s.indexes = slices.DeleteFunc(slices.Clone(historyIndexes), func(name string) bool { return slices.Contains(s.indexes, name) == h.chance(percent) })
+			if !h.global && h.chance(percent) {
+				s.indexWrite = cmp.Or(s.indexWrite, 5) + 10
+			}
+		})
+	}
+	cancelled, p, nth := edit(h.app, 60), h.ProcessWithoutDeadline(), 2+h.random.IntN(12)
+	h.T.Logf("a cancel at request %d: %+v", nth, cancelled)
+	h.cancelAt(p, nth)
+	done := h.deployIn(p, cancelled)
+	h.Intercept = nil
+	if done.Outcome == result.Success {
+		h.app = cancelled
+	}
+
+	next := edit(cancelled, 40)
+	h.complete(next)
+	if name := h.backfilling(); slices.Contains(next.indexes, name) {
+		h.T.Fatalf("the release ended during the backfill of %s\n%s", name, &h.Output)
+	}
+}
+
 func (h *tableHistory) complete(app tableSettings) {
 	h.T.Logf("release: %+v", app)
-	h.Settle()
 	if done := h.deploy(app); done.Outcome != result.NoChange {
 		h.Want(done, result.Success)
 	}
@@ -143,21 +210,22 @@ func (h *tableHistory) complete(app tableSettings) {
 			h.T.Fatalf("after the release, %s is %q, want %q\n%s", facet, has[facet], want, &h.Output)
 		}
 	}
+	h.checkAutoscaled()
 	h.app = app
 }
 
 // rollBackAll repeats a rollback that meets a cooldown.
-func (h *tableHistory) rollBackAll() {
+func (l *liveTable) rollBackAll() {
 	for range 4 {
-		h.Settle()
-		options := enginetest.RollbackOptions(h.T, engine.RollbackOptions{ResourceTimeout: time.Minute, RevertFailed: true})
-		run, _ := h.Process().Engine.Rollback(timescale.Faster(h.T.Context(), 1000), options)
+		l.Settle()
+		options := enginetest.RollbackOptions(l.T, engine.RollbackOptions{ResourceTimeout: time.Minute, RevertFailed: true})
+		run, _ := l.Process().Engine.Rollback(timescale.Faster(l.T.Context(), 1000), options)
 		// There may be nothing to roll back, and the reader's failed create is always reported.
 		if len(run.Stacks) == 0 || !slices.ContainsFunc(run.Stacks[0].Unaddressed, func(u result.Unaddressed) bool { return u.LogicalID == "It" }) {
 			return
 		}
 	}
-	h.T.Fatalf("the rollback does not complete\n%s", &h.Output)
+	l.T.Fatalf("the rollback does not complete\n%s", &l.Output)
 }
 
 func (h *tableHistory) checkHandMade(before tableSettings) {
@@ -196,6 +264,12 @@ func TestNoRollbackUndoesWhatATableAlreadyHad(t *testing.T) {
 			for range 4 {
 				h.Output.Reset()
 				h.round()
+			}
+			h.Settle()
+			h.complete(h.app.withIndexes(historyIndexes...))
+			for range 3 {
+				h.Output.Reset()
+				h.cancelledRound()
 			}
 		})
 	}

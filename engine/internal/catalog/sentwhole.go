@@ -27,6 +27,13 @@ func ClearedIfOmitted(typ, property string) bool {
 	return removals["*"].Effect == Clear && !ownRule && property != "UserPoolTags" && !UpdatedSeparately(typ, property)
 }
 
+// ClearedByUpdateOf reports whether an SDK provider's update of the changed properties clears another
+// property, unless the request has it.
+func ClearedByUpdateOf(typ string, changed []string, property string) bool {
+	isInMainCall := func(name string) bool { return !UpdatedSeparately(typ, name) }
+	return ClearedIfOmitted(typ, property) && slices.ContainsFunc(changed, isInMainCall)
+}
+
 // UpdatedSeparately reports whether a property of such a type has an API call of its own.
 func UpdatedSeparately(typ, property string) bool {
 	return property == "Tags" || slices.Contains(updatedSeparately[typ], property)

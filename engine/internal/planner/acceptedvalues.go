@@ -96,10 +96,12 @@ func listAt(path []string, element any) *value.Object {
 func updateOverwrites(c *plan.Change, row *state.Resource, path []string) bool {
 	property, entry := path[0], catalog.Of(c.Type)
 	_, shared := catalog.SharedList(c.Type, strings.Join(path, "."))
-	withOthers := c.Route.ProvisionedBy != state.ByCloudControl && catalog.ClearedIfOmitted(c.Type, property)
-	sent := slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool {
-		return p.Path == property || (withOthers && !catalog.UpdatedSeparately(c.Type, p.Path))
-	})
+	var changed []string
+	for _, p := range c.Properties {
+		changed = append(changed, p.Path)
+	}
+	withOthers := c.Route.ProvisionedBy != state.ByCloudControl && catalog.ClearedByUpdateOf(c.Type, changed, property)
+	sent := withOthers || slices.Contains(changed, property)
 	if !sent || shared || property == entry.AttributeList.Property {
 		return false
 	}

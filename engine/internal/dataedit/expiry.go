@@ -38,6 +38,33 @@ func ExpiresNoSooner(c *plan.Change, p plan.PropertyChange) bool {
 	return every(editsOf(p), isObject) && every(editsOf(p), proof)
 }
 
+// OnlyRemovesExpiryRules reports whether each expiry rule that remains after p was there before. Data can
+// still expire sooner, which [ExpiresNoSooner] decides.
+func OnlyRemovesExpiryRules(p plan.PropertyChange) bool {
+	return every(editsOf(p), func(e edit) bool {
+		if p.Path != "LifecyclePolicy" {
+			return e.addsNothing(e.old, e.new)
+		}
+		old, _ := imageRules(e.old)
+		new, known := imageRules(e.new)
+		return known && e.addsNothing(old, new)
+	})
+}
+
+// addsNothing reports whether an old value has every member and element of a new one. It may have further
+// members, such as the ID that S3 gives a rule.
+func (e edit) addsNothing(old, new any) bool {
+	switch new := new.(type) {
+	case *value.Object:
+		return !unknown(new) && every(new.Keys(), func(name string) bool { return e.addsNothing(at(old, name), new.Value(name)) })
+	case []any:
+		return every(new, func(element any) bool {
+			return slices.ContainsFunc(elements(old), func(was any) bool { return e.addsNothing(was, element) })
+		})
+	}
+	return e.same(old, new)
+}
+
 // startsVersioning reports whether c adds versioning to a bucket that, as far as its properties and its
 // baseline show, has never had it. Such a bucket has no noncurrent versions.
 func startsVersioning(c *plan.Change) bool {

@@ -83,6 +83,9 @@ func propertyFindings(c *plan.Change) (all []Finding) {
 			case k == expiresSooner && dataedit.ExpiresNoSooner(c, whole):
 				add(expiryEdited, why)
 				add(expiryHarmless, p.Path+expiresNoSooner)
+				if !dataedit.OnlyRemovesExpiryRules(whole) {
+					add(expiryRewritten, why)
+				}
 			case k == storeUnguarded && !isStore(c):
 				add(resourceUnguarded, why)
 			default:

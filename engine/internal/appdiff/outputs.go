@@ -2,7 +2,9 @@ package appdiff
 
 import (
 	"cmp"
+	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/stackdiff"
 	"github.com/org/cdkd-action/engine/plan"
 )
@@ -89,6 +91,19 @@ func (c *comparison) warnOfUnselectedReaders(changed outputChanges) {
 		reader := &stack{Target: s.Target, base: baseline{account: cmp.Or(s.Account, c.env.AccountID())}}
 		if reader.diff, _ = stackdiff.Compare(u); reader.diff != nil {
 			warnOfStaleReader(reader, changed.readBy(reader), " until it is updated, because it is not selected")
+		}
+	}
+}
+
+// warnOfOtherRegions warns of the strong references between regions that a replacement outdates.
+func (c *comparison) warnOfOtherRegions() {
+	var inApp []*app.Target
+	for _, s := range slices.Concat(c.stacks, c.unselected) {
+		inApp = append(inApp, s.Target)
+	}
+	for _, s := range compared(c.stacks) {
+		for _, r := range s.OutdatedReferences(s.diff.Plan, inApp) {
+			s.warn("%s", r)
 		}
 	}
 }

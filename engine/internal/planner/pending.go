@@ -136,6 +136,8 @@ func (p *Plan) describeDeposed(in inventory.Instance) string {
 		return "replaced by an earlier run; the next successful deploy retains it because of its policy"
 	case action == inventory.Refuse:
 		return fmt.Sprintf("left by an earlier run (%s); a deploy does not delete it, because its data would be lost", in.Reason)
+	case p.options.Stacks.OutdatedReferences(p.target, p.Plan) != nil:
+		return fmt.Sprintf("pending deletion from an earlier run (%s); it stays for as long as a stack in another region needs it", in.Reason)
 	}
 	return fmt.Sprintf("pending deletion from an earlier run (%s); the next successful deploy deletes it", in.Reason)
 }

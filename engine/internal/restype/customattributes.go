@@ -3,6 +3,7 @@ package restype
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -10,7 +11,7 @@ import (
 // not to be secret, and whether it is a list.
 func PublicAttribute(typ, name string) (public, list bool) {
 	switch typ {
-	case "Custom::CrossRegionExportReader": // its attributes are the values of unencrypted SSM parameters
+	case catalog.CrossRegionReader: // its attributes are the values of unencrypted SSM parameters
 		return true, false
 	case "Custom::CDKBucketDeployment":
 		return name == "DestinationBucketArn" || name == "SourceObjectKeys", name == "SourceObjectKeys"

@@ -38,6 +38,9 @@ func referenceEdits() []appEdit {
 	jobs, prefix, other := queue("Jobs", ""), source("Prefix", "orders", "text"), source("Other", "sales", "text")
 	upstream := func(text string) string { return source("Upstream", "upstream", text) }
 	read, withMoves := attributeJSON("Upstream", "Value"), []verdictMode{againstState, againstBaseApp}
+	withNamedTable := func(text string) map[string]string {
+		return shop(jobs, prefix, tableAfter("Prefix"), upstream("text"), notices(text))
+	}
 
 	return []appEdit{
 		{name: "keep-id-of-granted", harm: harmless, before: shop(jobs), after: shop(asConstruct("Tasks", jobs))},
@@ -47,16 +50,18 @@ func referenceEdits() []appEdit {
 			renames: [2]string{"Prefix", "Stem"}, modes: withMoves},
 		{name: "replace-granted", harm: interrupts, before: shop(jobs), after: shop(queue("Jobs", `"QueueName": "jobs"`))},
 		{name: "add-reference", harm: harmless, before: shop(upstream("text"), notices(`"Alerts"`)), after: shop(upstream("text"), notices(read))},
+		{name: "add-second-reference", harm: harmless, before: withNamedTable(`"Alerts"`), after: withNamedTable(read)},
+		{name: "drop-second-reference", harm: harmless, before: withNamedTable(read), after: withNamedTable(`"Alerts"`)},
 		{name: "remove-one-of-two", harm: losesData, before: shop(plainBucket("Uploads"), plainBucket("Invoices")), after: shop(plainBucket("Invoices"))},
 
-		{name: "replace-name", harm: losesData, before: shop(prefix, tableAfter("Prefix")), after: shop(source("Prefix", "sales", "text"), tableAfter("Prefix"))},
+		{name: "replace-name", harm: losesData, behindReference: true, before: shop(prefix, tableAfter("Prefix")), after: shop(source("Prefix", "sales", "text"), tableAfter("Prefix"))},
 		{name: "switch-provider", harm: failsToDeploy, before: provider("Receiver"), after: provider("Listener"), modes: []verdictMode{againstCloudFormation}},
 		{name: "switch-role", harm: opensAccess, before: function("Worker"), after: function("Admin")},
 		{name: "switch-name", harm: losesData, before: shop(prefix, other, tableAfter("Prefix")), after: shop(prefix, other, tableAfter("Other"))},
 		{name: "refer-to-edited-name", harm: losesData, before: shop(upstream("orders"), tableNamed(`"orders"`)), after: shop(upstream("sales"), tableNamed(read))},
 		{name: "refer-to-edited-action", harm: opensAccess, before: shop(upstream("s3:GetObject"), allowing(`"s3:GetObject"`)), after: shop(upstream("s3:*"), allowing(read))},
-		{name: "rename-edited-name", harm: losesData, before: shop(upstream("orders"), tableNamed(read)), after: shop(asConstruct("Stem", upstream("sales")), tableNamed(read))},
-		{name: "rename-edited-action", harm: opensAccess, before: shop(upstream("s3:GetObject"), allowing(read)), after: shop(asConstruct("Stem", upstream("s3:*")), allowing(read))},
+		{name: "rename-edited-name", harm: losesData, behindReference: true, before: shop(upstream("orders"), tableNamed(read)), after: shop(asConstruct("Stem", upstream("sales")), tableNamed(read))},
+		{name: "rename-edited-action", harm: opensAccess, behindReference: true, before: shop(upstream("s3:GetObject"), allowing(read)), after: shop(asConstruct("Stem", upstream("s3:*")), allowing(read))},
 	}
 }
 
@@ -71,8 +76,8 @@ type shapeGroup struct {
 }
 
 // shapeGroups crosses the common edits with the modes and shapes. The unit tier has each of [referenceEdits] in
-// one mode, with its store and its users at different depths. The integration tier has all their cases, and
-// one nested shape of every other edit.
+// one mode, with its store and its users at different depths, in another stack and in another region. The
+// integration tier has all their cases, and one nested shape of every other edit.
 func shapeGroups() (all []shapeGroup) {
 	var edits []verdictCase
 	for _, e := range valueEdits {
@@ -119,6 +124,11 @@ func (c verdictCase) groups() (all []shapeGroup) {
 			if c.form == referenceForm && ownMode && (j+j/2+turn)%2 == 0 {
 				other.tier = tier.Unit
 			}
+			group.others = append(group.others, other)
+		}
+		for _, s := range c.splitShapes() {
+			other := c
+			other.shape, other.sampled, other.tier = s, true, pick(turn%len(modes) == i, tier.Integration, tier.Unit)
 			group.others = append(group.others, other)
 		}
 		all = append(all, group)
@@ -207,7 +217,11 @@ func (c verdictCase) compareWithFlat(t *testing.T, want verdict, exceptions []ve
 			maps.Copy(listed, e.facts)
 		}
 	}
-	if found := disagreement(want, got); !maps.Equal(found, listed) {
+	found := disagreement(want, got)
+	if c.shape == otherRegion { // the counts include the CDK's writer and reader
+		delete(found, "headline")
+	}
+	if !maps.Equal(found, listed) {
 		t.Errorf("fix the program, or correct %s; -v shows the output\nfound  %s %s\nlisted %s\nflat   %s\nshaped %s", exceptionsFile, c.shapeName(), found, listed, want, got)
 	}
 }

@@ -214,9 +214,13 @@ func (c verdictCase) writeAssembly(t *testing.T, dir string, app map[string]stri
 		files = c.shaped(app)
 	}
 	var artifacts []string
-	for _, name := range slices.Sorted(maps.Keys(app)) {
-		artifacts = append(artifacts, fmt.Sprintf(`%q: {"type": "aws:cloudformation:stack", "environment": "aws://123456789012/us-east-1",
-			"properties": {"templateFile": "%[1]s.json"}, "dependencies": [%s]}`, name, pick(name == "Shop", `"Shop"`, "")))
+	stacks := slices.Sorted(maps.Keys(app))
+	if c.shape.splits() {
+		stacks = append(stacks, usersStack)
+	}
+	for _, name := range stacks {
+		artifacts = append(artifacts, fmt.Sprintf(`%q: {"type": "aws:cloudformation:stack", "environment": "aws://123456789012/%s",
+			"properties": {"templateFile": "%[1]s.json"}, "dependencies": [%[3]s]}`, name, c.regionOf(name), pick(name == "Shop", `"Shop"`, "")))
 	}
 	files["manifest"] = `"version": "48.0.0", "artifacts": {` + joinMembers(artifacts...) + `}`
 	if c.nested {

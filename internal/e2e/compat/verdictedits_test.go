@@ -46,7 +46,9 @@ type appEdit struct {
 	deployed    map[string]string
 	status      string // of Shop in CloudFormation, unless it is CREATE_COMPLETE
 	neverNested bool
-	renames     [2]string // the old and new logical ID in the mapping file
+	// behindReference is set if the edit changes a value, but not the references to it.
+	behindReference bool
+	renames         [2]string // the old and new logical ID in the mapping file
 	// deployFlags and diffInput apply only to a plan against state.
 	deployFlags, diffInput string
 	// modes replaces [diffModes], for example because the emulator cannot deploy the edit.

@@ -23,6 +23,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/testutil/crossregion"
 )
 
 var verdictProgram = flag.String("program", program, "take the verdicts from the build at `PATH`")
@@ -129,6 +130,9 @@ func (r *verdictRun) deployBase() *sandbox.Sandbox {
 	store("/current", r.value.old)
 	if strings.Contains(r.before["Shop"], handlerToken) {
 		r.addHandler(cloud)
+	}
+	if r.shape == otherRegion {
+		crossregion.Install(r.t, cloud)
 	}
 	r.inputs = append(r.inputs, "state-bucket="+bucket)
 	// The emulator has these types only in Cloud Control.

@@ -103,6 +103,9 @@ func (c verdictCase) shaped(app map[string]string) map[string]string {
 		templates[stack] = parseTemplate(pick(c.shape == nonASCII, members, translateValues.Replace(members)))
 		addPaths(templates[stack], stack, c.shape == nonASCII)
 	}
+	if c.shape.splits() {
+		templates[usersStack] = c.split(templates["Shop"])
+	}
 	moves := c.isNested
 	for _, id := range slices.Backward(c.shape.nestedStacks()) {
 		templates[id] = nest(templates["Shop"], id, moves)

@@ -114,3 +114,27 @@ func TestReviewedPlanCannotBeReusedOnAnotherPullRequest(t *testing.T) {
 		t.Error("the fingerprints can be computed without the key")
 	}
 }
+
+func TestANewOutputOfANestedStackMayBecomeUnknownButNotDiffer(t *testing.T) {
+	const read = `{'Fn::GetAtt':['Data','Outputs.Topic']}`
+	reviewedWith := func(action plan.Action) Shown {
+		run := queuePlan(t, " > 'A':'arn' > 'A':"+read)
+		run.Stacks[0].Plan.Children = []*plan.Plan{{Stack: "Shop~Data", Outputs: []plan.OutputChange{{Name: "Topic", Action: action, New: "arn"}}}}
+		return show(t, run, "acme/shop#1")
+	}
+	for _, tt := range []struct {
+		name     string
+		output   plan.Action
+		now      string
+		accepted bool
+	}{
+		{"unknown again", plan.Create, " > 'A':" + read, true},
+		{"another known value", plan.Create, " > 'A':'other' > 'A':" + read, false},
+		{"another output", plan.Create, " > 'A':{'Fn::GetAtt':['Data','Outputs.Audit']}", false},
+		{"an output that is not new", plan.Update, " > 'A':" + read, false},
+	} {
+		if got := unreviewed(t, queuePlan(t, tt.now), reviewedWith(tt.output)); (got == "") != tt.accepted {
+			t.Errorf("%s: got %q, want it accepted: %t", tt.name, got, tt.accepted)
+		}
+	}
+}

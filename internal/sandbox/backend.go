@@ -31,6 +31,8 @@ func (s *Sandbox) backend(c *call) http.Handler {
 			s.describeType(w, c)
 		case c.Service == "cloudformation":
 			s.stacks(w, c)
+		case c.Service == "cognito-idp" && c.Action == "UntagResource" && s.kind == Moto:
+			s.untagPool(w, c)
 		case c.Service == "ec2" && c.Action == "DescribeAvailabilityZones" && s.kind != Moto:
 			zones(w, c)
 		case c.Service == "ec2" && c.Action == "CreateLaunchTemplate":

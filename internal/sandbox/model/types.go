@@ -62,6 +62,7 @@ var steps = map[string][]step{
 	},
 	"AWS::CloudFront::Distribution": {
 		ask(cloudfront.NewFromConfig, (*cloudfront.Client).GetDistribution, "Id", "Distribution"),
+		inEach("DistributionConfig", "IPV6Enabled=IsIPV6Enabled"),
 		ask(cloudfront.NewFromConfig, (*cloudfront.Client).ListTagsForResource, "Resource=ARN", "Tags=Tags.Items"),
 	},
 	"AWS::CloudFront::OriginAccessControl": {

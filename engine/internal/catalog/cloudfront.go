@@ -21,6 +21,10 @@ func init() {
 				{If: "Logging", Actions: "s3:GetBucketAcl s3:PutBucketAcl"},
 				{If: "WebACLId", Actions: "wafv2:GetWebACL"},
 			},
+			Removals: Removals{
+				// Undeclared, it is on in a new distribution, but off in one that an earlier release created.
+				"DistributionConfig.IPV6Enabled": preset(`false`, Unverified),
+			},
 			Data: Removable,
 		},
 		"AWS::CloudFront::KeyValueStore": {

@@ -103,3 +103,21 @@ func TestDistributionWithACachePolicyBesideForwardedValuesIsDeployedAndDeleted(t
 	e.Declare(enginetest.UserOf(`"v"`))
 	e.Want(e.Process().Deploy(), result.Success)
 }
+
+// A distribution that does not declare IPv6 has it on, unless an earlier release created it.
+func TestRollbackRestoresADistributionsUndeclaredIPv6(t *testing.T) {
+	t.Parallel()
+	const path, undeclared = "DistributionConfig.IPV6Enabled", cachedByPolicy + "}"
+	e := startEditing(t, editedDistribution)
+	e.deploy(undeclared)
+	e.wantLive(path, "true")
+	e.rollBack(undeclared + `, "IPV6Enabled": false`)
+	e.wantLive(path, "true")
+
+	e.deploy(undeclared + `, "IPV6Enabled": false`)
+	e.deploy(undeclared)
+	e.deploy(undeclared + `, "Comment": "edited"`)
+	e.wantLive(path, "false")
+	e.rollBack(undeclared + `, "IPV6Enabled": true`)
+	e.wantLive(path, "false")
+}

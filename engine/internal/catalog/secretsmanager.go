@@ -17,9 +17,9 @@ func init() {
 			ComparesSecretValue: true,
 			ValueProperties:     []string{"SecretString", "GenerateSecretString"},
 			Removals: Removals{
-				"Description":          clearWith(`""`, Unverified),
+				"Description":          clearWith(`""`, Differs),
 				"GenerateSecretString": omitted(Unverified),
-				"KmsKeyId":             clearWith(`""`, Unverified),
+				"KmsKeyId":             clearWith(`""`, Differs),
 				"ReplicaRegions":       cleared(Unverified),
 				"SecretString":         omitted(Unverified),
 				"Type":                 omitted(Unverified),

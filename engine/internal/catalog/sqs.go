@@ -9,9 +9,9 @@ func init() {
 			CreateDefaults: map[string]string{"FifoQueue": "false"},
 			Removals: Removals{
 				"ContentBasedDeduplication":     resetTo(`false`, Unverified),
-				"DeduplicationScope":            resetTo(`"queue"`, Unverified),
+				"DeduplicationScope":            resetTo(`"queue"`, Differs),
 				"DelaySeconds":                  resetTo(`0`, Measured),
-				"FifoThroughputLimit":           resetTo(`"perQueue"`, Unverified),
+				"FifoThroughputLimit":           resetTo(`"perQueue"`, Differs),
 				"KmsDataKeyReusePeriodSeconds":  resetTo(`300`, Unverified),
 				"KmsMasterKeyId":                clearWith(`""`, Unverified),
 				"MaximumMessageSize":            resetTo(`1048576`, Differs),

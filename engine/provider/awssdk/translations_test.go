@@ -174,6 +174,14 @@ func TestRemovedCORSMembersAreCleared(t *testing.T) {
 	})
 }
 
+// UpdateStage ignores an empty description (go-to-k/cdkd#1160).
+func TestHTTPAPIStageKeepsItsRemovedDescription(t *testing.T) {
+	runExchanges(t, map[string]exchange{"a removal": {
+		typ: "ApiGatewayV2::Stage", before: `{"ApiId": "a", "StageName": "s", "Description": "d"}`, after: `{"ApiId": "a", "StageName": "s"}`,
+		has: []string{"unchanged in AWS: Description"}, lacks: []string{"UpdateStage"},
+	}})
+}
+
 // distributionWith returns a distribution's properties, with further members of its configuration
 // and of both its cache behaviors.
 func distributionWith(config, behavior string) string {

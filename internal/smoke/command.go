@@ -75,6 +75,16 @@ func (s *run) deploy(stack, step string) string {
 	return "deploy " + s.at(stack, step) + " --yes --outputs-file " + outputsFile
 }
 
+// deploySteps deploys a stack at each step in turn, and returns its output Id.
+func (s *run) deploySteps(ctx context.Context, stack string, steps ...string) (string, error) {
+	for _, step := range steps {
+		if err := s.each(ctx, s.deploy(stack, step)); err != nil {
+			return "", err
+		}
+	}
+	return s.deployedID(stack)
+}
+
 // unchanged checks that a stack has no changes and no drift.
 func (s *run) unchanged(ctx context.Context, stack, step string) error {
 	_, diffErr := s.cdkd(ctx, "diff "+s.at(stack, step)+" --fail")

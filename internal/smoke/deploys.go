@@ -20,18 +20,22 @@ func (s *run) checkWorker(ctx context.Context, ready bool) {
 
 // These stacks have the types that production apps use most, as far as they cost almost nothing and
 // can be deleted at once. The update of SNS adds a subscription, which must not be drift of its topic.
-var serviceGroups = []string{"IAM", "S3", "SQS", "SNS", "CloudWatch", "APIGateway", "EC2"}
+var serviceGroups = []string{"IAM", "S3", "SQS", "SNS", "CloudWatch", apiStack, "EC2"}
+
+const apiStack = "APIGateway"
 
 // assetStack is the only group that needs asset storage.
 const assetStack = "Lambda"
 
-func (s *run) checkServices(ctx context.Context, ready bool, stack string) {
+// checkServices reports whether it created the stack.
+func (s *run) checkServices(ctx context.Context, ready bool, stack string) bool {
 	created := s.sequence(ctx, ready, s.commands(stack+": create", s.deploy(stack, "first")))
 	step := "first" // a failed update rolls back
 	if s.sequence(ctx, created, s.commands(stack+": update", s.deploy(stack, "second"))) {
 		step = "second"
 	}
 	s.sequence(ctx, created, check{stack + ": no changes and no drift", func(ctx context.Context) error { return s.unchanged(ctx, stack, step) }})
+	return created
 }
 
 // checkEngine tests the features that do not belong to one service.
@@ -84,10 +88,7 @@ func (s *run) rollBack(ctx context.Context, stack string) error {
 
 func (s *run) reroute(ctx context.Context) error {
 	const stack = "Rerouted"
-	if err := s.each(ctx, s.deploy(stack, "first")); err != nil {
-		return err
-	}
-	arn, err := s.deployedID(stack)
+	arn, err := s.deploySteps(ctx, stack, "first")
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/apigateway"
+	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
 	"github.com/aws/aws-sdk-go-v2/service/appsync"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
@@ -24,6 +25,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
@@ -72,30 +74,34 @@ func (s *run) listResources(ctx context.Context) (found []string, err error) {
 // listers returns a lister for each kind of resource. Each can be called once.
 func (s *run) listers() map[string]lister {
 	c := s.AWS
+	allSecrets := &secretsmanager.ListSecretsInput{IncludePlannedDeletion: new(true)} // also those in a recovery window
 	return map[string]lister{
-		"CloudFormation stack":    pages("Stacks.*.StackName", cloudformation.NewDescribeStacksPaginator(cloudformation.NewFromConfig(c), nil)),
-		"GraphQL API":             pages("GraphqlApis.*.Name", appsync.NewListGraphqlApisPaginator(appsync.NewFromConfig(c), nil)),
-		"IP set":                  s.listType("AWS::WAFv2::IPSet", new(`{"Scope": "REGIONAL"}`)),
-		"IoT rule":                s.listType("AWS::IoT::TopicRule", nil),
-		"REST API":                pages("Items.*.Name", apigateway.NewGetRestApisPaginator(apigateway.NewFromConfig(c), nil)),
-		"VPC":                     pages("Vpcs.*.Tags.*.Value", ec2.NewDescribeVpcsPaginator(ec2.NewFromConfig(c), nil)),
-		"alarm":                   pages("MetricAlarms.*.AlarmName", cloudwatch.NewDescribeAlarmsPaginator(cloudwatch.NewFromConfig(c), nil)),
-		"bucket":                  pages("Buckets.*.Name", s3.NewListBucketsPaginator(s3.NewFromConfig(c), nil)),
-		"dashboard":               s.findDashboard,
-		"event source mapping of": pages("EventSourceMappings.*.FunctionArn", lambda.NewListEventSourceMappingsPaginator(lambda.NewFromConfig(c), nil)),
-		"function":                pages("Functions.*.FunctionName", lambda.NewListFunctionsPaginator(lambda.NewFromConfig(c), nil)),
-		"log group":               pages("LogGroups.*.LogGroupName", logs.NewDescribeLogGroupsPaginator(logs.NewFromConfig(c), nil)),
-		"managed policy":          pages("Policies.*.PolicyName", iam.NewListPoliciesPaginator(iam.NewFromConfig(c), &iam.ListPoliciesInput{Scope: "Local"})),
-		"parameter":               pages("Parameters.*.Name", ssm.NewDescribeParametersPaginator(ssm.NewFromConfig(c), nil)),
-		"queue":                   pages("QueueUrls.*", sqs.NewListQueuesPaginator(sqs.NewFromConfig(c), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)})),
-		"repository":              pages("Repositories.*.RepositoryName", ecr.NewDescribeRepositoriesPaginator(ecr.NewFromConfig(c), nil)),
-		"role":                    pages("Roles.*.RoleName", iam.NewListRolesPaginator(iam.NewFromConfig(c), nil)),
-		"rule":                    s.listRules,
-		"state machine":           pages("StateMachines.*.Name", sfn.NewListStateMachinesPaginator(sfn.NewFromConfig(c), nil)),
-		"subscription":            pages("Subscriptions.*.SubscriptionArn", sns.NewListSubscriptionsPaginator(sns.NewFromConfig(c), nil)),
-		"table":                   pages("TableNames.*", dynamodb.NewListTablesPaginator(dynamodb.NewFromConfig(c), nil)),
-		"target group":            pages("TargetGroups.*.TargetGroupName", elb.NewDescribeTargetGroupsPaginator(elb.NewFromConfig(c), nil)),
-		"topic":                   pages("Topics.*.TopicArn", sns.NewListTopicsPaginator(sns.NewFromConfig(c), nil)),
+		"API Gateway logging role": s.listLoggingRole,
+		"CloudFormation stack":     pages("Stacks.*.StackName", cloudformation.NewDescribeStacksPaginator(cloudformation.NewFromConfig(c), nil)),
+		"GraphQL API":              pages("GraphqlApis.*.Name", appsync.NewListGraphqlApisPaginator(appsync.NewFromConfig(c), nil)),
+		"HTTP API":                 s.listHTTPAPIs,
+		"IP set":                   s.listType("AWS::WAFv2::IPSet", new(`{"Scope": "REGIONAL"}`)),
+		"IoT rule":                 s.listType("AWS::IoT::TopicRule", nil),
+		"REST API":                 pages("Items.*.Name", apigateway.NewGetRestApisPaginator(apigateway.NewFromConfig(c), nil)),
+		"VPC":                      pages("Vpcs.*.Tags.*.Value", ec2.NewDescribeVpcsPaginator(ec2.NewFromConfig(c), nil)),
+		"alarm":                    pages("MetricAlarms.*.AlarmName", cloudwatch.NewDescribeAlarmsPaginator(cloudwatch.NewFromConfig(c), nil)),
+		"bucket":                   pages("Buckets.*.Name", s3.NewListBucketsPaginator(s3.NewFromConfig(c), nil)),
+		"dashboard":                s.findDashboard,
+		"event source mapping of":  pages("EventSourceMappings.*.FunctionArn", lambda.NewListEventSourceMappingsPaginator(lambda.NewFromConfig(c), nil)),
+		"function":                 pages("Functions.*.FunctionName", lambda.NewListFunctionsPaginator(lambda.NewFromConfig(c), nil)),
+		"log group":                pages("LogGroups.*.LogGroupName", logs.NewDescribeLogGroupsPaginator(logs.NewFromConfig(c), nil)),
+		"managed policy":           pages("Policies.*.PolicyName", iam.NewListPoliciesPaginator(iam.NewFromConfig(c), &iam.ListPoliciesInput{Scope: "Local"})),
+		"parameter":                pages("Parameters.*.Name", ssm.NewDescribeParametersPaginator(ssm.NewFromConfig(c), nil)),
+		"queue":                    pages("QueueUrls.*", sqs.NewListQueuesPaginator(sqs.NewFromConfig(c), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)})),
+		"repository":               pages("Repositories.*.RepositoryName", ecr.NewDescribeRepositoriesPaginator(ecr.NewFromConfig(c), nil)),
+		"role":                     pages("Roles.*.RoleName", iam.NewListRolesPaginator(iam.NewFromConfig(c), nil)),
+		"rule":                     s.listRules,
+		"secret":                   pages("SecretList.*.Name", secretsmanager.NewListSecretsPaginator(secretsmanager.NewFromConfig(c), allSecrets)),
+		"state machine":            pages("StateMachines.*.Name", sfn.NewListStateMachinesPaginator(sfn.NewFromConfig(c), nil)),
+		"subscription":             pages("Subscriptions.*.SubscriptionArn", sns.NewListSubscriptionsPaginator(sns.NewFromConfig(c), nil)),
+		"table":                    pages("TableNames.*", dynamodb.NewListTablesPaginator(dynamodb.NewFromConfig(c), nil)),
+		"target group":             pages("TargetGroups.*.TargetGroupName", elb.NewDescribeTargetGroupsPaginator(elb.NewFromConfig(c), nil)),
+		"topic":                    pages("Topics.*.TopicArn", sns.NewListTopicsPaginator(sns.NewFromConfig(c), nil)),
 	}
 }
 
@@ -146,6 +152,29 @@ func (s *run) listRules(ctx context.Context) (names []string, err error) {
 		names = append(names, aws.ToString(rule.Name))
 	}
 	return names, nil
+}
+
+// listHTTPAPIs reads all pages itself, because the SDK has no paginator for HTTP APIs.
+func (s *run) listHTTPAPIs(ctx context.Context) (names []string, err error) {
+	client, in := apigatewayv2.NewFromConfig(s.AWS), &apigatewayv2.GetApisInput{}
+	for {
+		out, err := client.GetApis(ctx, in)
+		if err != nil {
+			return names, err
+		}
+		for _, api := range out.Items {
+			names = append(names, aws.ToString(api.Name))
+		}
+		if aws.ToString(out.NextToken) == "" {
+			return names, nil
+		}
+		in.NextToken = out.NextToken
+	}
+}
+
+func (s *run) listLoggingRole(ctx context.Context) ([]string, error) {
+	role, err := s.loggingRole(ctx)
+	return []string{role}, err
 }
 
 func (s *run) findDashboard(ctx context.Context) ([]string, error) {

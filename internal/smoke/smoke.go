@@ -2,6 +2,7 @@
 //
 // It runs the program's commands as a user would, and checks their results with its own requests.
 // Every stack, declared name and bucket contains a random name, so nothing that existed is changed.
+// The only shared setting, API Gateway's logging role, is set only if it is empty, and then cleared.
 // Whoever lends an account may run it only once, so a check is skipped only if it needs one that failed.
 package smoke
 
@@ -42,6 +43,8 @@ type run struct {
 	results []result
 	// unmigrated has the CloudFormation stacks that were started and did not end up in state.
 	unmigrated []string
+	// ownLoggingRole is the ARN of the role that this run may have set as API Gateway's logging role.
+	ownLoggingRole string
 }
 
 // Run runs the checks, deletes their resources and prints a report. Cancelling ctx skips the
@@ -68,14 +71,18 @@ func Run(ctx context.Context, opt Options) (err error) {
 	hasState := s.sequence(ctx, true, s.commands("Create the state bucket", "bootstrap --no-assets"))
 	hasAssets := s.sequence(ctx, hasState, s.commands("Create asset storage", "bootstrap --asset-bucket "+s.assets()+" --container-repo "+s.assets()))
 	s.checkWorker(ctx, hasState)
+	created := map[string]bool{}
 	for _, group := range serviceGroups {
-		s.checkServices(ctx, hasState, group)
+		created[group] = s.checkServices(ctx, hasState, group)
 	}
 	s.checkServices(ctx, hasAssets, assetStack)
 	s.checkEngine(ctx, hasState)
 	s.independent(ctx, hasState, s.assumptions()...)
+	s.independent(ctx, hasState, s.translations()...)
 	s.checkMigration(ctx, hasState, "Flat", "flat.json")
 	s.checkMigration(ctx, hasState, "Nested", "parent.json")
+	// These come last, so that other APIs have little time to start using this run's logging role.
+	s.independent(ctx, created[apiStack], s.restTranslations()...)
 	s.cleanUp(context.WithoutCancel(ctx), hasState)
 	return s.report()
 }
@@ -102,4 +109,6 @@ func (s *run) announce(types map[string]int) {
 		fmt.Fprintf(s.Out, "%4d %s\n", types[name], name)
 	}
 	fmt.Fprintf(s.Out, "\nTheir names contain %q. Some are billable. Existing resources are not changed.\n", s.name)
+	fmt.Fprintln(s.Out, "If the region has no API Gateway logging role, the test sets one and clears it afterwards.\n"+
+		"API Gateway then creates the log group /aws/apigateway/welcome, which stays.")
 }

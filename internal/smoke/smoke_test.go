@@ -2,7 +2,9 @@ package smoke_test
 
 import (
 	"context"
+	"errors"
 	"io"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/org/cdkd-action/internal/cli"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -42,6 +46,8 @@ func start(t *testing.T, upstream sandbox.Upstream) *rehearsal {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { cloud.Close() })
+	front := httptest.NewServer(withAppSyncParts(cloud))
+	t.Cleanup(front.Close)
 	// Neither the user's settings nor their variables may reach the commands.
 	home := t.TempDir()
 	if err := os.WriteFile(filepath.Join(home, ".cdk.json"), []byte(`{"profile": "production", "rollback": false}`), 0o600); err != nil {
@@ -52,6 +58,8 @@ func start(t *testing.T, upstream sandbox.Upstream) *rehearsal {
 		Account: account, AWS: cloud.Config(), Program: os.Args[0], Version: "test", Out: io.MultiWriter(&r.log, t.Output()),
 		Environ: append(cloud.Env(), "HOME="+home, "SMOKE_CHILD=1", "CDKD_CDK_COMPAT=false"), Confirm: func() bool { return true },
 	}
+	r.AWS.BaseEndpoint = &front.URL
+	r.Environ = append(r.Environ, "AWS_ENDPOINT_URL="+front.URL)
 	return r
 }
 
@@ -71,6 +79,27 @@ func (r *rehearsal) run(ctx context.Context, failures ...string) string {
 		r.t.Error("the report has the account ID")
 	}
 	return report
+}
+
+// during runs the checks, and calls act while the first request that f selects is held.
+func (r *rehearsal) during(ctx context.Context, f sandbox.Fault, act func(), failures ...string) {
+	f.Hold, f.Count = true, 1
+	id := r.cloud.AddFault(f)
+	waiting, stop := context.WithCancel(r.t.Context())
+	held := make(chan error)
+	go func() {
+		_, err := r.cloud.Await(waiting, 1, func(q sandbox.Request) bool { return q.Fault == id && q.State == sandbox.Held })
+		if err == nil {
+			act()
+			r.cloud.Release(id)
+		}
+		held <- err
+	}()
+	r.run(ctx, failures...)
+	stop()
+	if <-held != nil {
+		r.t.Errorf("the run did not call %s", f.Action)
+	}
 }
 
 // confirmAssumptions scripts the responses that are expected from AWS. moto ignores an empty object
@@ -93,6 +122,16 @@ func (r *rehearsal) wantBuckets(n int) {
 	if buckets := r.cloud.S3.Buckets(); len(buckets) != n {
 		r.t.Errorf("got buckets %v, want %d", buckets, n)
 	}
+}
+
+// succeeded counts the successful calls of an operation.
+func (r *rehearsal) succeeded(action string) (n int) {
+	for _, q := range r.cloud.Log() {
+		if q.Action == action && q.Status/100 == 2 {
+			n++
+		}
+	}
+	return n
 }
 
 func (r *rehearsal) cdkd(args ...string) {
@@ -155,14 +194,37 @@ func TestInterruptedRunCleansUp(t *testing.T) {
 	r.wantBuckets(0)
 }
 
+func TestSecretInARecoveryWindowIsALeftover(t *testing.T) {
+	tier.Require(t, tier.Full)
+	r := start(t, sandbox.Moto)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	r.during(ctx, sandbox.Fault{Action: "CreateRepository"}, func() {
+		defer cancel()
+		secrets, name := secretsmanager.NewFromConfig(r.cloud.LenientConfig()), r.cloud.S3.Buckets()[0]+"-password"
+		_, createErr := secrets.CreateSecret(ctx, &secretsmanager.CreateSecretInput{Name: &name, SecretString: new("text")})
+		_, deleteErr := secrets.DeleteSecret(ctx, &secretsmanager.DeleteSecretInput{SecretId: &name})
+		if err := errors.Join(createErr, deleteErr); err != nil {
+			t.Error(err)
+		}
+	}, "No resources are left")
+	if !regexp.MustCompile(`\n  secret \S+-password`).MatchString(r.log.String()) {
+		t.Error("the report does not list the secret")
+	}
+}
+
 func TestSuccessfulRunLeavesTheAccountAsItWas(t *testing.T) {
 	tier.Require(t, tier.Full)
 	r := start(t, sandbox.Moto)
 	r.cdkd("bootstrap")
+	r.setUsersRole()
 	r.cloud.ClearLog()
 	r.confirmAssumptions()
 	r.run(t.Context())
 	r.wantBuckets(2)
+	if r.succeeded("UpdateAccount") > 0 {
+		t.Error("the existing logging role was overwritten")
+	}
 	if !slices.ContainsFunc(r.cloud.Log(), func(q sandbox.Request) bool {
 		return q.Action == "UpdateResource" && strings.Contains(q.Resource, "Topic")
 	}) {
@@ -179,8 +241,19 @@ func TestFalseAssumptionFailsTheRun(t *testing.T) {
 	tier.Require(t, tier.Full)
 	r := start(t, sandbox.Moto)
 	r.confirmAssumptions("ecr")
-	r.run(t.Context(), "ECR scan on push is off")
+	for _, wrong := range []sandbox.Fault{
+		{Action: "GetSecretValue", Code: "ResourceNotFoundException"},
+		{Action: "GetEventSourceMapping", Replace: [2]string{`"Destination"`, `"Destination": "kept", "ignored"`}},
+		{Action: "GetApi", Replace: [2]string{`"maxAge"`, `"maxAge": 600, "ignored"`}},
+		{Mentions: "/requestvalidators", Code: "BadRequestException", Message: "Request Validator name cannot be blank"},
+		{Action: "GetStage", Replace: [2]string{`"accessLogSettings"`, `"ignored"`}},
+	} {
+		r.cloud.AddFault(wrong)
+	}
+	r.run(t.Context(), "ECR scan on push is off", "A function reads its secret by name", "A stream's failure destination is removed",
+		"An HTTP API's CORS members are removed", "APIGateway: add a validator without a name", "APIGateway: add a stage with access logs")
 	r.wantBuckets(0)
+	r.wantLoggingRole("")
 }
 
 func TestFailedDestroyListsLeftoversAndTheCommandsThatDeleteThem(t *testing.T) {
@@ -190,8 +263,8 @@ func TestFailedDestroyListsLeftoversAndTheCommandsThatDeleteThem(t *testing.T) {
 	// Make destroy fail by denying the write of its lock file.
 	denial := r.cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"destroy"`, Status: 403, Code: "AccessDenied"})
 	report := r.run(t.Context(), "Destroy", "No resources are left")
-	for kind := range strings.SplitSeq("GraphQL API,IP set,IoT rule,REST API,VPC,alarm,bucket,dashboard,event source mapping,function,log group,"+
-		"managed policy,parameter,queue,repository,role,rule,state machine,subscription,table,target group,topic", ",") {
+	for kind := range strings.SplitSeq("GraphQL API,HTTP API,IP set,IoT rule,REST API,VPC,alarm,bucket,dashboard,event source mapping,function,log group,"+
+		"managed policy,parameter,queue,repository,role,rule,secret,state machine,subscription,table,target group,topic", ",") {
 		if !strings.Contains(report, "\n  "+kind+" ") {
 			t.Errorf("the report lists no %s", kind)
 		}

@@ -30,6 +30,7 @@ func (s *run) assets() string { return s.bucket() + "-assets" }
 func (s *run) cleanUp(ctx context.Context, hasState bool) {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
+	s.sequence(ctx, hasState, check{"Clear the API Gateway logging role, if the test set it", s.clearLoggingRole})
 	s.sequence(ctx, hasState, check{"Delete what failed migrations left", s.deleteUnmigrated})
 	destroyed := s.sequence(ctx, hasState, check{"Destroy", func(ctx context.Context) error { return s.finish(ctx, destroyCommand) }})
 	gone := s.sequence(ctx, hasState, check{"No resources are left", s.checkLeftovers})
@@ -37,7 +38,7 @@ func (s *run) cleanUp(ctx context.Context, hasState bool) {
 	case !s.sequence(ctx, !hasState || destroyed, check{"Delete the state bucket and asset storage", s.deleteStorage}):
 		fmt.Fprintf(s.Out, "\nThe cleanup is incomplete. Finish it with:\n%s", s.cleanupAdvice())
 	case hasState && !gone:
-		fmt.Fprintf(s.Out, "\nThe cleanup may be incomplete. Delete any CloudFormation stack or resource whose name contains %q.\n", s.name)
+		fmt.Fprintf(s.Out, "\nThe cleanup may be incomplete. Delete any CloudFormation stack or resource whose name contains %q.\n%s", s.name, s.loggingRoleAdvice())
 	}
 }
 
@@ -78,5 +79,5 @@ func (s *run) deleteStorage(ctx context.Context) error {
 
 func (s *run) cleanupAdvice() string {
 	return fmt.Sprintf("  %[1]s %[2]s%[4]s\n  %[1]s %[3]s%[4]s\nThen delete any CloudFormation stack or resource whose name contains %[5]q.\n",
-		s.Program, destroyCommand, dismantleCommand, s.commonFlags(), s.name)
+		s.Program, destroyCommand, dismantleCommand, s.commonFlags(), s.name) + s.loggingRoleAdvice()
 }

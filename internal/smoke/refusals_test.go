@@ -16,28 +16,29 @@ import (
 // the cleanup must be complete. The state bucket's S3 is an exception, because every check needs it.
 func TestARefusalHidesOnlyTheChecksThatNeedTheService(t *testing.T) {
 	tier.Require(t, tier.Full)
-	const withRoles = "CDK app|Lambda|Custom resource|Flat migration"
+	const withRoles = "CDK app|Lambda|Custom resource|Flat migration|A function reads|A stream"
 	for _, tt := range []struct {
 		name     string
 		fault    sandbox.Fault
 		affected string // matches the start of the rows' names
 		skipped  int
 	}{
-		{"apigateway", sandbox.Fault{Service: "apigateway", Mentions: "APIGateway"}, "APIGateway", 2},
+		{"apigateway", sandbox.Fault{Service: "apigateway", Mentions: "APIGateway"}, "APIGateway", 4},
 		{"appsync", sandbox.Fault{Service: "appsync", Mentions: "smoke"}, "AppSync", 0},
 		{"cloudcontrolapi", sandbox.Fault{}, "Create an IoT rule|Patch an IP set|Update a topic", 0},
 		{"cloudformation", sandbox.Fault{}, "Flat migration|Nested migration", 14},
-		{"dynamodb", sandbox.Fault{}, "CDK app", 1},
+		{"dynamodb", sandbox.Fault{}, "CDK app|A stream", 1},
 		{"ec2", sandbox.Fault{}, "EC2", 2},
 		{"ecr", sandbox.Fault{}, "Create asset storage|Lambda|ECR", 3},
 		{"elasticloadbalancing", sandbox.Fault{}, "EC2", 2},
 		{"events", sandbox.Fault{}, "CDK app", 1},
-		{"iam", sandbox.Fault{}, withRoles + "|IAM|Create an IoT rule|State machine", 14},
+		{"iam", sandbox.Fault{}, withRoles + "|IAM|Create an IoT rule|State machine|APIGateway: add a stage", 14},
 		{"lambda", sandbox.Fault{}, withRoles, 12},
-		{"logs", sandbox.Fault{}, "CDK app", 1},
+		{"logs", sandbox.Fault{}, "CDK app|APIGateway: add a stage", 1},
 		{"monitoring", sandbox.Fault{}, "CloudWatch", 2},
+		{"secretsmanager", sandbox.Fault{}, "A function reads", 0},
 		{"sns", sandbox.Fault{}, "SNS|Update a topic|Flat migration|Nested migration", 16},
-		{"sqs", sandbox.Fault{}, "CDK app|SQS|SNS: update", 3},
+		{"sqs", sandbox.Fault{}, "CDK app|SQS|SNS: update|A stream", 3},
 		{"ssm", sandbox.Fault{}, "Custom resource|A failed deploy", 2},
 		{"states", sandbox.Fault{}, "State machine", 0},
 		{"bucket", sandbox.Fault{Action: "CreateBucket", Mentions: "s3-"}, "S3", 2},

@@ -28,31 +28,50 @@ func (s *run) writeApps() (map[string]int, error) {
 	return types, errors.Join(err, s.copyApps(apps.Worker, types), s.copyApps(ownApps, types), s.writeManifest())
 }
 
+// A manifest is the manifest.json of a cloud assembly.
+type manifest struct {
+	Version   string              `json:"version"`
+	Artifacts map[string]artifact `json:"artifacts"`
+}
+
+type artifact struct {
+	Type         string            `json:"type"`
+	Environment  string            `json:"environment,omitempty"`
+	Properties   map[string]string `json:"properties"`
+	Dependencies []string          `json:"dependencies,omitempty"`
+}
+
 // writeManifest makes an assembly of the templates in the directory stacks. Each check deploys only
 // its own stack, so that a failure rolls back nothing else.
 func (s *run) writeManifest() error {
-	type artifact struct {
-		Type         string            `json:"type"`
-		Environment  string            `json:"environment,omitempty"`
-		Properties   map[string]string `json:"properties"`
-		Dependencies []string          `json:"dependencies,omitempty"`
-	}
-	artifacts := map[string]artifact{"Assets": {Type: "cdk:asset-manifest", Properties: map[string]string{"file": "assets.json"}}}
-	entries, err := os.ReadDir(filepath.Join(s.dir, "stacks"))
-	for _, entry := range entries {
-		if name, isTemplate := strings.CutSuffix(entry.Name(), ".template.json"); isTemplate {
-			stack := artifact{Type: "aws:cloudformation:stack", Environment: "aws://unknown-account/unknown-region", Properties: map[string]string{"templateFile": entry.Name()}}
-			if name == s.name+assetStack {
-				stack.Dependencies = []string{"Assets"}
-			}
-			artifacts[name] = stack
-		}
-	}
-	text, _ := json.Marshal(artifacts) // encoding strings cannot fail
-	manifest := `{"version": "48.0.0", "artifacts": ` + string(text) + `}`
-	return errors.Join(err, os.WriteFile(filepath.Join(s.dir, "stacks", "manifest.json"), []byte(manifest), 0o644))
+	dir := filepath.Join(s.dir, "stacks")
+	files, err := os.ReadDir(dir)
+	text, _ := json.Marshal(s.manifestOf(files)) // encoding strings cannot fail
+	return errors.Join(err, os.WriteFile(filepath.Join(dir, "manifest.json"), text, 0o644))
 }
 
+func (s *run) manifestOf(files []fs.DirEntry) manifest {
+	const assets = "Assets"
+	artifacts := map[string]artifact{assets: {Type: "cdk:asset-manifest", Properties: map[string]string{"file": "assets.json"}}}
+	for _, file := range files {
+		name, isTemplate := strings.CutSuffix(file.Name(), ".template.json")
+		if !isTemplate {
+			continue
+		}
+		stack := artifact{
+			Type:        "aws:cloudformation:stack",
+			Environment: "aws://unknown-account/unknown-region",
+			Properties:  map[string]string{"templateFile": file.Name()},
+		}
+		if name == s.name+assetStack {
+			stack.Dependencies = []string{assets}
+		}
+		artifacts[name] = stack
+	}
+	return manifest{Version: "48.0.0", Artifacts: artifacts}
+}
+
+// copyApps copies files to s.dir with their placeholders replaced, and adds their resources to types.
 func (s *run) copyApps(files fs.FS, types map[string]int) error {
 	code, _ := json.Marshal(handler) // encoding a string cannot fail
 	rename := strings.NewReplacer("Preview-1-", s.name, "Smoke", s.name, "STATE_BUCKET", s.bucket(), `"HANDLER"`, string(code))
@@ -68,16 +87,22 @@ func (s *run) copyApps(files fs.FS, types map[string]int) error {
 		if err != nil {
 			return err
 		}
-		var template struct {
-			Resources map[string]struct{ Type string }
-		}
-		if json.Unmarshal(text, &template) == nil {
-			for _, r := range template.Resources {
-				types[r.Type]++
-			}
-		}
+		countResources(text, types)
 		return os.WriteFile(target, []byte(rename.Replace(string(text))), 0o644)
 	})
+}
+
+// countResources adds a template's resources to types. Other files have none.
+func countResources(text []byte, types map[string]int) {
+	var template struct {
+		Resources map[string]struct{ Type string }
+	}
+	if json.Unmarshal(text, &template) != nil {
+		return
+	}
+	for _, r := range template.Resources {
+		types[r.Type]++
+	}
 }
 
 // deployedID returns the output Id of the stack that was deployed last.

@@ -3,7 +3,7 @@ package smoke
 import (
 	"embed"
 	"encoding/json"
-	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -22,10 +22,18 @@ var handler string
 // names and declared names. Generated names derive from the stack names. It returns the number of
 // resources of each type.
 func (s *run) writeApps() (map[string]int, error) {
-	types := map[string]int{}
 	// Override ~/.cdk.json, whose profile could select another account than the confirmed one.
 	err := os.WriteFile(filepath.Join(s.dir, "cdk.json"), []byte(`{"profile": "", "rollback": true}`), 0o644)
-	return types, errors.Join(err, s.copyApps(apps.Worker, types), s.copyApps(ownApps, types), s.writeManifest())
+	if err != nil {
+		return nil, err
+	}
+	types := map[string]int{}
+	for _, files := range []fs.FS{apps.Worker, ownApps} {
+		if err := s.copyApps(files, types); err != nil {
+			return nil, err
+		}
+	}
+	return types, s.writeManifest()
 }
 
 // A manifest is the manifest.json of a cloud assembly.
@@ -46,8 +54,14 @@ type artifact struct {
 func (s *run) writeManifest() error {
 	dir := filepath.Join(s.dir, "stacks")
 	files, err := os.ReadDir(dir)
-	text, _ := json.Marshal(s.manifestOf(files)) // encoding strings cannot fail
-	return errors.Join(err, os.WriteFile(filepath.Join(dir, "manifest.json"), text, 0o644))
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(s.manifestOf(files))
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "manifest.json"), text, 0o644)
 }
 
 func (s *run) manifestOf(files []fs.DirEntry) manifest {
@@ -73,7 +87,10 @@ func (s *run) manifestOf(files []fs.DirEntry) manifest {
 
 // copyApps copies files to s.dir with their placeholders replaced, and adds their resources to types.
 func (s *run) copyApps(files fs.FS, types map[string]int) error {
-	code, _ := json.Marshal(handler) // encoding a string cannot fail
+	code, err := json.Marshal(handler)
+	if err != nil {
+		return err
+	}
 	rename := strings.NewReplacer("Preview-1-", s.name, "Smoke", s.name, "STATE_BUCKET", s.bucket(), `"HANDLER"`, string(code))
 	return fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -87,22 +104,27 @@ func (s *run) copyApps(files fs.FS, types map[string]int) error {
 		if err != nil {
 			return err
 		}
-		countResources(text, types)
+		if filepath.Ext(path) == ".json" {
+			if err := countResources(text, types); err != nil {
+				return fmt.Errorf("parse %s: %w", path, err)
+			}
+		}
 		return os.WriteFile(target, []byte(rename.Replace(string(text))), 0o644)
 	})
 }
 
-// countResources adds a template's resources to types. Other files have none.
-func countResources(text []byte, types map[string]int) {
+// countResources adds a template's resources to types. Other JSON files have none.
+func countResources(text []byte, types map[string]int) error {
 	var template struct {
 		Resources map[string]struct{ Type string }
 	}
-	if json.Unmarshal(text, &template) != nil {
-		return
+	if err := json.Unmarshal(text, &template); err != nil {
+		return err
 	}
 	for _, r := range template.Resources {
 		types[r.Type]++
 	}
+	return nil
 }
 
 // deployedID returns the output Id of the stack that was deployed last.
@@ -112,6 +134,12 @@ func (s *run) deployedID(stack string) (string, error) {
 		return "", err
 	}
 	var outputs map[string]map[string]string
-	err = json.Unmarshal(body, &outputs)
-	return outputs[s.name+stack]["Id"], err
+	if err := json.Unmarshal(body, &outputs); err != nil {
+		return "", fmt.Errorf("parse %s: %w", outputsFile, err)
+	}
+	id := outputs[s.name+stack]["Id"]
+	if id == "" {
+		return "", fmt.Errorf("the deploy of %s wrote no output Id", s.name+stack)
+	}
+	return id, nil
 }

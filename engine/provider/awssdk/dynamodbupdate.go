@@ -52,19 +52,13 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 	return out, err
 }
 
-// keepsWarmThroughput reports whether a rollback would lower the warm throughput of a
-// table or index, which DynamoDB rejects.
-func keepsWarmThroughput(r *provider.Request, what string, old, new any) bool {
-	warm := func(of any, member string) int64 {
-		o, _ := of.(*value.Object)
-		return units(o.Object(warmThroughput), member)
-	}
-	lowered := func(member string) bool { return warm(new, member) < warm(old, member) }
-	keeps := r.Rollback && (lowered("ReadUnitsPerSecond") || lowered("WriteUnitsPerSecond"))
-	if keeps {
-		reportIrreversible(r, "%s keeps its new WarmThroughput, which cannot be reduced", what)
-	}
-	return keeps
+// A tableUpdate derives the UpdateTable calls from the changes of a table.
+type tableUpdate struct {
+	r        *provider.Request
+	diff     provider.Diff
+	want     *dynamodb.UpdateTableInput // all wanted settings, which DynamoDB would not accept in one call
+	was, now *value.Object              // the global indexes by name
+	steps    []*dynamodb.UpdateTableInput
 }
 
 // tableSteps returns the UpdateTable calls that an update needs, in the order to send them.
@@ -73,110 +67,191 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 	if err != nil {
 		return nil, err
 	}
-	was, now := indexes(r.Previous), indexes(r.Properties)
-	var steps []*dynamodb.UpdateTableInput
-	add := func(in dynamodb.UpdateTableInput) {
-		in.TableName = &r.PhysicalID
-		steps = append(steps, &in)
-	}
-
+	u := &tableUpdate{r: r, diff: d, want: want, was: indexes(r.Previous), now: indexes(r.Properties)}
 	// Delete indexes first, so that a switch to provisioned billing needs no capacity for them.
-	for name, old := range was.All() {
-		if next, ok := now.Get(name); ok && needsRebuild(old, next) {
-			return nil, fmt.Errorf("the keys and projection of index %s cannot be changed: add an index with another name, and remove this one once it is unused", name)
-		} else if !ok {
-			add(dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
+	if err := u.deleteIndexes(); err != nil {
+		return nil, err
+	}
+	if err := u.changeCapacity(); err != nil {
+		return nil, err
+	}
+	u.changeLimits()
+	if err := u.changeWarmThroughput(); err != nil {
+		return nil, err
+	}
+	u.changeStream()
+	u.changeSettings()
+	if err := u.createIndexes(); err != nil {
+		return nil, err
+	}
+	return u.steps, nil
+}
+
+func (u *tableUpdate) add(in dynamodb.UpdateTableInput) {
+	in.TableName = &u.r.PhysicalID
+	u.steps = append(u.steps, &in)
+}
+
+func (u *tableUpdate) deleteIndexes() error {
+	for name, old := range u.was.All() {
+		next, stays := u.now.Get(name)
+		switch {
+		case !stays:
+			u.add(dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
 				{Delete: &types.DeleteGlobalSecondaryIndexAction{IndexName: aws.String(name)}},
 			}})
+		case needsRebuild(old, next):
+			return fmt.Errorf("the keys and projection of index %s cannot be changed: add an index with another name, and remove this one once it is unused", name)
 		}
 	}
+	return nil
+}
 
-	rebilled := d.ChangedFrom("BillingMode", "PROVISIONED")
-	capacity := dynamodb.UpdateTableInput{}
+// remainingIndexes returns the names of the indexes that the update neither deletes nor creates.
+func (u *tableUpdate) remainingIndexes() (names []string) {
+	for _, name := range u.now.Keys() {
+		if u.was.Has(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// changeCapacity adds one call for the billing mode, the table's capacity, and the capacities and limits of
+// its indexes. A switch to provisioned billing needs all capacities at once.
+func (u *tableUpdate) changeCapacity() error {
+	var in dynamodb.UpdateTableInput
+	rebilled := u.diff.ChangedFrom("BillingMode", "PROVISIONED")
 	if rebilled {
-		capacity.BillingMode = want.BillingMode
+		in.BillingMode = u.want.BillingMode
 	}
-	if (rebilled || d.Changed("ProvisionedThroughput")) && want.BillingMode != types.BillingModePayPerRequest {
-		capacity.ProvisionedThroughput = want.ProvisionedThroughput
+	isProvisioned := u.want.BillingMode != types.BillingModePayPerRequest
+	if isProvisioned && (rebilled || u.diff.Changed(provisionedThroughput)) {
+		in.ProvisionedThroughput = u.want.ProvisionedThroughput
 	}
-	var warm []dynamodb.UpdateTableInput // each warm throughput change needs its own call
-	if d.Changed("WarmThroughput") && !keepsWarmThroughput(r, "the table", d.Old, d.New) && want.WarmThroughput != nil {
-		warm = append(warm, dynamodb.UpdateTableInput{WarmThroughput: want.WarmThroughput})
-	}
-	for name, next := range now.All() {
-		old, ok := was.Get(name)
-		if !ok {
+	for _, name := range u.remainingIndexes() {
+		old, next := u.was.Object(name), u.now.Object(name)
+		if !rebilled && equalFields(old, next, provisionedThroughput, onDemandThroughput) {
 			continue
 		}
-		u, err := indexCapacity(next)
+		change, err := indexCapacityChange(old, next)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if !equalFields(old, next, "WarmThroughput") && !keepsWarmThroughput(r, "index "+name, old, next) && u.WarmThroughput != nil {
-			warm = append(warm, dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
-				{Update: &types.UpdateGlobalSecondaryIndexAction{IndexName: u.IndexName, WarmThroughput: u.WarmThroughput}},
+		if change.ProvisionedThroughput != nil || change.OnDemandThroughput != nil {
+			in.GlobalSecondaryIndexUpdates = append(in.GlobalSecondaryIndexUpdates, types.GlobalSecondaryIndexUpdate{Update: &change})
+		}
+	}
+	if in.BillingMode != "" || in.ProvisionedThroughput != nil || in.GlobalSecondaryIndexUpdates != nil {
+		u.add(in)
+	}
+	return nil
+}
+
+// indexCapacityChange returns the wanted capacity or limits of an index. The value -1 removes a limit.
+func indexCapacityChange(old, next *value.Object) (types.UpdateGlobalSecondaryIndexAction, error) {
+	change, err := indexCapacity(next)
+	if err != nil {
+		return change, err
+	}
+	change.WarmThroughput = nil
+	had, _ := indexCapacity(old)
+	if had.OnDemandThroughput != nil && change.ProvisionedThroughput == nil {
+		limits, none := cmp.Or(change.OnDemandThroughput, &types.OnDemandThroughput{}), aws.Int64(-1)
+		change.OnDemandThroughput = &types.OnDemandThroughput{
+			MaxReadRequestUnits: cmp.Or(limits.MaxReadRequestUnits, none), MaxWriteRequestUnits: cmp.Or(limits.MaxWriteRequestUnits, none),
+		}
+	}
+	return change, nil
+}
+
+// changeLimits adds a call for the table's on-demand limits, which cannot share one with those of an index.
+func (u *tableUpdate) changeLimits() {
+	hasLimits := u.want.OnDemandThroughput != nil && u.want.BillingMode != types.BillingModeProvisioned
+	if hasLimits && u.diff.Changed(onDemandThroughput) {
+		u.add(dynamodb.UpdateTableInput{OnDemandThroughput: u.want.OnDemandThroughput})
+	}
+}
+
+// changeWarmThroughput adds a call for each changed warm throughput. DynamoDB refuses to lower one, so a
+// rollback reports it instead.
+func (u *tableUpdate) changeWarmThroughput() error {
+	const stays = "%s keeps its new WarmThroughput, which cannot be reduced"
+	switch {
+	case !u.diff.Changed(warmThroughput):
+	case u.r.Rollback && lowersWarmThroughput(u.diff.Old, u.diff.New):
+		reportIrreversible(u.r, stays, "the table")
+	case u.want.WarmThroughput != nil:
+		u.add(dynamodb.UpdateTableInput{WarmThroughput: u.want.WarmThroughput})
+	}
+	for _, name := range u.remainingIndexes() {
+		old, next := u.was.Object(name), u.now.Object(name)
+		wanted, err := indexCapacity(next)
+		switch {
+		case err != nil:
+			return err
+		case equalFields(old, next, warmThroughput):
+		case u.r.Rollback && lowersWarmThroughput(old, next):
+			reportIrreversible(u.r, stays, "index "+name)
+		case wanted.WarmThroughput != nil:
+			u.add(dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
+				{Update: &types.UpdateGlobalSecondaryIndexAction{IndexName: wanted.IndexName, WarmThroughput: wanted.WarmThroughput}},
 			}})
 		}
-		u.WarmThroughput = nil
-		if !rebilled && equalFields(old, next, "ProvisionedThroughput", "OnDemandThroughput") {
-			continue
-		}
-		if had, _ := indexCapacity(old); had.OnDemandThroughput != nil && u.ProvisionedThroughput == nil {
-			limit, none := cmp.Or(u.OnDemandThroughput, &types.OnDemandThroughput{}), aws.Int64(-1)
-			u.OnDemandThroughput = &types.OnDemandThroughput{
-				MaxReadRequestUnits: cmp.Or(limit.MaxReadRequestUnits, none), MaxWriteRequestUnits: cmp.Or(limit.MaxWriteRequestUnits, none),
-			}
-		}
-		if u.ProvisionedThroughput != nil || u.OnDemandThroughput != nil {
-			capacity.GlobalSecondaryIndexUpdates = append(capacity.GlobalSecondaryIndexUpdates, types.GlobalSecondaryIndexUpdate{Update: &u})
-		}
 	}
-	if capacity.BillingMode != "" || capacity.ProvisionedThroughput != nil || capacity.GlobalSecondaryIndexUpdates != nil {
-		add(capacity)
-	}
-	// The table's limits cannot share a request with those of an index.
-	hasLimits := want.OnDemandThroughput != nil && want.BillingMode != types.BillingModeProvisioned
-	if hasLimits && d.Changed("OnDemandThroughput") {
-		add(dynamodb.UpdateTableInput{OnDemandThroughput: want.OnDemandThroughput})
-	}
-	for _, in := range warm {
-		add(in)
-	}
+	return nil
+}
 
-	if d.Changed("StreamSpecification") {
-		// Changing the view type requires a new stream.
-		if r.Previous.Has("StreamSpecification") {
-			add(dynamodb.UpdateTableInput{StreamSpecification: &types.StreamSpecification{StreamEnabled: aws.Bool(false)}})
-		}
-		if s := want.StreamSpecification; s != nil {
-			s.StreamEnabled = aws.Bool(true)
-			add(dynamodb.UpdateTableInput{StreamSpecification: s})
-		}
+// lowersWarmThroughput compares the old and new properties of a table or index.
+func lowersWarmThroughput(old, new *value.Object) bool {
+	lowers := func(member string) bool {
+		return units(new.Object(warmThroughput), member) < units(old.Object(warmThroughput), member)
 	}
-	if encryptionKey(d.Old) != encryptionKey(d.New) {
-		add(dynamodb.UpdateTableInput{SSESpecification: want.SSESpecification})
-	}
-	if d.ChangedFrom("TableClass", "STANDARD") {
-		add(dynamodb.UpdateTableInput{TableClass: want.TableClass})
-	}
-	if d.ChangedFrom("DeletionProtectionEnabled", "false") {
-		add(dynamodb.UpdateTableInput{DeletionProtectionEnabled: want.DeletionProtectionEnabled})
-	}
+	return lowers("ReadUnitsPerSecond") || lowers("WriteUnitsPerSecond")
+}
 
-	for name, next := range now.All() {
-		if was.Has(name) {
+// changeStream disables the old stream before it enables the new one, because a view type cannot change.
+func (u *tableUpdate) changeStream() {
+	if !u.diff.Changed(tableStream) {
+		return
+	}
+	if u.r.Previous.Has(tableStream) {
+		u.add(dynamodb.UpdateTableInput{StreamSpecification: &types.StreamSpecification{StreamEnabled: aws.Bool(false)}})
+	}
+	if stream := u.want.StreamSpecification; stream != nil {
+		stream.StreamEnabled = aws.Bool(true)
+		u.add(dynamodb.UpdateTableInput{StreamSpecification: stream})
+	}
+}
+
+// changeSettings adds the settings that must each be the only change of a call.
+func (u *tableUpdate) changeSettings() {
+	if encryptionKey(u.diff.Old) != encryptionKey(u.diff.New) {
+		u.add(dynamodb.UpdateTableInput{SSESpecification: u.want.SSESpecification})
+	}
+	if u.diff.ChangedFrom("TableClass", "STANDARD") {
+		u.add(dynamodb.UpdateTableInput{TableClass: u.want.TableClass})
+	}
+	if u.diff.ChangedFrom("DeletionProtectionEnabled", "false") {
+		u.add(dynamodb.UpdateTableInput{DeletionProtectionEnabled: u.want.DeletionProtectionEnabled})
+	}
+}
+
+func (u *tableUpdate) createIndexes() error {
+	for name, next := range u.now.All() {
+		if u.was.Has(name) {
 			continue
 		}
 		create, err := newIndex(next)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		add(dynamodb.UpdateTableInput{
-			AttributeDefinitions:        want.AttributeDefinitions,
+		u.add(dynamodb.UpdateTableInput{
+			AttributeDefinitions:        u.want.AttributeDefinitions,
 			GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{{Create: &create}},
 		})
 	}
-	return steps, nil
+	return nil
 }
 
 var (

@@ -2,6 +2,14 @@ package catalog
 
 import "time"
 
+// The CDK leaves provisioned billing undeclared, so an update does not switch back from on-demand billing.
+var onDemandBilling = MustDeclare{
+	Property: "BillingMode",
+	Refusal:  "BillingMode is PAY_PER_REQUEST",
+	Remedy: "the table's switch to on-demand billing was accepted as drift, so declare it in the app: " +
+		"set billingMode to PAY_PER_REQUEST, and remove the read and write capacity and any autoscaling",
+}
+
 func init() {
 	register(entries{
 		"AWS::DynamoDB::*": {
@@ -37,6 +45,7 @@ func init() {
 
 			Backups: []Safeguard{{Path: "Replicas.PointInTimeRecoverySpecification.PointInTimeRecoveryEnabled"}},
 
+			MustDeclare:       onDemandBilling,
 			Indexes:           "GlobalSecondaryIndexes",
 			RenewedAttributes: map[string]string{"StreamArn": "StreamSpecification.StreamViewType"},
 		},
@@ -80,6 +89,7 @@ func init() {
 
 			Backups: []Safeguard{{Path: "PointInTimeRecoverySpecification.PointInTimeRecoveryEnabled"}},
 
+			MustDeclare:       onDemandBilling,
 			Indexes:           "GlobalSecondaryIndexes",
 			RenewedAttributes: map[string]string{"StreamArn": "StreamSpecification.StreamViewType"},
 		},

@@ -155,8 +155,8 @@ func indexCapacityChange(old, next *value.Object) (types.UpdateGlobalSecondaryIn
 		return change, err
 	}
 	change.WarmThroughput = nil
-	had, _ := indexCapacity(old)
-	if had.OnDemandThroughput != nil && change.ProvisionedThroughput == nil {
+	hadLimits := old.Object(onDemandThroughput).Len() > 0
+	if hadLimits && change.ProvisionedThroughput == nil {
 		limits, none := cmp.Or(change.OnDemandThroughput, &types.OnDemandThroughput{}), aws.Int64(-1)
 		change.OnDemandThroughput = &types.OnDemandThroughput{
 			MaxReadRequestUnits: cmp.Or(limits.MaxReadRequestUnits, none), MaxWriteRequestUnits: cmp.Or(limits.MaxWriteRequestUnits, none),

@@ -99,6 +99,7 @@ func (s *Sandbox) serve(c *call) *answer {
 	}
 	body, rejection := serve(strict.Call{
 		Service: c.Service, Action: c.Action, Region: c.Region, Resource: c.Resource, HTTP: c.http, Body: c.parseBody(), Raw: c.body,
+		Emulator: s.emulatorFor(c),
 	}, forward)
 	if rejection != nil {
 		s.edit(func() { c.Rejection = rejection })

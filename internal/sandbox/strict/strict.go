@@ -1,10 +1,11 @@
 // Package strict rejects requests that an emulator accepts but that AWS may reject.
 //
-// The rules are in five tables:
+// The rules are in these tables:
 //   - lags: a new resource or role is not visible yet, a changed resource is busy, or a fixed
 //     request rate is exceeded;
 //   - conflicts: two writes to one resource, such as a bucket, overlap;
 //   - quotas: a resource has too many items, such as a rule's targets;
+//   - duplicates: the rule, trigger, route, method, path or record already exists;
 //   - checks: the request is invalid, by the API model or by a documented rule;
 //   - tableRules: a DynamoDB table's settings, indexes or recent changes forbid the request.
 //
@@ -37,7 +38,8 @@ type Call struct {
 	Resource                string // the target resource's name, as in a REST request's path
 	HTTP                    *http.Request
 	Body                    *wire.Node
-	Raw                     []byte // the body as it was sent
+	Raw                     []byte   // the body as it was sent
+	Emulator                Emulator // nil if there is none to read from
 }
 
 // A Rejection is the error response to a call.
@@ -84,7 +86,7 @@ func New(models *apimodel.Models) *Layer {
 
 // Serve either rejects a call, or forwards it and returns the response body to send.
 func (l *Layer) Serve(c Call, forward func() (body []byte, succeeded bool)) ([]byte, *Rejection) {
-	for _, reject := range []func(Call) *Rejection{l.validate, l.checkLags, l.checkQuotas, l.checkTable, l.checkCORS} {
+	for _, reject := range []func(Call) *Rejection{l.validate, l.checkLags, l.checkQuotas, l.checkTable, l.checkCORS, checkDuplicates} {
 		if r := reject(c); r != nil {
 			return nil, r
 		}

@@ -51,8 +51,9 @@ func init() {
 			Ref: FirstPart,
 		},
 		"AWS::ApiGateway::Method": {
-			Keys: []Key{{Property: "HttpMethod", Scope: []string{"RestApiId", "ResourceId"}, FreedEarly: true}},
-			Part: true,
+			KeyHost: Target{Type: "AWS::ApiGateway::RestApi", Property: "RestApiId"},
+			Keys:    []Key{{Property: "HttpMethod", Scope: []string{"RestApiId", "ResourceId"}, FreedEarly: true}},
+			Part:    true,
 			// According to the registry schema, CloudFormation's update handler may call DELETE and
 			// PUT but not PATCH. It therefore rewrites the whole method, which resets removed
 			// properties.
@@ -90,10 +91,11 @@ func init() {
 			},
 		},
 		"AWS::ApiGateway::Resource": {
-			Parent: "RestApiId",
-			Keys:   []Key{{Property: "PathPart", Scope: []string{"RestApiId", "ParentId"}, Overlaps: sharePathPart}},
-			Ref:    LastPart,
-			Part:   true,
+			KeyHost: Target{Type: "AWS::ApiGateway::RestApi", Property: "RestApiId"},
+			Parent:  "RestApiId",
+			Keys:    []Key{{Property: "PathPart", Scope: []string{"RestApiId", "ParentId"}, Overlaps: sharePathPart}},
+			Ref:     LastPart,
+			Part:    true,
 		},
 		"AWS::ApiGateway::RestApi": {
 			Removals: Removals{

@@ -22,7 +22,7 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 			continue
 		}
 		for _, property := range slices.Concat(
-			[]string{entry.Name.Property, entry.Name.FIFO, entry.Parent, entry.Spread.Key, entry.Retention.Property, entry.Expiry, entry.Replicas, entry.AttributeList.Property, entry.Cluster, entry.Versioning},
+			[]string{entry.Name.Property, entry.Name.FIFO, entry.Parent, entry.KeyHost.Property, entry.Spread.Key, entry.Retention.Property, entry.Expiry, entry.Replicas, entry.AttributeList.Property, entry.Cluster, entry.Versioning},
 			entry.Spread.Targets, entry.IDScope, entry.SearchProperties, entry.JSONText, entry.Credentials, entry.Harmless, entry.Alternatives,
 			entry.Replacement.Always, entry.Replacement.Never, entry.Replacement.NotOnRemoval, slices.Collect(maps.Keys(entry.Replacement.If)),
 			slices.Collect(maps.Keys(entry.CreateDefaults)),

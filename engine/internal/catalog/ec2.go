@@ -127,6 +127,7 @@ func init() {
 			},
 		},
 		"AWS::EC2::SecurityGroupEgress": {
+			KeyHost:              Target{Type: "AWS::EC2::SecurityGroup", Property: "GroupId"},
 			Parent:               "GroupId",
 			DisplacesDefaultRule: true,
 			Part:                 true,
@@ -135,6 +136,7 @@ func init() {
 			},
 		},
 		"AWS::EC2::SecurityGroupIngress": {
+			KeyHost:      Target{Type: "AWS::EC2::SecurityGroup", Property: "GroupId"},
 			RefAttribute: "Id",
 			IDScope:      []string{"CidrIp", "CidrIpv6", "SourcePrefixListId", "SourceSecurityGroupId", "SourceSecurityGroupName"},
 			Part:         true,

@@ -16,6 +16,7 @@ func init() {
 			DNSNames: []string{"Name"},
 		},
 		"AWS::Route53::RecordSet": {
+			KeyHost: Target{Type: "AWS::Route53::HostedZone", Property: "HostedZoneId"},
 			Keys:    []Key{{Property: "Name", Scope: []string{"HostedZoneId", "HostedZoneName", "Type", "SetIdentifier"}, Overlaps: ShareDomain, Excludes: incompatibleRecords, Upserts: upsertsRecord}},
 			IDScope: []string{"SetIdentifier"},
 			Removals: Removals{

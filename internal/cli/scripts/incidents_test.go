@@ -15,11 +15,15 @@ import (
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
-// TestIncidentGuideCommandsWork runs the sh blocks of docs/incidents.md. In its script,
-// "page HEADING N" runs the Nth command under a heading.
 func TestIncidentGuideCommandsWork(t *testing.T) {
 	tier.Require(t, tier.Full)
-	page, err := os.ReadFile("../../../docs/incidents.md")
+	runGuideCommands(t, "incidents", sandbox.Options{Upstream: sandbox.Moto})
+}
+
+// runGuideCommands runs the sh blocks of docs/NAME.md. In the script testdata/NAME/NAME.txt,
+// "page HEADING N" runs the Nth command under a heading.
+func runGuideCommands(t *testing.T, name string, options sandbox.Options) {
+	page, err := os.ReadFile("../../../docs/" + name + ".md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,6 +41,8 @@ func TestIncidentGuideCommandsWork(t *testing.T) {
 		}
 	})
 	commands := maps.Clone(scriptCommands)
+	commands["propose"], commands["capture"] = propose, capture
+	commands["settle"] = func(ts *testscript.TestScript, _ bool, _ []string) { awsOf(ts).Settle() }
 	commands["job"] = func(ts *testscript.TestScript, neg bool, args []string) { job(t, ts, neg, args) }
 	commands["page"] = func(ts *testscript.TestScript, neg bool, args []string) {
 		line, found := lines[[2]string(args)]
@@ -48,11 +54,15 @@ func TestIncidentGuideCommandsWork(t *testing.T) {
 			dispatch(t, ts, neg, strings.Split(strings.ReplaceAll(os.Expand(fields, ts.Getenv), "'", ""), " -f "))
 			return
 		}
+		if strings.HasPrefix(line, "gh run rerun ") {
+			job(t, ts, neg, []string{"deploy-prod", ts.Getenv("MAIN")})
+			return
+		}
 		ts.Setenv("GITHUB_ACTIONS", "")
 		ts.Setenv("GITHUB_REPOSITORY", "")
 		runShell(ts, neg, line)
 	}
-	testscript.Run(t, testscript.Params{Dir: "testdata/incidents", Cmds: commands, Setup: func(env *testscript.Env) error { return setUpOn(t, env, sandbox.Moto) }})
+	testscript.Run(t, testscript.Params{Dir: "testdata/" + name, Cmds: commands, Setup: func(env *testscript.Env) error { return setUpWith(t, env, options) }})
 }
 
 // dispatch runs the jobs of the manual workflow that use the Action.

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/creack/pty"
@@ -159,6 +160,7 @@ func switchApp(ts *testscript.TestScript, _ bool, args []string) {
 //	by-hand set-queue NAME ATTRIBUTE VALUE
 //	by-hand tag-queue NAME KEY VALUE
 //	by-hand delete-queue NAME
+//	by-hand add-trigger FUNCTION QUEUE UUID
 //	by-hand create-bucket NAME
 //	by-hand put-object BUCKET KEY FILE
 //	by-hand lock STACK
@@ -178,6 +180,11 @@ func byHand(ts *testscript.TestScript, _ bool, args []string) {
 		_, err = queues.TagQueue(ctx, &sqs.TagQueueInput{QueueUrl: queueURL(), Tags: map[string]string{args[2]: args[3]}})
 	case "delete-queue":
 		_, err = queues.DeleteQueue(ctx, &sqs.DeleteQueueInput{QueueUrl: queueURL()})
+	case "add-trigger": // which is then listed with the given UUID
+		input := &lambda.CreateEventSourceMappingInput{FunctionName: &name, EventSourceArn: new("arn:aws:sqs:us-east-1:123456789012:" + args[2])}
+		mapping, err := lambda.NewFromConfig(aws.Config()).CreateEventSourceMapping(ctx, input)
+		ts.Check(err)
+		aws.AddFault(sandbox.Fault{Action: "ListEventSourceMappings", Replace: [2]string{*mapping.UUID, args[3]}})
 	case "create-bucket":
 		aws.S3.AddBucket(name, "us-east-1", "")
 	case "put-object":

@@ -19,6 +19,17 @@ function shop(scope, id, tableId = 'Orders') {
   return { stack, jobs, orders };
 }
 
+function consumer(app) {
+  const { stack, jobs } = shop(new cdk.Stage(app, 'Prod'), 'Api', null);
+  const worker = new lambda.Function(stack, 'Worker', {
+    runtime: lambda.Runtime.NODEJS_22_X,
+    handler: 'index.handler',
+    code: lambda.Code.fromInline('exports.handler = async () => {};'),
+  });
+  jobs.grantConsumeMessages(worker);
+  return { jobs, worker };
+}
+
 const versions = {
   'shop': (app) => shop(app, 'Shop'),
   'renamed': (app) => shop(app, 'Shop', 'Purchases'),
@@ -36,6 +47,11 @@ const versions = {
       code: lambda.Code.fromInline('exports.handler = async () => {};'),
     });
     jobs.grantSendMessages(worker);
+  },
+  'no-trigger': (app) => consumer(app),
+  'trigger': (app) => {
+    const { jobs, worker } = consumer(app);
+    worker.addEventSource(new cdk.aws_lambda_event_sources.SqsEventSource(jobs));
   },
   'stages': (app) => {
     shop(new cdk.Stage(app, 'Dev'), 'Api');

@@ -14,6 +14,15 @@ import (
 // changedBack is the consequence of accepting a value that the app declares.
 const changedBack = "Until the app matches, the next deploy changes the declared values back."
 
+// acceptFirst is the reason to accept a change although the app will declare it.
+const acceptFirst = "Accept before you update the app, or a failed deploy of that update restores the old values."
+
+// isFirstAccept reports whether a remedy is the first of its stack that accepts drift.
+func isFirstAccept(s *result.DriftedStack, remedy result.DriftRemedy) bool {
+	first := slices.IndexFunc(s.Remedies, func(r result.DriftRemedy) bool { return r.Effect != nil && r.Effect.Action == result.AcceptDrift })
+	return first >= 0 && s.Remedies[first].Command == remedy.Command
+}
+
 // hasDeclaredDrift reports whether accepting a resource's drift makes its state differ from the app.
 // Replaced code and autoscaled numbers are accepted only into the baseline.
 func hasDeclaredDrift(r result.DriftedResource) bool {
@@ -78,6 +87,9 @@ func driftRemediesText(s *result.DriftedStack) string {
 // remedyText returns a remedy's purpose and risks, wrapped at width, and then its command.
 func remedyText(s *result.DriftedStack, remedy result.DriftRemedy, width int) string {
 	text := fill("  ", "  ", oneLine(remedy.Purpose)+":", width)
+	if isFirstAccept(s, remedy) {
+		text += fill("    ", "    ", acceptFirst, width)
+	}
 	risks := remedyRisks(s, remedy, oneLine, oneLine)
 	if acceptsDeclared(s, remedy) {
 		risks = append(risks, changedBack)
@@ -104,6 +116,9 @@ func (p *page) driftRemedies(run *result.DriftRun, s *result.DriftedStack) {
 	}
 	for _, remedy := range s.Remedies {
 		purpose := "**" + prose(remedy.Purpose) + ".**"
+		if isFirstAccept(s, remedy) {
+			purpose += " " + acceptFirst
+		}
 		if acceptsDeclared(s, remedy) {
 			purpose += " " + changedBack
 		}

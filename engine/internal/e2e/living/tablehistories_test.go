@@ -178,9 +178,6 @@ func (h *tableHistory) cancelledRound() {
 	edit := func(s tableSettings, percent int) tableSettings {
 		return s.with(func(s *tableSettings) {
 			s.indexes = slices.DeleteFunc(slices.Clone(historyIndexes), func(name string) bool { return slices.Contains(s.indexes, name) == h.chance(percent) })
-			if !h.global && h.chance(percent) {
-				s.indexWrite = cmp.Or(s.indexWrite, 5) + 10
-			}
 		})
 	}
 	cancelled, p, nth := edit(h.app, 60), h.ProcessWithoutDeadline(), 2+h.random.IntN(12)
@@ -193,6 +190,9 @@ func (h *tableHistory) cancelledRound() {
 	}
 
 	next := edit(cancelled, 40)
+	if !h.global && h.chance(50) {
+		next.indexWrite = cmp.Or(next.indexWrite, 5) + 10
+	}
 	h.complete(next)
 	if name := h.backfilling(); slices.Contains(next.indexes, name) {
 		h.T.Fatalf("the release ended during the backfill of %s\n%s", name, &h.Output)
@@ -267,7 +267,7 @@ func TestNoRollbackUndoesWhatATableAlreadyHad(t *testing.T) {
 			}
 			h.Settle()
 			h.complete(h.app.withIndexes(historyIndexes...))
-			for range 3 {
+			for range 6 {
 				h.Output.Reset()
 				h.cancelledRound()
 			}

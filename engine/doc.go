@@ -54,8 +54,9 @@
 //   - State changes in memory as soon as a resource is provisioned, and a save
 //     starts immediately. A stack's lock is released only after S3 has responded
 //     to the last save.
-//   - Region and account are arguments. The process environment is neither read
-//     nor modified.
+//   - Region and account are arguments. The process environment is never
+//     modified. It is read only if Config.Environ is nil: the programs that build
+//     assets then inherit it unfiltered.
 //   - Nothing is printed. Progress goes to Config.Observe.
 //
 // This package is a facade over the packages in engine/internal, which

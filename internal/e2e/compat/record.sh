@@ -19,7 +19,8 @@ rm internal/e2e/compat/main_test.go
 [[ $release != c9346ab ]] || rm internal/e2e/compat/policy_test.go # its sandbox cannot identify requests
 [[ -f internal/sandbox/cloudformation/declare.go ]] || rm internal/e2e/compat/{templates,verdict*}_test.go
 git -C "$here" merge-base --is-ancestor ebbe7358 "$release" || rm internal/e2e/compat/stor{ies,y*}_test.go # no test reads older stories
-export CGO_ENABLED=0 GOFLAGS=$("$here/../../../.ci/go" env GOFLAGS) # reuses the compiled AWS SDK
+GOFLAGS=$("$here/../../../.ci/go" env GOFLAGS) # reuses the compiled AWS SDK
+export CGO_ENABLED=0 GOFLAGS
 go build -o bin/cdkd-action ./cmd/action
 PATH=$work/bin:$PATH go test ./internal/e2e/compat "${@:2}" -record "$release"
 cp -R "internal/e2e/compat/testdata/$release" "$here/testdata"

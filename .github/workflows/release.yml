@@ -59,7 +59,7 @@ jobs:
           fi
       - name: Refuse to start without the App that pushes the tags
         if: vars.RELEASE_APP_ID == ''
-        run: echo "::error::set the repository variable RELEASE_APP_ID; see Releasing in CONTRIBUTING.md" && exit 1
+        run: echo "::error::set the repository variable RELEASE_APP_ID; see docs/contributing/releasing.md" && exit 1
       - name: Refuse outdated resource schemas
         run: bash .ci/schemas check
       - name: Check the version and the changelog

@@ -20,7 +20,7 @@ var largeBinaries = slices.Concat(
 		engine/internal/e2e/recovery internal/e2e/acceptance internal/cli internal/cli/scripts internal/e2e/compat
 		internal/e2e/corpus internal/demo internal/e2e/interop internal/tools/measure internal/e2e/recordings internal/smoke`),
 	// These test unexported code in the layers that call providers.
-	strings.Fields(`engine/internal/ownership engine/internal/step engine/internal/drifts
+	strings.Fields(`engine/internal/ownership engine/internal/step engine/internal/planner engine/internal/drifts
 		engine/internal/converge engine/internal/deploy engine/internal/records`),
 )
 

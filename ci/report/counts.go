@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/plancount"
+	"github.com/org/cdkd-action/internal/plantree"
 )
 
 // actions lists the actions in display order, most destructive first.
@@ -43,7 +44,9 @@ func verb(a plan.Action) string {
 // countsOf counts what a plan and its nested stacks would do.
 func countsOf(p *plan.Plan) plan.Counts {
 	n := plan.Counts{}
-	eachPlan(p, func(p *plan.Plan) { n.Add(p.Counts()) })
+	for p := range plantree.All(p) {
+		n.Add(p.Counts())
+	}
 	return n
 }
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/loss"
-	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/plantree"
 	"github.com/org/cdkd-action/internal/resourcepath"
 )
 
@@ -24,14 +24,14 @@ func DataLosses(run *result.Run) []string { return describeDestructive(run, loss
 
 func describeDestructive(run *result.Run, rule loss.Rule) (lines []string) {
 	for _, s := range run.Stacks {
-		eachPlan(s.Plan, func(p *plan.Plan) {
+		for p := range plantree.All(s.Plan) {
 			destructive := loss.Destructive(p, rule)
 			for _, c := range p.AllChanges() {
 				if reasons, ok := destructive[c]; ok {
 					lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, resourcepath.Of(c)), cmp.Or(strings.Join(reasons, "; "), string(c.Action)))))
 				}
 			}
-		})
+		}
 	}
 	return lines
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/plantree"
 	"github.com/org/cdkd-action/internal/resourcepath"
 )
 
@@ -20,11 +21,11 @@ func nameOf(stack, logicalID, path string) string {
 // BroadeningChanges names the resources whose changes broaden permissions or network access, or may do so.
 func BroadeningChanges(run *result.Run) (lines []string) {
 	for _, s := range run.Stacks {
-		eachPlan(s.Plan, func(p *plan.Plan) {
+		for p := range plantree.All(s.Plan) {
 			for _, c := range broadening(p) {
 				lines = append(lines, oneLine(fmt.Sprintf("%s (%s)", nameOf(p.Stack, c.LogicalID, resourcepath.Of(c)), c.Type)))
 			}
-		})
+		}
 	}
 	return lines
 }

@@ -136,13 +136,3 @@ func (st style) each(names []string) string {
 func changing(p *plan.Plan) []*plan.Change {
 	return slices.DeleteFunc(p.AllChanges(), func(c *plan.Change) bool { return c.Action == plan.NoChange })
 }
-
-func eachPlan(p *plan.Plan, do func(*plan.Plan)) {
-	if p == nil {
-		return
-	}
-	do(p)
-	for _, child := range p.Children {
-		eachPlan(child, do)
-	}
-}

@@ -14,10 +14,10 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/loss"
-	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/cli/format"
+	"github.com/org/cdkd-action/internal/plantree"
 )
 
 // scope identifies the run's pull request, or returns "" if there is none.
@@ -182,34 +182,26 @@ func (s *step) confirmChanges(ctx context.Context, run *result.Run) error {
 // broadening lists the changes that broaden IAM or network access, or may delete data.
 func broadening(run *result.Run) []string {
 	var lost, more []string
-	var look func(p *plan.Plan)
-	look = func(p *plan.Plan) {
-		if p == nil {
-			return
-		}
-		for _, c := range p.Changes {
-			if c.Untold {
-				more = append(more, fmt.Sprintf("%s in %s: changes in this nested stack are known only during the deploy", c.LogicalID, p.Stack))
-			}
-		}
-		for _, l := range loss.Of(p) {
-			lost = append(lost, fmt.Sprintf("%s (%s) in %s: %s", l.Change.LogicalID, l.Change.Type, p.Stack, l.Why))
-		}
-		for _, r := range exposure.Of(p) {
-			if r.Broadens() {
-				text := fmt.Sprintf("%s (%s) in %s: %s may %s", r.Change.LogicalID, r.Change.Type, p.Stack, r.Who, r.What)
-				if r.On != "" {
-					text += " on " + r.On
-				}
-				more = append(more, report.Line(text))
-			}
-		}
-		for _, child := range p.Children {
-			look(child)
-		}
-	}
 	for _, s := range run.Stacks {
-		look(s.Plan)
+		for p := range plantree.All(s.Plan) {
+			for _, c := range p.Changes {
+				if c.Untold {
+					more = append(more, fmt.Sprintf("%s in %s: changes in this nested stack are known only during the deploy", c.LogicalID, p.Stack))
+				}
+			}
+			for _, l := range loss.Of(p) {
+				lost = append(lost, fmt.Sprintf("%s (%s) in %s: %s", l.Change.LogicalID, l.Change.Type, p.Stack, l.Why))
+			}
+			for _, r := range exposure.Of(p) {
+				if r.Broadens() {
+					text := fmt.Sprintf("%s (%s) in %s: %s may %s", r.Change.LogicalID, r.Change.Type, p.Stack, r.Who, r.What)
+					if r.On != "" {
+						text += " on " + r.On
+					}
+					more = append(more, report.Line(text))
+				}
+			}
+		}
 	}
 	return slices.Concat(format.TruncateLines(lost), format.TruncateLines(more))
 }
@@ -217,23 +209,15 @@ func broadening(run *result.Run) []string {
 // destructive names the resources that may be replaced, deleted or orphaned.
 func destructive(run *result.Run) []string {
 	var lines []string
-	var look func(p *plan.Plan)
-	look = func(p *plan.Plan) {
-		if p == nil {
-			return
-		}
-		changes := loss.Destructive(p, loss.ForApproval)
-		for _, c := range p.Changes {
-			if _, ok := changes[c]; ok {
-				lines = append(lines, fmt.Sprintf("%s (%s) in %s: %s", c.LogicalID, c.Type, p.Stack, c.Action))
+	for _, s := range run.Stacks {
+		for p := range plantree.All(s.Plan) {
+			changes := loss.Destructive(p, loss.ForApproval)
+			for _, c := range p.Changes {
+				if _, ok := changes[c]; ok {
+					lines = append(lines, fmt.Sprintf("%s (%s) in %s: %s", c.LogicalID, c.Type, p.Stack, c.Action))
+				}
 			}
 		}
-		for _, child := range p.Children {
-			look(child)
-		}
-	}
-	for _, s := range run.Stacks {
-		look(s.Plan)
 	}
 	return format.TruncateLines(lines)
 }

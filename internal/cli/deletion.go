@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/plantree"
 	"github.com/org/cdkd-action/internal/resourcepath"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -57,22 +58,14 @@ func deletionQuestion(preview *result.Run, stores []plan.Location) string {
 // isRetained reports whether a data store stays in AWS, in each of the stacks that have its stack's name.
 func isRetained(preview *result.Run, l plan.Location) bool {
 	var actions []plan.Action
-	var visit func(*plan.Plan)
-	visit = func(p *plan.Plan) {
-		if p == nil {
-			return
-		}
-		for _, c := range p.AllChanges() {
-			if p.Stack == l.Stack && state.Subject(c.LogicalID) == l.LogicalID {
-				actions = append(actions, c.Action)
+	for _, st := range preview.Stacks {
+		for p := range plantree.All(st.Plan) {
+			for _, c := range p.AllChanges() {
+				if p.Stack == l.Stack && state.Subject(c.LogicalID) == l.LogicalID {
+					actions = append(actions, c.Action)
+				}
 			}
 		}
-		for _, child := range p.Children {
-			visit(child)
-		}
-	}
-	for _, st := range preview.Stacks {
-		visit(st.Plan)
 	}
 	return slices.Contains(actions, plan.Retain) && !slices.Contains(actions, plan.Delete)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/plantree"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -61,8 +62,7 @@ func Done(s *result.Stack) result.Counts {
 		return n
 	}
 	done := completed(s)
-	var correct func(p *plan.Plan)
-	correct = func(p *plan.Plan) {
+	for p := range plantree.All(s.Plan) {
 		prefix := strings.TrimPrefix(stackname.ToSlash(strings.TrimPrefix(p.Stack, s.Plan.Stack))+"/", "/")
 		for c, action := range Recounted(p) {
 			performed, found := done[operation{prefix + c.LogicalID, c.Action == plan.Delete}]
@@ -70,11 +70,7 @@ func Done(s *result.Stack) result.Counts {
 				n.Updated++
 			}
 		}
-		for _, child := range p.Children {
-			correct(child)
-		}
 	}
-	correct(s.Plan)
 	return n
 }
 

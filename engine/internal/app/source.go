@@ -3,6 +3,7 @@ package app
 import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/plantree"
 )
 
 // Locate adds the app's source lines to the failures, risks and changes of the target's result.
@@ -12,8 +13,7 @@ func (t *Target) Locate(s *result.Stack) {
 	}
 	s.Sources = nil
 	removed := map[string]bool{}
-	var visit func(*plan.Plan)
-	visit = func(p *plan.Plan) {
+	for p := range plantree.All(s.Plan) {
 		for _, c := range p.Changes {
 			if c.Action == plan.NoChange {
 				continue
@@ -28,12 +28,6 @@ func (t *Target) Locate(s *result.Stack) {
 			}
 			s.Sources[c.Path] = result.Source(at)
 		}
-		for _, child := range p.Children {
-			visit(child)
-		}
-	}
-	if s.Plan != nil {
-		visit(s.Plan)
 	}
 	for i := range s.Failures {
 		f := &s.Failures[i]

@@ -24,6 +24,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/plantree"
 )
 
 // readTimeout limits the time that one check can add to a plan.
@@ -75,7 +76,7 @@ func Run(ctx context.Context, p *planner.Plan, opt Options) error {
 	if err := p.RefuseTakenNames(ctx); err != nil {
 		return err
 	}
-	opt.Upstream = withNested(opt.Upstream)
+	opt.Upstream = slices.Collect(plantree.All(opt.Upstream...))
 	s := &pass{Options: opt, env: p.Stack().Run.Env, top: p, features: p.Stack().Target.Features, byType: map[string][]*resource{}, unchecked: map[string]string{}}
 	s.addResources(p, nil)
 	if s.Shown {
@@ -142,13 +143,6 @@ func (s *pass) warn(unchecked []string) {
 			report.Warn("%s (%s) is likely to fail: %s; "+advice.NewestVersion+" stops before the first change", f.of.location(), f.of.Type, f.message)
 		}
 	}
-}
-
-func withNested(plans []*plan.Plan) (all []*plan.Plan) {
-	for _, p := range plans {
-		all = append(append(all, p), withNested(p.Children)...)
-	}
-	return all
 }
 
 // read starts a check that calls AWS. It runs in the background, within the concurrency limit for

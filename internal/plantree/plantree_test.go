@@ -1,0 +1,28 @@
+package plantree
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/plan"
+)
+
+func TestParentsComeBeforeTheirNestedPlans(t *testing.T) {
+	tree := func(name string, children ...*plan.Plan) *plan.Plan {
+		return &plan.Plan{Stack: name, Children: children}
+	}
+	plans := []*plan.Plan{tree("A", tree("A~B", tree("A~B~C")), tree("A~D")), nil, tree("E")}
+	want := []string{"A", "A~B", "A~B~C", "A~D", "E"}
+	for n := 1; n <= len(want); n++ {
+		var got []string
+		for p := range All(plans...) {
+			got = append(got, p.Stack)
+			if len(got) == n {
+				break
+			}
+		}
+		if !slices.Equal(got, want[:n]) {
+			t.Errorf("the first %d plans: got %q, want %q", n, got, want[:n])
+		}
+	}
+}

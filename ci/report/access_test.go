@@ -217,3 +217,5 @@ func TestAccessChangesFit100ColumnsAndLoseNoText(t *testing.T) {
 		}
 	}
 }
+
+func accessOf(run *result.Run) access { return sharedAccessOf(run, nil) }

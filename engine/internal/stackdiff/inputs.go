@@ -140,10 +140,6 @@ func (c *Comparison) causes(v any) (all []string) {
 	return slices.Compact(all)
 }
 
-// ReadsChangedInput reports whether an expression of the plan can change its value although its text
-// stays the same, because it reads a changed parameter, mapping, condition or value of another stack.
-func (c *Comparison) ReadsChangedInput(v any) bool { return c.causes(v) != nil }
-
 type scenarioCondition struct {
 	scenario int
 	name     string

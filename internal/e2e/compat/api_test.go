@@ -19,12 +19,12 @@ import (
 const module = "github.com/org/cdkd-action"
 
 // TestGoAPIStaysCompatible uses apidiff to compare the public packages with the API that was
-// recorded for each release.
+// recorded for the last release. That release passed this test, so its API contains the earlier ones.
 func TestGoAPIStaysCompatible(t *testing.T) {
 	t.Parallel()
 	files := token.NewFileSet()
 	current := publicPackages(t, files)
-	forReleases(t, firstRelease, func(t *testing.T, r release) { compareAPI(t, r, files, current) })
+	forReleases(t, releases[len(releases)-1], func(t *testing.T, r release) { compareAPI(t, r, files, current) })
 }
 
 func compareAPI(t *testing.T, with release, files *token.FileSet, current []*types.Package) {

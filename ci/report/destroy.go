@@ -7,9 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/stackname"
 )
-
-const nestedStackType = "AWS::CloudFormation::Stack"
 
 // DestroyOverview lists the stacks that a destroy has selected, by account and region, with their data
 // stores. A stack without a plan shows its message, or else that it has no state.
@@ -82,7 +81,7 @@ func (t *layout) storesOf(s *result.Stack) (stores []danger) {
 		}
 		for _, c := range in.plan.AllChanges() {
 			// A retained nested stack is not planned, so it stands for its stores.
-			mayHoldData := c.HoldsData() || c.Type == nestedStackType
+			mayHoldData := c.HoldsData() || c.Type == stackname.NestedType
 			listed := slices.ContainsFunc(stores, func(d danger) bool { return d.change == c })
 			if c.Action == plan.Retain && mayHoldData && !listed {
 				stores = append(stores, danger{in: in, change: c})
@@ -96,7 +95,7 @@ func (t *layout) storeRow(store danger, more string) string {
 	c := store.change
 	text := oneLine(store.in.path(c.LogicalID)) + shortType(c.Type) + more
 	switch {
-	case c.Action == plan.Retain && c.Type == nestedStackType:
+	case c.Action == plan.Retain && c.Type == stackname.NestedType:
 		text += ": stays in AWS, with its resources"
 	case c.Action == plan.Retain:
 		text += ": stays in AWS"

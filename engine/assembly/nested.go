@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/remote"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // nested reads the templates of t's nested stacks. If a nested stack's template is not in the
@@ -23,7 +24,7 @@ func (r *reader) nested(t *template.Template, top *Stack, stack string, ancestor
 	var remotes []string
 	parent := ancestors[len(ancestors)-1]
 	for _, res := range t.Resources {
-		if res.Type != "AWS::CloudFormation::Stack" {
+		if res.Type != stackname.NestedType {
 			continue
 		}
 		file, err := r.child(res, top, parent)

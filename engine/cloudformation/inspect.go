@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const updateSet = "cdkd-update"
@@ -104,7 +105,7 @@ func (a Allowed) violation(change *types.ResourceChange, resolved bool) string {
 	if change == nil {
 		return ""
 	}
-	id, nested := aws.ToString(change.LogicalResourceId), aws.ToString(change.ResourceType) == nestedType
+	id, nested := aws.ToString(change.LogicalResourceId), aws.ToString(change.ResourceType) == stackname.NestedType
 	switch {
 	case change.Action == types.ChangeActionAdd && slices.Contains(a.Add, id):
 		return ""

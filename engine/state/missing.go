@@ -154,7 +154,7 @@ func (s *Store) Stateless(ctx context.Context, wholeBucket bool) ([]*Stack, erro
 		case has(f, recordName):
 			record, _ := stack(f).View(ctx) // other checks report unreadable state
 			for _, id := range record.LogicalIDs() {
-				if child := (folder{f.prefix, stackname.Child(f.stack, id), f.region}); record.Row(id).ResourceType == "AWS::CloudFormation::Stack" && !has(child, recordName) {
+				if child := (folder{f.prefix, stackname.Child(f.stack, id), f.region}); record.Row(id).ResourceType == stackname.NestedType && !has(child, recordName) {
 					found[i] = append(found[i], stack(child))
 				}
 			}

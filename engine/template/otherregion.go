@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/dynamicref"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A dynamic reference that identifies a secret by name, not by ARN, carries no region. If a
@@ -26,7 +27,7 @@ func (e *evaluation) receive(v any, region string, at *place) error {
 	section, rest, _ := strings.Cut(at.String(), ".")
 	id, _, _ := strings.Cut(rest, ".")
 	r := e.s.resources[id]
-	resolvedAgain := section == "Outputs" || (r != nil && (r.Type == "AWS::CloudFormation::Stack" || catalog.IsCustom(r.Type)))
+	resolvedAgain := section == "Outputs" || (r != nil && (r.Type == stackname.NestedType || catalog.IsCustom(r.Type)))
 	for _, reference := range dynamicref.Find(value.JSON(v)) {
 		if reference.ByARN() {
 			continue

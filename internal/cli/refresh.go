@@ -63,7 +63,7 @@ func (s *step) noteUnrefreshed(ctx context.Context, all []engine.RefreshedStack)
 		for _, r := range parent.Resources {
 			child := state.Ref{Stack: stackname.Child(parent.Stack, r.LogicalID), Region: parent.Region}
 			isChild := func(other engine.RefreshedStack) bool { return other.Ref == child }
-			if r.Type == format.NestedStackType && !slices.ContainsFunc(all, isChild) {
+			if r.Type == stackname.NestedType && !slices.ContainsFunc(all, isChild) {
 				s.noteNestedLeftOut(ctx, paths, parent.Ref, r.LogicalID)
 			}
 		}

@@ -9,6 +9,9 @@ import "strings"
 
 const separator = "~"
 
+// NestedType is the resource type with which a template declares a nested stack.
+const NestedType = "AWS::CloudFormation::Stack"
+
 // Child returns the name of the stack that parent declares under a logical ID.
 func Child(parent, logicalID string) string { return parent + separator + logicalID }
 

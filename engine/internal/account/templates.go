@@ -6,6 +6,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/cfnstack"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // withNested returns a stack and all stacks nested in it, parents first.
@@ -20,7 +21,7 @@ func withNested(t *app.Target) []*app.Target {
 // offlineRouter returns a router that can tell which provider handles a resource. The providers
 // have no AWS clients and must not be called.
 func offlineRouter(env *run.Env, options provider.RouterOptions) *provider.Router {
-	builtIn := map[string]provider.Provider{restype.NestedStack: restype.NestedPlaceholder{}}
+	builtIn := map[string]provider.Provider{stackname.NestedType: restype.NestedPlaceholder{}}
 	router := provider.NewRouter(options, nil, nil, builtIn, env.Types())
 	router.CloudFormation = &cfnstack.Provider{}
 	return router

@@ -22,6 +22,7 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // CheckTypes rejects resource types that no provider can manage.
@@ -36,7 +37,7 @@ func (s *Stacks) CheckTypes(ctx context.Context, options provider.RouterOptions)
 // that every command chooses the same providers. The returned router can choose providers but not
 // call them.
 func (a *AccountStacks) ReadRegistry(ctx context.Context, options provider.RouterOptions) *provider.Router {
-	router := provider.NewRouter(options, nil, nil, map[string]provider.Provider{restype.NestedStack: restype.NestedPlaceholder{}}, a.Env.Types())
+	router := provider.NewRouter(options, nil, nil, map[string]provider.Provider{stackname.NestedType: restype.NestedPlaceholder{}}, a.Env.Types())
 	router.CloudFormation = &cfnstack.Provider{}
 	a.described = a.DescribeTypes(ctx, router)
 	return router

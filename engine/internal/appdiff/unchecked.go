@@ -9,7 +9,6 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/graph"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/stackdiff"
 	"github.com/org/cdkd-action/engine/plan"
@@ -71,7 +70,7 @@ func (s *stack) noteReplacementsBySSM(in *stackdiff.Comparison) {
 	}
 }
 
-func isNestedStack(typ string) bool { return typ == restype.NestedStack || remote.Is(typ) }
+func isNestedStack(typ string) bool { return typ == stackname.NestedType || remote.Is(typ) }
 
 // noteUncheckedIn does that for one template and those nested in it. base is nil for a new stack. It
 // returns the nested stacks whose templates are not in the assembly.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/stackname"
@@ -124,7 +123,7 @@ func Contents(ctx context.Context, store *state.Store, name, region string) (ret
 		switch row := record.Row(id); {
 		case row.DeletionPolicy == "Retain":
 			retains = true
-		case row.ResourceType != restype.NestedStack:
+		case row.ResourceType != stackname.NestedType:
 			rows = true
 		default:
 			childRetains, childRows, err := Contents(ctx, store, stackname.Child(name, id), region)

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider/customresource"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An Operation is a provider call in progress.
@@ -102,7 +103,7 @@ func (op *Operation) End(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.running, keyOf(*entry))
-	inDoubt := err != nil && entry.ChangeType == state.OpUpdate && entry.ResourceType != restype.NestedStack &&
+	inDoubt := err != nil && entry.ChangeType == state.OpUpdate && entry.ResourceType != stackname.NestedType &&
 		p.stack.Inventory.InDoubt(entry.LogicalID) != nil
 	switch {
 	case p.suspend(entry, err):
@@ -129,7 +130,7 @@ func (p *Pending) suspend(op *state.OpenOperation, err error) bool {
 	handler, inHandler := errors.AsType[*customresource.OpenError](err)
 	partial, exists := errors.AsType[*provider.PartialError](err)
 	switch {
-	case op.ResourceType == restype.NestedStack:
+	case op.ResourceType == stackname.NestedType:
 		// Even after a successful deploy, a nested stack may have replaced resources that await
 		// deletion.
 		op.Stage = state.StageAccepted
@@ -181,7 +182,7 @@ func (p *Pending) SetNested(logicalID string, pending bool) {
 // that the next run deploys it again.
 func (p *Pending) SuspendNested(logicalID string, row *state.Resource) {
 	op := p.startedNow(state.OpenOperation{
-		LogicalID: logicalID, ResourceType: restype.NestedStack, ChangeType: state.OpUpdate,
+		LogicalID: logicalID, ResourceType: stackname.NestedType, ChangeType: state.OpUpdate,
 		PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy,
 	})
 	op.Stage = state.StageAccepted

@@ -5,9 +5,9 @@ import (
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/planner"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // updateDependents updates resources that the plan left unchanged, but that refer to an attribute
@@ -36,7 +36,7 @@ func (g *Template) updateDependent(ctx context.Context, c *plan.Change) error {
 	if reference == "" {
 		return nil
 	}
-	if row := g.sentRow(c.LogicalID); !g.host.NeedsApproval() && c.Type != restype.NestedStack && !staterow.HasMasks(row) {
+	if row := g.sentRow(c.LogicalID); !g.host.NeedsApproval() && c.Type != stackname.NestedType && !staterow.HasMasks(row) {
 		resolved, err := g.resolve(ctx, c.LogicalID)
 		if err != nil {
 			return g.report.Fail(c, row.PhysicalID, err)

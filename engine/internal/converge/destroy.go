@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
@@ -69,7 +68,7 @@ func (l *Loop) reportRemaining() {
 // were kept only to list the resources that the rollback retained.
 func (l *Loop) destroyOrphanedStacks(ctx context.Context) error {
 	for _, o := range l.inv.Header().Orphans {
-		if o.State.ResourceType != restype.NestedStack {
+		if o.State.ResourceType != stackname.NestedType {
 			continue
 		}
 		_, hasRows, err := checkpoint.Contents(ctx, l.stack.Run.Store, stackname.Child(l.stack.Target.Name, o.LogicalID), l.stack.Target.Region)
@@ -106,7 +105,7 @@ func (l *Loop) saveRemaining(hadExports bool) {
 func (l *Loop) deleteState(ctx context.Context, remains func() *state.Remains, deleted func()) error {
 	s := l.stack
 	for _, o := range l.inv.Header().Orphans {
-		if o.State.ResourceType != restype.NestedStack {
+		if o.State.ResourceType != stackname.NestedType {
 			l.repairer.Apply(ctx, step.Retain{LogicalID: o.LogicalID, Row: o.State})
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A deferredCleanup holds the deletes of a nested stack, which wait until all creates and updates
@@ -30,7 +30,7 @@ func (g *Template) DeferCleanup(previous *state.Resource) {
 		return
 	}
 	id, parent := g.loop.stack.Target.ParentLogicalID, g.parent.cleanup
-	previous = cmp.Or(previous, &state.Resource{ResourceType: restype.NestedStack})
+	previous = cmp.Or(previous, &state.Resource{ResourceType: stackname.NestedType})
 	// This run will finish the nested stack's pending deletes, so the parent need not record them
 	// for the next run.
 	parent.loop.stack.Pending.SetNested(id, false)

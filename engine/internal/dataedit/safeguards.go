@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/planfact"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // LostSafeguard says how a changed property weakens the backups or the deletion protection of a data
@@ -131,7 +132,7 @@ func (all Stacks) meanTheSame(old, new expression) bool {
 	}
 	return all.resources(func(r resource) bool {
 		stays := r.Action == plan.NoChange || r.Action == plan.Update
-		single := r.Type != "AWS::CloudFormation::Stack" // its outputs name different resources
+		single := r.Type != stackname.NestedType // its outputs name different resources
 		return stays && single && all.refersTo(old, r, before) && all.refersTo(new, r, after)
 	}) != nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/org/cdkd-action/engine/internal/alarm"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/converge"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/rollback"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/step"
@@ -19,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // hasTriggers reports whether this deployer monitors CloudWatch alarms as rollback triggers. A
@@ -111,7 +111,7 @@ func (d *deployer) liveSince() time.Time {
 
 func createsOrUpdates(p *plan.Plan) bool {
 	return slices.ContainsFunc(p.Changes, func(c *plan.Change) bool {
-		return c.Action != plan.NoChange && !c.Gone() && (c.Type != restype.NestedStack || c.Action != plan.Update || len(c.Properties) > 0)
+		return c.Action != plan.NoChange && !c.Gone() && (c.Type != stackname.NestedType || c.Action != plan.Update || len(c.Properties) > 0)
 	}) || slices.ContainsFunc(p.Children, createsOrUpdates)
 }
 

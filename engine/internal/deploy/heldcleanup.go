@@ -11,11 +11,11 @@ import (
 	"github.com/org/cdkd-action/engine/internal/converge"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 var errDeployedAgain = errors.New("another run has changed the stack")
@@ -153,7 +153,7 @@ func (j *job) cleanupOnly() bool { return j.session.cleanupOf != "" }
 // state.
 func keepOnlyDeletes(p *plan.Plan) {
 	for _, c := range p.Changes {
-		if !c.Gone() && c.Type != restype.NestedStack {
+		if !c.Gone() && c.Type != stackname.NestedType {
 			c.Action, c.Properties = plan.NoChange, nil
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/app"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
@@ -61,7 +60,7 @@ func completeRemaining(ctx context.Context, store *state.Store, s *result.Stack)
 		err = add(s.Name)
 	}
 	for i := 0; i < len(s.Remaining) && err == nil; i++ { // the list grows
-		if r := s.Remaining[i]; r.Type == restype.NestedStack {
+		if r := s.Remaining[i]; r.Type == stackname.NestedType {
 			err = add(stackname.Child(r.Stack, r.LogicalID))
 		}
 	}

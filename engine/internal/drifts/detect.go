@@ -109,7 +109,7 @@ func (c *comparison) detect(ctx context.Context) error {
 	// Check the nested stacks from their parent. Stacks are selected by listing state files, so a
 	// nested stack whose state file is missing would otherwise go unnoticed.
 	for _, id := range record.LogicalIDs() {
-		if record.Row(id).ResourceType == restype.NestedStack {
+		if record.Row(id).ResourceType == stackname.NestedType {
 			if err := c.env.CheckStack(ctx, c.recorded.Stack.Run.Store.Stack(stackname.Child(objects.Name, id), objects.Region)); err != nil {
 				return err
 			}
@@ -154,7 +154,7 @@ func (c *comparison) compare(ctx context.Context, record *state.Record, pending 
 	ids := slices.DeleteFunc(record.LogicalIDs(), func(id string) bool {
 		typ := record.Row(id).ResourceType
 		unselected := c.only != nil && !slices.Contains(c.only, id)
-		return typ == restype.NestedStack || typ == restype.CDKMetadata || unselected
+		return typ == stackname.NestedType || typ == restype.CDKMetadata || unselected
 	})
 	c.hasNested = staterow.HasNested(record)
 	resources, inspected := make([]result.DriftedResource, len(ids)), make([]*inspection, len(ids))

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // provenance records how this run obtained a physical resource. The transitions [Created],
@@ -65,7 +65,7 @@ type Updated struct {
 }
 
 func (t Updated) apply(v *Inventory) {
-	if old := v.current.nested[t.LogicalID]; old != nil && t.Row.ResourceType == restype.NestedStack {
+	if old := v.current.nested[t.LogicalID]; old != nil && t.Row.ResourceType == stackname.NestedType {
 		t.Row = t.Row.Clone()
 		t.Row.Off = old.Off
 	}

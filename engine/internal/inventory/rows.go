@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // rows is the in-memory state file, indexed so that no query has to scan it.
@@ -36,7 +36,7 @@ func indexRows(record *state.Record) rows {
 func (r rows) index(logicalID string, row *state.Resource) {
 	name := nameOf(row)
 	r.byName[name] = append(r.byName[name], logicalID)
-	if row.ResourceType == restype.NestedStack {
+	if row.ResourceType == stackname.NestedType {
 		r.nested[logicalID] = row
 	}
 }

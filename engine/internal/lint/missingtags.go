@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/amount"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/stacktags"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // cdkHelper matches the logical IDs of the CDK's own helper resources, which Tags.of
@@ -57,7 +57,7 @@ func (s Stack) untaggedResources(keys []string, path string, missing map[string]
 			continue
 		}
 		// The resources in a nested stack should also have that stack's own tags.
-		if r.Type == restype.NestedStack {
+		if r.Type == stackname.NestedType {
 			if i := slices.IndexFunc(s.Nested, func(n Stack) bool { return n.Target.ParentLogicalID == r.LogicalID }); i >= 0 {
 				resources = append(resources, s.Nested[i].untaggedResources(slices.Concat(keys, tags), path+r.LogicalID+"/", missing)...)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Planned is the plan of one top-level or nested stack, and the state that it starts from.
@@ -112,7 +113,7 @@ func (d *detector) collect(s Planned) {
 		}
 		r := newResource(plan.Location{Stack: s.Plan.Stack, LogicalID: c.LogicalID}, c.Type, c.PhysicalID)
 		switch row := s.Record.Row(c.LogicalID); {
-		case c.Type == nestedStackType:
+		case c.Type == stackname.NestedType:
 		case c.Gone() && row != nil:
 			r.outside, r.properties = s.Outside, withoutPathTags(row.Properties)
 			d.removed, d.removedOfType[r.typ] = append(d.removed, r), append(d.removedOfType[r.typ], r)

@@ -49,7 +49,7 @@ func (r Records) linked() (names []string) {
 			continue
 		}
 		for id, row := range record.Resources {
-			if row.ResourceType == nestedStackType {
+			if row.ResourceType == stackname.NestedType {
 				names = append(names, stackname.Child(stack, id))
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const queueType = "AWS::SQS::Queue"
@@ -52,7 +53,7 @@ func TestMappingFileIsValidatedAndFilteredByEnvironment(t *testing.T) {
 func fixture(recorded, declared, entries string) (App, Records) {
 	typeOf := func(l plan.Location) string {
 		if strings.HasPrefix(l.LogicalID, "N") {
-			return nestedStackType
+			return stackname.NestedType
 		}
 		if strings.HasPrefix(l.LogicalID, "Table") {
 			return "AWS::DynamoDB::Table"

@@ -13,8 +13,6 @@ import (
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
-const nestedStackType = "AWS::CloudFormation::Stack"
-
 // An Error explains why an entry of the mapping file cannot be applied.
 type Error struct {
 	Entry
@@ -139,7 +137,7 @@ func (e *Edit) check(app App, entry Entry, row *state.Resource) error {
 		return &Error{entry, "the app does not declare the destination in this account and region", correct}
 	case typ != row.ResourceType:
 		return &Error{entry, fmt.Sprintf("its type is %s, but the destination's is %s", row.ResourceType, typ), correct}
-	case typ == nestedStackType:
+	case typ == stackname.NestedType:
 		return &Error{entry, "a nested stack cannot be moved as a whole", "keep its logical ID, or move its resources"}
 	case e.After.row(entry.To) != nil:
 		return &Error{entry, "the destination is already in state", correct + ", or remove the destination with state orphan --resource"}
@@ -162,10 +160,10 @@ func (e *Edit) addNestedStacks(app App, entry Entry, stack string) error {
 	}
 	switch row := e.After.row(l); {
 	case row == nil && e.After[stack] == nil:
-		e.set(l, &state.Resource{ResourceType: nestedStackType, PhysicalID: app.NestedID(l), Properties: &value.Object{}, ProvisionedBy: state.BySDK})
+		e.set(l, &state.Resource{ResourceType: stackname.NestedType, PhysicalID: app.NestedID(l), Properties: &value.Object{}, ProvisionedBy: state.BySDK})
 	// Either the nested stack was retained and has state that its parent does not list, or its
 	// logical ID still belongs to a resource of another type.
-	case row == nil, row.ResourceType != nestedStackType:
+	case row == nil, row.ResourceType != stackname.NestedType:
 		return &Error{entry, "the nested stack is not deployed yet", "deploy the nested stack first, and move the resource in a later deploy"}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Claims compares a stack's resources with those of other stacks.
@@ -113,7 +114,7 @@ func (c *Claims) Serialize(typ string, row *state.Resource, wanted *value.Object
 // possible if the template declares its name, or if its create overwrites an existing resource, as
 // a bucket policy's does.
 func (c *Claims) movable(logicalID string, row *state.Resource) bool {
-	if restype.IsCustom(row.ResourceType) || row.ResourceType == restype.NestedStack {
+	if restype.IsCustom(row.ResourceType) || row.ResourceType == stackname.NestedType {
 		return false
 	}
 	if name := plan.PhysicalName(c.stack.Target.Name, logicalID, row.ResourceType, row.Properties); name.Property != "" {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/app"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -265,7 +264,7 @@ func (c *Claims) readAppStacks(ctx context.Context, targets []*app.Target, typ s
 			s.record = records[i]
 			all = append(all, s)
 			for _, id := range s.record.LogicalIDs() {
-				if s.record.Row(id).ResourceType != restype.NestedStack {
+				if s.record.Row(id).ResourceType != stackname.NestedType {
 					continue
 				}
 				child := appStack{ref: state.Ref{Stack: stackname.Child(s.ref.Stack, id), Region: s.ref.Region}}
@@ -304,7 +303,7 @@ func (c *Claims) SurveyEarly(ctx context.Context, record *state.Record) (wait fu
 func (c *Claims) PredictConflicts(ctx context.Context) (map[string]*NameTakenError, error) {
 	conflicts := map[string]*NameTakenError{}
 	for _, change := range c.desired.changes() {
-		if (change.Action != plan.Create && change.Action != plan.Replace) || change.Refused != "" || change.Type == restype.NestedStack {
+		if (change.Action != plan.Create && change.Action != plan.Replace) || change.Refused != "" || change.Type == stackname.NestedType {
 			continue
 		}
 		name := plan.PhysicalName(c.stack.Target.Name, change.LogicalID, change.Type, change.Desired)

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Many physical IDs are just names, so once a run has deleted a resource, anyone can create another
@@ -66,7 +67,7 @@ func (p *Prover) holderOfRow(ctx context.Context, req *provider.Request, row *st
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
 	p.Names.Set(req)
 	switch driver := p.Cloud.Router().Driver(row.ResourceType); {
-	case restype.IsCustom(row.ResourceType), row.ResourceType == restype.NestedStack, row.ProvisionedBy == state.ByCloudFormation:
+	case restype.IsCustom(row.ResourceType), row.ResourceType == stackname.NestedType, row.ProvisionedBy == state.ByCloudFormation:
 	case driver == nil || row.ProvisionedBy == state.ByCloudControl:
 		held, err = p.Cloud.CloudControl().Holder(ctx, req)
 	case !staterow.Masked(req.Name) && !strings.Contains(req.Name, "{{resolve:"):

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An upsert is a create call that succeeds even if the resource already exists. It can return a
@@ -229,7 +230,7 @@ func (p *Prover) Owns(ctx context.Context, logicalID string, row *state.Resource
 // bucket. Attachments and custom resources are excluded because their IDs could match by mistake: a
 // bucket policy has its bucket's ID, and a handler can return any ID.
 func (p *Prover) CanHost(row *state.Resource) bool {
-	if restype.IsCustom(row.ResourceType) || row.ResourceType == restype.NestedStack {
+	if restype.IsCustom(row.ResourceType) || row.ResourceType == stackname.NestedType {
 		return false
 	}
 	driver := p.Cloud.Router().Driver(row.ResourceType)

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // EmptyStores returns the data stores that a new top-level stack is known to create empty. A stack
@@ -22,7 +22,7 @@ func (p *Plan) EmptyStores() (stores []plan.Location) {
 			at := plan.Location{Stack: planned.Plan.Stack, LogicalID: c.LogicalID}
 			arrives := slices.ContainsFunc(moves, func(m plan.Move) bool { return m.To == at && m.From.TopStack() != p.target.Name })
 			switch {
-			case c.Type == restype.NestedStack, arrives, c.TakesBack():
+			case c.Type == stackname.NestedType, arrives, c.TakesBack():
 			case c.Action != plan.Create:
 				return nil
 			case planned.startsEmpty(c) && !planned.mayExist(c):

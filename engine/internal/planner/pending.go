@@ -8,12 +8,12 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/planfact"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // uncertainProperties returns, by logical ID, the properties whose values in AWS are unknown,
@@ -23,7 +23,7 @@ func (pl *Planner) uncertainProperties(record *state.Record) map[string][]string
 	all := map[string][]string{}
 	for id, op := range pl.stack.Inventory.AllInDoubt() {
 		row := record.Row(id)
-		if row == nil || op.ChangeType != state.OpUpdate || op.ResourceType == restype.NestedStack {
+		if row == nil || op.ChangeType != state.OpUpdate || op.ResourceType == stackname.NestedType {
 			continue
 		}
 		if op.PropertiesOmitted {
@@ -44,7 +44,7 @@ func (pl *Planner) uncertainProperties(record *state.Record) map[string][]string
 // operation, so that the deploy resumes the work in it.
 func (pl *Planner) visitInterruptedNested(p *plan.Plan) {
 	for id := range pl.stack.Inventory.AllInDoubt() {
-		if c := p.Change(id); c != nil && c.Type == restype.NestedStack && c.Action == plan.NoChange {
+		if c := p.Change(id); c != nil && c.Type == stackname.NestedType && c.Action == plan.NoChange {
 			c.Action, c.ChildChanged = plan.Update, true
 		}
 	}
@@ -58,7 +58,7 @@ func (pl *Planner) AssumePending(pending *state.Pending) {
 		return
 	}
 	for _, op := range pending.Operations {
-		if op.ChangeType == state.OpUpdate && op.Stage != state.StageSettling && op.ResourceType != restype.NestedStack && !op.Void && op.Malformed == "" {
+		if op.ChangeType == state.OpUpdate && op.Stage != state.StageSettling && op.ResourceType != stackname.NestedType && !op.Void && op.Malformed == "" {
 			pl.stack.Inventory.Apply(inventory.InDoubt{Op: op})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // readopt re-imports the resources that a rollback retained and the template still
@@ -73,7 +74,7 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 // must still declare its logical ID and type, and must not give it an explicit name.
 func canReadopt(stack string, declared []*template.Resource, o state.Orphan) bool {
 	i := slices.IndexFunc(declared, func(r *template.Resource) bool { return r.LogicalID == o.LogicalID && r.Type == o.State.ResourceType })
-	if i < 0 || restype.IsCustom(declared[i].Type) || declared[i].Type == restype.NestedStack {
+	if i < 0 || restype.IsCustom(declared[i].Type) || declared[i].Type == stackname.NestedType {
 		return false
 	}
 	name := plan.PhysicalName(stack, o.LogicalID, declared[i].Type, declared[i].Properties)

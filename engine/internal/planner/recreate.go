@@ -71,7 +71,7 @@ func (pl *Planner) recreationProblem(r *template.Resource, row *state.Resource) 
 	layer, driver := t.RecreationLayer(r.LogicalID), router.Driver(r.Type)
 	toCloudControl := layer == state.ByCloudControl
 	switch {
-	case r.Type == restype.NestedStack:
+	case r.Type == stackname.NestedType:
 		return "is a nested stack: specify its resources as " + stackname.Child(t.Name, r.LogicalID) + ":LogicalID"
 	case restype.HasReplicas(r.Type):
 		return "has replicas in other regions and cannot be recreated"

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // desiredResources evaluates the template's resources with the values known so far.
@@ -97,7 +98,7 @@ func knownAttributes(options provider.RouterOptions) template.Option {
 	return template.Attributes(func(typ, attribute string) bool {
 		shape, ok := schema.Lookup(typ)
 		top, _, _ := strings.Cut(attribute, ".")
-		if !ok || restype.IsCustom(typ) || typ == restype.NestedStack || shape.Properties[top] != nil {
+		if !ok || restype.IsCustom(typ) || typ == stackname.NestedType || shape.Properties[top] != nil {
 			return true
 		}
 		return slices.Contains(options.AllowProperties[typ], attribute) || slices.ContainsFunc(shape.Attributes, func(name string) bool {

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/refmatch"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/dynamicref"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Earlier releases and the cdkd CLI search attributes for every value of a secret, including a
@@ -60,7 +60,7 @@ func attributesIn(text string, row *state.Resource) map[string]string {
 			}
 		}
 	}
-	if row.ResourceType != restype.NestedStack {
+	if row.ResourceType != stackname.NestedType {
 		visit("", row.Attributes)
 	}
 	return found

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/planfact"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // noteUnconfirmed marks a change that takes over the result of an earlier run's unfinished operation.
@@ -97,7 +98,7 @@ func (p *Plan) unconfirmedCreates(ctx context.Context, pending *state.Pending, o
 	for _, op := range pending.Operations {
 		row := p.compared.Row(op.LogicalID)
 		unrecorded := row == nil || (op.Replacing && row.Is(op.Previous))
-		if op.ChangeType == state.OpCreate && unrecorded && !op.Void && op.Malformed == "" && op.ResourceType != restype.NestedStack {
+		if op.ChangeType == state.OpCreate && unrecorded && !op.Void && op.Malformed == "" && op.ResourceType != stackname.NestedType {
 			creates[op.LogicalID] = unconfirmedCreate{op.ResourceType, op.Name, row == nil && plan.Keeps(op.DeletionPolicy)}
 		}
 	}

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/exposure"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A condition can read a value that an earlier stack of the run has yet to write. A dry run then
@@ -46,7 +46,7 @@ func (p *Plan) possibleChange(ctx context.Context, r *template.Resource) (c *pla
 	switch {
 	case row == nil:
 		c.Desired, _ = p.Scope.Decided(ctx, r.Properties).(*value.Object)
-		c.Action, c.Untold = plan.Create, r.Type == restype.NestedStack
+		c.Action, c.Untold = plan.Create, r.Type == stackname.NestedType
 		return c, "is created if the condition is true"
 	case plan.Keeps(row.DeletionPolicy):
 		c.Action = plan.Retain

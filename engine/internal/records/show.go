@@ -9,7 +9,6 @@ import (
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
@@ -95,7 +94,7 @@ func ShowNested(ctx context.Context, env *run.Env, stack, region string) (*Shown
 
 func showNested(ctx context.Context, store *state.Store, stack, region string, in *Shown) error {
 	for _, id := range in.Record.LogicalIDs() {
-		if in.Record.Row(id).ResourceType != restype.NestedStack {
+		if in.Record.Row(id).ResourceType != stackname.NestedType {
 			continue
 		}
 		name := stackname.Child(stack, id)

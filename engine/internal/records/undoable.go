@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/state"
@@ -38,7 +37,7 @@ func (u undoCounter) count(ctx context.Context, place *state.Stack, segments []*
 	for _, segment := range segments {
 		for _, op := range slices.Concat(segment.Failed, segment.Operations) {
 			row := record.Row(op.LogicalID)
-			nested := op.ResourceType == restype.NestedStack
+			nested := op.ResourceType == stackname.NestedType
 			if nested && row != nil {
 				runs[op.LogicalID] = append(runs[op.LogicalID], segment.RunID)
 			}

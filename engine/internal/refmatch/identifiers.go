@@ -9,9 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
-
-const nestedStack = "AWS::CloudFormation::Stack"
 
 var (
 	plainWord = regexp.MustCompile(`^[A-Za-z]*$`)
@@ -41,7 +40,7 @@ func identifiers(row *state.Resource, attributes []string) (all []string) {
 	}
 	inputs := Strings(row.Properties)
 	for _, text := range attributes {
-		if !generic.MatchString(text) && !slices.Contains(inputs, text) && (!plainWord.MatchString(text) || row.ResourceType == nestedStack) {
+		if !generic.MatchString(text) && !slices.Contains(inputs, text) && (!plainWord.MatchString(text) || row.ResourceType == stackname.NestedType) {
 			all = append(all, text)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func row(typ, id string, attributes ...any) *state.Resource {
@@ -71,7 +72,7 @@ func TestWhereTheMatchersDiffer(t *testing.T) {
 		database = row("AWS::RDS::DBInstance", "orders", "Endpoint", value.NewObject("Address", "db1.c1.example.com", "Port", "5432", "HostedZoneId", "Z2R2ITUGPM61AM"))
 		instance = row("AWS::EC2::Instance", "i-0abc", "VpcId", "vpc-0abc")
 		stage    = row("AWS::ApiGateway::Stage", "prod")
-		nested   = row(nestedStack, "arn:cdkd-local:us-east-1:123456789012:nested-stack/App/Inner", "Outputs.Table", "orders", "Outputs.Key", "id", "Outputs.Region", "us-east-1")
+		nested   = row(stackname.NestedType, "arn:cdkd-local:us-east-1:123456789012:nested-stack/App/Inner", "Outputs.Table", "orders", "Outputs.Key", "id", "Outputs.Region", "us-east-1")
 	)
 	for _, tt := range []struct {
 		used       *state.Resource

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const (
@@ -47,7 +48,7 @@ func (u User) holdsAttribute(used *state.Resource) bool {
 	held := func(text string) bool { // a parameter's ARN has its name without the leading slash
 		return len(text) >= shortestAttribute && hasWord(u.properties, strings.TrimPrefix(text, "/"), nameCharacters)
 	}
-	if used.ResourceType == nestedStack {
+	if used.ResourceType == stackname.NestedType {
 		return held(ref(used)) || slices.ContainsFunc(Strings(used.Attributes), held)
 	}
 	// Classifying attributes is slow, so first look for any that is more than a word such as "String".

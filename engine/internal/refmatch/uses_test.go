@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // instanceOf returns a resource whose ID, each part of that, and each attribute has a value of its own.
@@ -83,7 +84,7 @@ func TestDependencyOnlyPermitsAShortNameToMatch(t *testing.T) {
 }
 
 func TestOutputOfANestedStackMatchesWithinAParametersARN(t *testing.T) {
-	stack := row(nestedStack, "Shop~Settings", "Outputs.Name", "/shop/config")
+	stack := row(stackname.NestedType, "Shop~Settings", "Outputs.Name", "/shop/config")
 	if !NewUser(holding("arn:aws:ssm:us-east-1:123456789012:parameter/shop/config")).MayUse("Settings", stack) {
 		t.Error("the ARN does not match")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // AWS deletes some resources along with their parent, such as a function's aliases or a database's
@@ -24,7 +25,7 @@ import (
 // that it must be read after that delete.
 func (r *Repairer) MayCascade(row *state.Resource, typ string) bool {
 	switch {
-	case restype.IsCustom(row.ResourceType), row.ResourceType == restype.NestedStack, row.ProvisionedBy == state.ByCloudFormation:
+	case restype.IsCustom(row.ResourceType), row.ResourceType == stackname.NestedType, row.ProvisionedBy == state.ByCloudFormation:
 		return false
 	case row.Off != nil: // state marks the resource as detached, so it will be reattached
 		return false

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // IDSubstitutesFor reports whether Fn::GetAtt falls back to the physical ID while an attribute is
@@ -26,7 +27,7 @@ func SecretAvailability(typ, logicalID string) string {
 		return hint
 	case IsCustom(typ):
 		return afterUpdate + ", or recreated by a deploy with recreate: " + logicalID
-	case typ == NestedStack:
+	case typ == stackname.NestedType:
 		return "it is available only to a deploy that recreates the secret in that stack or receives it as input"
 	}
 	return afterUpdate

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const (
@@ -27,7 +28,7 @@ func Duration(typ string) time.Duration { return catalog.Of(typ).Duration }
 // MinTimeout returns the time limit that an operation on the type needs at least.
 func MinTimeout(router *provider.Router, typ string) time.Duration {
 	switch {
-	case typ == NestedStack:
+	case typ == stackname.NestedType:
 		return 24 * time.Hour // its resources have their own limits
 	case IsCustom(typ), Duration(typ) >= 4*time.Minute, cloudcontrol.Slow(typ), router.NeedsCloudFormation(typ):
 		return max(time.Hour, cloudcontrol.Limit(typ, "CREATE"))

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // IsCustom reports whether typ is a custom resource type.
@@ -14,7 +15,7 @@ func IsCustom(typ string) bool {
 // Service returns the service prefix of a type, such as AWS::SQS or Custom. It returns "" for a
 // nested stack, which calls no service itself and only waits for its own resources.
 func Service(typ string) string {
-	if typ == NestedStack {
+	if typ == stackname.NestedType {
 		return ""
 	}
 	if i := strings.LastIndex(typ, "::"); i >= 0 {

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Automatic rolls back the operations of this run's failed deploy and updates the rollback journal.
@@ -60,7 +60,7 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 }
 
 func undoMayDelete(op *state.Operation) bool {
-	return op.ChangeType == state.OpCreate || op.ResourceType == restype.NestedStack || staterow.Replaced(op) ||
+	return op.ChangeType == state.OpCreate || op.ResourceType == stackname.NestedType || staterow.Replaced(op) ||
 		(op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // deleteRemnants deletes the resources left by this run's failed creates. It runs first, while the
@@ -73,7 +74,7 @@ func (g *goal) tryFailed(ctx context.Context, a *attempt) (undone bool, _ error)
 		g.progress.addUser(g.failedUser(op, g.operations, true))
 	case automatic:
 		g.inv.Apply(inventory.PartialResolved{LogicalID: id}, inventory.FailureUndone{Op: op})
-	case op.ResourceType != restype.NestedStack:
+	case op.ResourceType != stackname.NestedType:
 		g.inv.Apply(inventory.Finished{LogicalID: id, ChangeType: state.OpUpdate})
 		if !g.sameRun() {
 			g.countUndone(op)
@@ -115,14 +116,14 @@ func (g *goal) failedUser(op *state.Operation, completed []*state.Operation, per
 // revert-failed option. Two cases are always undone: a failed create that left a resource, because
 // only the journal lists that resource, and an update that was merely interrupted.
 func (s scope) reverts(segment *state.Segment, op *state.Operation) bool {
-	interrupted := segment.Reason == state.Interrupted && op.ChangeType == state.OpUpdate && op.ResourceType != restype.NestedStack
+	interrupted := segment.Reason == state.Interrupted && op.ChangeType == state.OpUpdate && op.ResourceType != stackname.NestedType
 	return s.revertFailed || staterow.IsPartialCreate(op) || interrupted
 }
 
 // leavesPartlyApplied reports whether op is a failed update that may have changed its resource, and
 // that the rollback does not revert for lack of the revert-failed option.
 func (s *Stack) leavesPartlyApplied(in scope, segment *state.Segment, op *state.Operation) bool {
-	if op.ChangeType != state.OpUpdate || op.ResourceType == restype.NestedStack || in.reverts(segment, op) || in.excludes(op.LogicalID) {
+	if op.ChangeType != state.OpUpdate || op.ResourceType == stackname.NestedType || in.reverts(segment, op) || in.excludes(op.LogicalID) {
 		return false
 	}
 	pending := s.inv.InDoubt(op.LogicalID)
@@ -141,7 +142,7 @@ func (g *goal) undoFailures(ctx context.Context, segment *state.Segment) (unreve
 			u.untried = true
 			g.progress.addUser(u)
 			unreverted = append(unreverted, op)
-		case !g.scope.reverts(segment, op) && !(update && op.ResourceType == restype.NestedStack):
+		case !g.scope.reverts(segment, op) && !(update && op.ResourceType == stackname.NestedType):
 		case update && g.scope.excludes(op.LogicalID):
 			g.concluded.Add(op)
 		case update:
@@ -215,7 +216,7 @@ func (g *goal) undoFailure(ctx context.Context, op *state.Operation, s step.Reve
 	switch {
 	case op.ChangeType == state.OpDelete:
 		return nil
-	case op.ResourceType == restype.NestedStack && op.ChangeType == state.OpUpdate:
+	case op.ResourceType == stackname.NestedType && op.ChangeType == state.OpUpdate:
 		// It is not an error if the nested stack's journal lacks this run, because it has then
 		// already rolled itself back.
 		_, err := g.undoNested(ctx, g.owner.nested(op.LogicalID))

@@ -9,7 +9,6 @@ import (
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/refmatch"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -109,7 +108,7 @@ func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bo
 	if err != nil {
 		return false, err
 	}
-	mayHaveAdopted := func(op *state.Operation) bool { return op.Existing != nil || op.ResourceType == restype.NestedStack }
+	mayHaveAdopted := func(op *state.Operation) bool { return op.Existing != nil || op.ResourceType == stackname.NestedType }
 	segment := journal.Segment(g.scope.runID)
 	createdAll := segment != nil && segment.InitialDeploy && !slices.ContainsFunc(segment.Operations, mayHaveAdopted)
 	keepsSome := retains || g.scope.within(id).orphan != nil

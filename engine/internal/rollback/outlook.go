@@ -7,11 +7,11 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/refmatch"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An outlook holds the consequences of a rollback that its plan does not show, for a stack and its
@@ -88,7 +88,7 @@ func (o *outlook) add(s *Stack, p *plan.Plan, record *state.Record, journal *sta
 			o.stores = append(o.stores, current)
 		}
 		switch {
-		case current.row.ResourceType == restype.NestedStack: // its resources are added separately
+		case current.row.ResourceType == stackname.NestedType: // its resources are added separately
 		case c != nil && c.Action == plan.Delete:
 		case c != nil && !c.Gone() && oldest[id] != nil:
 			o.restorations, o.survivors = append(o.restorations, restoration{current, oldest[id]}), append(o.survivors, oldest[id])

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // plan returns the changes that the rollback will make to the stack and its nested stacks, or an
@@ -38,7 +38,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 			addOlder(p, c)
 		}
 		for _, op := range slices.Backward(slices.Concat(segment.Failed, segment.Operations)) {
-			if id := op.LogicalID; op.ResourceType == restype.NestedStack && op.ChangeType != state.OpDelete && record.Row(id) != nil {
+			if id := op.LogicalID; op.ResourceType == stackname.NestedType && op.ChangeType != state.OpDelete && record.Row(id) != nil {
 				nested, runs[id] = run.AppendUnique(nested, id), run.AppendUnique(runs[id], segment.RunID)
 			}
 		}
@@ -81,7 +81,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 
 // mayRemove reports whether a change, which may be nil, can delete a resource.
 func mayRemove(c *plan.Change) bool {
-	return c != nil && (c.Action == plan.Delete || c.Action == plan.Replace || c.Type == restype.NestedStack)
+	return c != nil && (c.Action == plan.Delete || c.Action == plan.Replace || c.Type == stackname.NestedType)
 }
 
 // addOlder adds c to the plan. If the plan already undoes a newer operation on the same resource,
@@ -150,7 +150,7 @@ func (s *Stack) readUnlocked(ctx context.Context) (*state.Record, error) {
 	}
 	s.inv.Apply(inventory.Inherited{Instances: inventory.DeposedIn(pending)})
 	for _, op := range pending.Operations {
-		if o := &s.family.outlook; !op.Void && op.ResourceType != restype.NestedStack {
+		if o := &s.family.outlook; !op.Void && op.ResourceType != stackname.NestedType {
 			o.pending = append(o.pending, located{s, op.LogicalID, staterow.New(op.ResourceType, op.PhysicalID, nil)})
 		}
 		if op.ChangeType == state.OpUpdate && op.Malformed == "" && !op.Void {

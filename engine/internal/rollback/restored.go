@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // restored tracks the resources that are rolled back, and how their identifiers have changed.
@@ -92,7 +93,7 @@ func (r *restored) rewrite(values *value.Object, logicalIDs []string) (_ *value.
 // their dependencies. It returns op itself if the rollback has changed none of them.
 func (r *restored) rebase(op *state.Operation) *state.Operation {
 	properties, changed := r.rewrite(op.Previous.Properties, op.Previous.Dependencies)
-	if changed == "" || op.ResourceType == restype.NestedStack {
+	if changed == "" || op.ResourceType == stackname.NestedType {
 		return op
 	}
 	next := *op

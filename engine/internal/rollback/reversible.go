@@ -23,6 +23,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // The journal says whether a replaced resource still existed when its deploy ended, but a later
@@ -128,7 +129,7 @@ func (s *Stack) mayUseUnjournaled(logicalID string, op *state.Operation, record 
 	}
 	// A nested stack's dependencies are saved before its deploy, but its parameters only
 	// afterwards, so the saved parameters may not yet refer to the resource that op created.
-	if row.ResourceType == restype.NestedStack {
+	if row.ResourceType == stackname.NestedType {
 		return op.Previous == nil || !row.Properties.Has("TemplateURL")
 	}
 	return refersToResult(row.Begun, op, record.Row(op.LogicalID))
@@ -153,7 +154,7 @@ func (s *Stack) unjournaledUpdates(ctx context.Context, record *state.Record, jo
 		if op := s.inv.InDoubt(id); op != nil && !journalLists(journal, id) {
 			users = append(users, user{logicalID: id, properties: op.Properties, dependencies: row.Dependencies})
 		}
-		if row.ResourceType != restype.NestedStack || !descend(id) {
+		if row.ResourceType != stackname.NestedType || !descend(id) {
 			continue
 		}
 		below, err := s.nested(id).readUnjournaledUpdates(ctx, journal, in.within(id))
@@ -266,7 +267,7 @@ func (s *Stack) neverDeleted(op *state.Operation, row *state.Resource) bool {
 // in state, for example because it later failed and was deleted.
 func (s *Stack) restorableWithoutRow(op *state.Operation) bool {
 	if op.OldDeletedFirst {
-		return op.Previous != nil && op.ResourceType != restype.NestedStack
+		return op.Previous != nil && op.ResourceType != stackname.NestedType
 	}
 	return staterow.Replaced(op) && op.OldRetained && s.neverDeleted(op, op.Previous)
 }

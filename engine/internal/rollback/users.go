@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // If a resource is not rolled back, the new resources that it uses are kept too, such as a
@@ -150,7 +151,7 @@ func (g *goal) laterUser(logicalID string, replacement *state.Resource) string {
 			continue
 		}
 		concerns := func(op *state.Operation) bool { return op.LogicalID == id }
-		unsaved := row.ResourceType == restype.NestedStack && row.Properties.Len() == 0
+		unsaved := row.ResourceType == stackname.NestedType && row.Properties.Len() == 0
 		uses := unsaved || refmatch.Mentions(row.Properties, replacement)
 		if uses && !slices.ContainsFunc(g.operations, concerns) && !slices.ContainsFunc(g.older, concerns) {
 			return id

@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // By default concurrency is limited per service, so that one service neither
@@ -40,7 +41,7 @@ func (r *Run) Pace(stop <-chan struct{}) graph.Options {
 // service per account and region, so the key combines these three. Global services omit the region.
 func (r *Run) API(region, typ string) string {
 	switch {
-	case typ == restype.NestedStack:
+	case typ == stackname.NestedType:
 		return ""
 	case restype.IsGlobal(typ):
 		return restype.Service(typ) + " " + r.Env.label

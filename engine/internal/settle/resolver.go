@@ -15,7 +15,6 @@ import (
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/repair"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/internal/step"
@@ -25,6 +24,7 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A resolver determines the outcomes of one set of pending operations.
@@ -114,9 +114,9 @@ func (r *resolver) resolve(ctx context.Context, op state.OpenOperation) (outcome
 	}
 	row := r.stack.Inventory.Row(op.LogicalID)
 	switch current := row.Is(staterow.SubjectOf(op)); {
-	case op.ResourceType == restype.NestedStack && row == nil:
+	case op.ResourceType == stackname.NestedType && row == nil:
 		return outcome{text: "no longer in state"}, nil
-	case op.ResourceType == restype.NestedStack:
+	case op.ResourceType == stackname.NestedType:
 		return outcome{stage: op.Stage}, nil // a nested stack resolves its own pending operations when the run reaches it
 	case op.Stage == state.StageSettling && !current:
 		return outcome{text: notInState}, nil

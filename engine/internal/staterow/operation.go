@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // FailedCreateID returns the physical ID with which to delete the resource left by a failed create,
@@ -58,7 +59,7 @@ func Replaced(op *state.Operation) bool {
 
 // AlreadyUndone reports whether an earlier rollback has reverted an update or replacement.
 func AlreadyUndone(op *state.Operation, row *state.Resource) bool {
-	return row != nil && op.Previous != nil && op.ResourceType != restype.NestedStack &&
+	return row != nil && op.Previous != nil && op.ResourceType != stackname.NestedType &&
 		value.Equal(row.Properties, op.Previous.Properties) && !value.Equal(row.Properties, op.Properties)
 }
 

@@ -5,6 +5,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // WithPolicy returns a copy of the state entry with another deletion policy.
@@ -62,7 +63,7 @@ func IsEmpty(record *state.Record) bool { return record == nil || len(record.Res
 // HasNested reports whether a stack's state contains a nested stack.
 func HasNested(record *state.Record) bool {
 	for _, row := range record.Resources {
-		if row.ResourceType == restype.NestedStack {
+		if row.ResourceType == stackname.NestedType {
 			return true
 		}
 	}
@@ -72,7 +73,7 @@ func HasNested(record *state.Record) bool {
 // NestedIDs returns the logical IDs of the nested stacks in a stack's state.
 func NestedIDs(r *state.Record) (ids []string) {
 	for _, id := range r.LogicalIDs() {
-		if r.Row(id).ResourceType == restype.NestedStack {
+		if r.Row(id).ResourceType == stackname.NestedType {
 			ids = append(ids, id)
 		}
 	}

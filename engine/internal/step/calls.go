@@ -20,6 +20,7 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A permit shows that the run has just verified its lock on the stack. Every provider call that
@@ -186,6 +187,6 @@ func dependsOnNew(p *ownership.Prover, logicalID string) bool {
 	return desired != nil && slices.ContainsFunc(desired.Dependencies[logicalID], func(id string) bool {
 		row := p.Stack.Inventory.Row(id)
 		return row != nil && (p.Stack.Fresh(row.PhysicalID) || p.Stack.Inventory.InheritedRow(id, row, time.Time{}) != nil ||
-			(row.ResourceType == restype.NestedStack && desired.Plan.Change(id).Action != plan.NoChange))
+			(row.ResourceType == stackname.NestedType && desired.Plan.Change(id).Action != plan.NoChange))
 	})
 }

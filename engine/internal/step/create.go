@@ -20,6 +20,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Create creates a resource of the template. Get one from [Executor.PrepareCreate].
@@ -258,7 +259,7 @@ func (s Create) finish(ctx context.Context, x *Executor, created provider.Create
 // reused. If they stayed, the next run would resume them on the new resource and report a change.
 func (x *Executor) endStaleOperations(logicalID, physicalID string) {
 	for _, op := range []*state.OpenOperation{x.inventory.Stabilizing(logicalID), x.inventory.InDoubt(logicalID)} {
-		if op != nil && op.PhysicalID == physicalID && op.ResourceType != restype.NestedStack {
+		if op != nil && op.PhysicalID == physicalID && op.ResourceType != stackname.NestedType {
 			x.inventory.Apply(inventory.Finished{LogicalID: logicalID, ChangeType: op.ChangeType})
 		}
 	}
@@ -274,7 +275,7 @@ func (s Create) count(n *result.Counts) {
 }
 
 func (s Create) journalFailure(x *Executor, op *state.Operation, err error) {
-	if id := staterow.FailedCreateID(op.LogicalID, err); op.ResourceType != restype.NestedStack && id != "" {
+	if id := staterow.FailedCreateID(op.LogicalID, err); op.ResourceType != stackname.NestedType && id != "" {
 		op.PhysicalID, op.IDFromError = id, true
 	}
 	// The DeletionPolicy is saved in the rollback journal in every case except a resource left

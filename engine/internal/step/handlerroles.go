@@ -7,6 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // withRoles tells a custom resource's request whose new policies its handler may need.
@@ -44,7 +45,7 @@ func prerequisites(p *ownership.Prover, logicalID string) (rows []*state.Resourc
 			continue
 		}
 		seen[id], queue, rows = true, append(queue, direct(id)...), append(rows, row)
-		if row.ResourceType == restype.NestedStack {
+		if row.ResourceType == stackname.NestedType {
 			rows = append(rows, p.RowsWithin(id)...)
 		}
 	}

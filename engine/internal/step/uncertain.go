@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An update that was interrupted or that failed partway may have taken effect, so the next deploy
@@ -29,7 +29,7 @@ func (s Update) allowForUnknownValues(req *provider.Request, begun *value.Object
 	if begun != nil {
 		mayHave(begun, slices.DeleteFunc(begun.Keys(), s.Row.Properties.Has))
 	}
-	if earlier != nil && req.Type != restype.NestedStack {
+	if earlier != nil && req.Type != stackname.NestedType {
 		mayHave(earlier.Properties, s.Uncertain)
 	} else if s.Uncertain != nil && begun == nil {
 		// No operation was interrupted in this case. The resource's property values are unknown
@@ -69,7 +69,7 @@ func (s Update) onlyReapplies() bool {
 // user discards the pending operation.
 func (s Update) explainReapplied(x *Executor, err error) error {
 	id := s.Change.LogicalID
-	if !s.onlyReapplies() || x.inventory.InDoubt(id) == nil || s.Change.Type == restype.NestedStack {
+	if !s.onlyReapplies() || x.inventory.InDoubt(id) == nil || s.Change.Type == stackname.NestedType {
 		return err
 	}
 	rejectsValues := !provider.Ambiguous(err) && !provider.AccessDenied(err) && !run.Cancelled(err)

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/customresource"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func TestFailedUpdateCountsAsPartialOnlyIfItMayHaveChangedTheResource(t *testing.T) {
@@ -26,7 +26,7 @@ func TestFailedUpdateCountsAsPartialOnlyIfItMayHaveChangedTheResource(t *testing
 		"needs replacement":       {queue, true, &provider.UnsupportedUpdateError{}, false},
 		"handler failed":          {custom, false, &customresource.FailedError{PhysicalID: "id"}, true},
 		"handler was not invoked": {custom, true, refused, false},
-		"nested stack":            {restype.NestedStack, true, refused, false},
+		"nested stack":            {stackname.NestedType, true, refused, false},
 	} {
 		if got := mayHaveUpdated(state.OpenOperation{LogicalID: "A", ResourceType: tt.typ}, tt.hadEffect, tt.err); got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)

@@ -11,12 +11,12 @@ import (
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/app"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // planDeployed makes the importer i compute the stack's new state from the template, parameters and
@@ -66,7 +66,7 @@ func (i *importer) output(ctx context.Context, name string) (v any, exportName s
 func (i *importer) requestAllOf(m *migration, live *cloudformation.Live) {
 	i.migration, i.live, i.all, i.requested = m, live, true, map[string]string{}
 	for _, r := range live.Resources {
-		if r.Type != restype.NestedStack && r.Type != template.MetadataType && live.Template.Object("Resources").Has(r.LogicalID) {
+		if r.Type != stackname.NestedType && r.Type != template.MetadataType && live.Template.Object("Resources").Has(r.LogicalID) {
 			i.requested[r.LogicalID] = r.PhysicalID
 		}
 	}

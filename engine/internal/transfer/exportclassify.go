@@ -20,6 +20,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 const (
@@ -51,7 +52,7 @@ func (x *exporter) classify(ctx context.Context) error {
 		row := x.before.Record.Row(r.LogicalID)
 		x.out.Resources = append(x.out.Resources, ExportedResource{LogicalID: r.LogicalID, Type: r.Type, PhysicalID: row.PhysicalID, Outcome: ExportImported})
 		switch found := &x.out.Resources[len(x.out.Resources)-1]; {
-		case r.Type == restype.NestedStack:
+		case r.Type == stackname.NestedType:
 			found.PhysicalID = ""
 			if err := x.planNested(ctx, r); err != nil {
 				return err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/internal/app"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
@@ -76,7 +75,7 @@ func (m *migration) usesCDKStorage(ctx context.Context) bool {
 		}
 		for _, id := range record.LogicalIDs() {
 			row := record.Row(id)
-			if row.ResourceType == restype.NestedStack { // its template is read from the assembly
+			if row.ResourceType == stackname.NestedType { // its template is read from the assembly
 				stacks = append(stacks, stackname.Child(stacks[0], id))
 			} else if namesCDKStorage(env, t, row.Properties) {
 				return true

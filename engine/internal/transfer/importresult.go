@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An ImportOutcome is the result of importing one resource.
@@ -65,7 +65,7 @@ func (r ImportedResource) inState() bool {
 func (i *Imported) Mapping() map[string]string {
 	found := map[string]string{}
 	for _, r := range i.Resources {
-		if r.inState() && r.Type != restype.NestedStack {
+		if r.inState() && r.Type != stackname.NestedType {
 			found[r.LogicalID] = r.PhysicalID
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Tagged selects resources by tag and maps them to the template.
@@ -130,7 +131,7 @@ func taggedAs(t *app.Target, tags []types.Tag, by string) string {
 		name := strings.Trim(aws.ToString(tag.Value), "/")
 		for _, r := range t.Template.Resources {
 			path := r.Metadata.String("aws:cdk:path")
-			if r.Type == template.MetadataType || r.Type == restype.NestedStack {
+			if r.Type == template.MetadataType || r.Type == stackname.NestedType {
 				continue
 			}
 			if r.LogicalID == name || (path != "" && (path == name || path == name+"/Resource" || path == name+"/Default")) {

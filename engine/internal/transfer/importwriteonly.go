@@ -4,11 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // addWriteOnly adds a resource's declared write-only values to those that could not be compared.
@@ -16,7 +16,7 @@ import (
 // values that CloudFormation sent.
 func (i *importer) addWriteOnly(found *ImportedResource) {
 	row := i.next.Row(found.LogicalID)
-	if i.live != nil || found.Type == restype.NestedStack || row.ProvisionedBy == state.ByCloudFormation {
+	if i.live != nil || found.Type == stackname.NestedType || row.ProvisionedBy == state.ByCloudFormation {
 		return
 	}
 	typ, ok := schema.Lookup(found.Type)

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // withPrerequisitesFirst moves each update that old code needs to just before the first revert that
@@ -43,7 +44,7 @@ func (s *stack) handlerReaders(steps []*Step) map[*Step][]*Step {
 		case step.Failed, step.Op.ChangeType != state.OpUpdate:
 		case restype.IsCustom(r.typ):
 			handlers = s.names.In([]string{step.Op.Properties.String("ServiceToken")}, r)
-		case r.typ == restype.NestedStack:
+		case r.typ == stackname.NestedType:
 			handlers = []*resource{r}
 		}
 		for used := range usedBy(handlers...) {

@@ -8,10 +8,8 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
-
-// NestedStackType is the type of a nested stack that has its own state.
-const NestedStackType = "AWS::CloudFormation::Stack"
 
 // RefreshedText counts the baselines that were refreshed in each stack.
 func RefreshedText(all []engine.RefreshedStack, dryRun bool) string {
@@ -19,7 +17,7 @@ func RefreshedText(all []engine.RefreshedStack, dryRun bool) string {
 	for _, s := range all {
 		// A nested stack has no baseline of its own.
 		resources := slices.DeleteFunc(slices.Clone(s.Resources), func(r engine.RefreshedResource) bool {
-			return r.Type == NestedStackType && r.Refresh == engine.Unreadable
+			return r.Type == stackname.NestedType && r.Refresh == engine.Unreadable
 		})
 		counts := map[engine.Refresh]int{}
 		for _, r := range resources {

@@ -58,9 +58,6 @@ func Recounted(p *plan.Plan) map[*plan.Change]plan.Action {
 // Done counts the operations of a deploy as [Planned] counts its plan, however far the deploy got.
 func Done(s *result.Stack) result.Counts {
 	n := s.Counts
-	if s.Plan == nil {
-		return n
-	}
 	done := completed(s)
 	for p := range plantree.All(s.Plan) {
 		prefix := strings.TrimPrefix(stackname.ToSlash(strings.TrimPrefix(p.Stack, s.Plan.Stack))+"/", "/")

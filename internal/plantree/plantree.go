@@ -14,10 +14,7 @@ func All(plans ...*plan.Plan) iter.Seq[*plan.Plan] {
 
 func walk(plans []*plan.Plan, yield func(*plan.Plan) bool) bool {
 	for _, p := range plans {
-		if p == nil {
-			continue
-		}
-		if !yield(p) || !walk(p.Children, yield) {
+		if p != nil && (!yield(p) || !walk(p.Children, yield)) {
 			return false
 		}
 	}

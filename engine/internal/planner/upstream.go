@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/dynamicref"
+	"github.com/org/cdkd-action/internal/plantree"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -38,11 +39,8 @@ func (u upstream) outputChange(account, stack, region, name string) *plan.Output
 
 // newExport returns the change that adds an export to any stack of a region, or nil.
 func (u upstream) newExport(account, region, name string) *plan.OutputChange {
-	for _, p := range u {
+	for p := range plantree.All(u...) {
 		if o := p.Moved(p.Stack, region, name); o != nil && o.Export && o.Action == plan.Create && p.Account == account {
-			return o
-		}
-		if o := upstream(p.Children).newExport(account, region, name); o != nil {
 			return o
 		}
 	}
@@ -51,15 +49,12 @@ func (u upstream) newExport(account, region, name string) *plan.OutputChange {
 
 // parameterChange returns the change that writes an SSM parameter, or nil.
 func (u upstream) parameterChange(account, region, name string) *plan.Change {
-	for _, p := range u {
+	for p := range plantree.All(u...) {
 		for _, c := range p.Changes {
 			writes := c.Type == restype.SSMParameter && p.Account == account && p.Region == region && SendsNamedValue(c)
 			if writes && byname.NamesParameter(name, cmp.Or(c.Desired.String("Name"), c.PhysicalID), account, region) {
 				return c
 			}
-		}
-		if c := upstream(p.Children).parameterChange(account, region, name); c != nil {
-			return c
 		}
 	}
 	return nil

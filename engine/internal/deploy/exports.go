@@ -351,7 +351,7 @@ func templateOf(top *app.Target, c state.Consumer) *template.Template {
 // leaves as they are.
 func (g exportGuard) mayGoFirst(t *app.Target) bool {
 	own := g.plan.Stack().Target
-	return g.selected.FollowsOnlyByName(t, own) && len(rewrittenWithin(g.plan.Plan, g.selected.NameReaders(own))) == 0
+	return g.selected.FollowsOnlyByName(t, own) && len(rewritten(g.plan.Plan, g.selected.NameReaders(own))) == 0
 }
 
 // importsOf returns the names that a template imports unconditionally.

@@ -46,6 +46,9 @@ func TestNestedStacksThatAnEarlierReleaseSearchedForSecretsAreUnchanged(t *testi
 	}}.forEachCorrectedBucket(t, func(a *account) {
 		a.consent = false
 		a.createDatabaseSecret()
+		const deepState = "cdkd/App~Inner~Deep/" + region + "/state.json"
+		released, _ := a.S3.Object(bucket, deepState)
+		maskedProperty := !bytes.Contains(released.Body, []byte("deep-word-hidden-word-plain"))
 		queues := func() int { return len(a.changesOf("CreateQueue")) + len(a.changesOf("DeleteQueue")) }
 		a.wantPlanned(app)
 		a.wantExit(0, "deploy --app "+app)
@@ -64,9 +67,12 @@ func TestNestedStacksThatAnEarlierReleaseSearchedForSecretsAreUnchanged(t *testi
 		a.editApp("Inner.json", `"{{resolve:secretsmanager:database:SecretString:password}}"`, `{"Ref": "Chance"}`)
 		a.wantPlanned(app, "Whole")
 
-		// A new reader gets the text of an attribute that repeats a masked property.
-		a.editApp("Deep.json", `"Resources": {`, `"Resources": {
-			"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Both", "Value"]}}},`)
+		// A new reader gets the text of an attribute that repeats a masked property. Releases that did not
+		// search the parameters masked only the attribute, and refuse such a reader themselves.
+		if maskedProperty {
+			a.editApp("Deep.json", `"Resources": {`, `"Resources": {
+				"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Both", "Value"]}}},`)
+		}
 
 		// A save stores the text.
 		a.editApp("Deep.json", `"VisibilityTimeout": 30`, `"VisibilityTimeout": 31`)
@@ -75,11 +81,11 @@ func TestNestedStacksThatAnEarlierReleaseSearchedForSecretsAreUnchanged(t *testi
 		if text, _ := a.run("drift App~Inner~Deep"); !bytes.Contains(text, []byte("3 in sync")) { // this emulator cannot read the parameter
 			a.t.Errorf("want the three queues in sync:\n%s", text)
 		}
-		stored, _ := a.S3.Object(bucket, "cdkd/App~Inner~Deep/"+region+"/state.json")
+		stored, _ := a.S3.Object(bucket, deepState)
 		if !bytes.Contains(stored.Body, []byte(`"QueueName": "deep-word-hidden-word"`)) {
 			a.t.Errorf("state lacks the queue's name:\n%s", stored.Body)
 		}
-		if !slices.Contains(a.resources(), "App-Inner-Deep-Reader=deep-word-hidden-word-plain-other-hidden-word") {
+		if maskedProperty && !slices.Contains(a.resources(), "App-Inner-Deep-Reader=deep-word-hidden-word-plain-other-hidden-word") {
 			a.t.Errorf("the reader lacks the attribute's text: %q", a.resources())
 		}
 		if n := queues(); n > 0 {

@@ -47,6 +47,9 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 			if d.hold.consumers != nil {
 				released = where(released, func(other refgraph.Stack) bool { return other != node })
 			}
+			if d.keepsOnlyForOtherRegions() {
+				j.session.earlier.forget(node)
+			}
 		}
 		return results[i].Outcome == result.Success || results[i].Outcome == result.NoChange
 	}

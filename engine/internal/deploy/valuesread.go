@@ -19,7 +19,7 @@ import (
 //
 // Until the deploy is complete, the earlier values stay listed, because a rollback or a replaced
 // resource may still use them. If a deployed stack has no list yet, the earlier values are unknown,
-// so only a complete deploy creates the list.
+// so only a complete deploy creates the list. After that, only the values of held resources stay.
 func (d *deployer) recordValuesRead(complete bool) (changed bool) {
 	inv := d.stack.checkpoint.Inventory
 	earlier := inv.Header().ValuesRead
@@ -30,9 +30,7 @@ func (d *deployer) recordValuesRead(complete bool) (changed bool) {
 	if earlier == nil && !d.isConsumer(values) {
 		return false
 	}
-	if !complete {
-		values = append(values, earlier...)
-	}
+	values = append(values, where(earlier, func(v state.ValueRead) bool { return !complete || d.hold.mayUse(v) })...)
 	slices.SortFunc(values, func(a, b state.ValueRead) int {
 		return slices.Compare([]string{a.Source.Account, a.Source.Region, a.Source.Name, a.Parameter, a.Value}, []string{b.Source.Account, b.Source.Region, b.Source.Name, b.Parameter, b.Value})
 	})
@@ -53,6 +51,13 @@ func (d *deployer) isConsumer(values []state.ValueRead) bool {
 // resources that were not deleted.
 func (d *deployer) keepsOldInstances() bool {
 	return d.hold.consumers != nil || len(d.stack.report.Snapshot().Unaddressed) > 0
+}
+
+// mayUse reports whether a held resource may have a value in its properties.
+func (h hold) mayUse(v state.ValueRead) bool {
+	return slices.ContainsFunc(h.deletes, func(in *converge.Leaving) bool {
+		return v.Value == state.Masked || refmatch.RefersTo(refmatch.Strings(in.Row.Properties), v.Value)
+	})
 }
 
 // A tracer decides whether a value in a consumer stack came from the producer stack, or only

@@ -3,6 +3,7 @@ package compat
 import (
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -85,8 +86,12 @@ func TestDeclaringAndImportingASecretCorrectsItsSecretName(t *testing.T) {
 	scenario{name: "stage", since: thirteenthRelease, marker: "secret:Prod-App-Signing-", write: deployStage}.forEachBucket(t, func(a *account) {
 		a.consent = false
 		before := a.secrets()
-		a.wantExit(1, "deploy --app stage-declared")
-		a.wantExit(0, "import Prod-App --app stage-declared --force --yes --resource Signing="+before["Prod-App-Signing"])
+		refusal, code := a.run("deploy --app stage-declared")
+		advised := regexp.MustCompile(`cdkd-action (import .*--force.*)`).FindSubmatch(refusal)
+		if code != 1 || advised == nil {
+			a.t.Fatalf("exit code %d, want 1 and an import:\n%s", code, refusal)
+		}
+		a.wantExit(0, string(advised[1])+" --yes")
 		a.wantExit(0, "deploy --app stage-declared")
 		a.wantSecrets(before)
 		a.wantResources("added=added", "reader=Prod-App-Signing")

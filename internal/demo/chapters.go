@@ -55,7 +55,7 @@ func (s *show) plan(ctx context.Context) error {
 
 func (s *show) rollBack(ctx context.Context) error {
 	s.title("A failed deploy is rolled back")
-	s.say("That change is deployed. The next one adds a queue with a setting that SQS rejects.")
+	s.say("That change is deployed. The next one edits the alarm, and adds a queue with a setting that SQS rejects.")
 	if _, err := s.run(ctx, 1, deployOrders+"cdk.out.broken"); err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (s *show) partial(ctx context.Context) error {
 		return err
 	}
 	defer s.aws.RemoveFault(s.aws.AddFault(sandbox.Fault{Action: "DeleteResource", Code: "AccessDeniedException", Message: "explicit deny"}))
-	s.say("The Action removes the topic, but its role may not delete it. Later steps can read these outputs:")
+	s.say("The Action removes the topic, but its role may not delete it. Later steps can read that, and the stacks' outputs:")
 	outputs, err := s.step(ctx, 2, "INPUT_APP=cdk.out.renamed", "INPUT_STACKS=ShopOrders", "INPUT_COMMENT=off")
 	if err != nil {
 		return err
@@ -216,7 +216,7 @@ func (s *show) drift(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("change the queue: %w", err)
 	}
-	s.say("The app declares 180 seconds, and the queue now has 900. This command finds that and restores the app's value.")
+	s.say("The app declares 180 seconds, and the queue now has 900. This command shows that change, and then restores 180.")
 	_, err = s.run(ctx, 0, "drift ShopOrders --revert --resource Queue4A7E3555 --yes")
 	return err
 }

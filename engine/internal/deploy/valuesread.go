@@ -92,7 +92,9 @@ func refersToAny(texts, identifiers []string) bool {
 func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.Stack, identifiers []string, downstream []*consumer) bool {
 	hasEqual := refersToAny(c.values, identifiers)
 	values, known := c.valuesRead()
-	if (hasEqual && slices.Contains(owners, c.Stack)) || !known {
+	// The list may lack a value that a held resource has only in part, or encoded.
+	mayBeUnlisted := slices.Contains(owners, c.Stack) || c.hasHold()
+	if (hasEqual && mayBeUnlisted) || !known {
 		return hasEqual
 	}
 	self, downstream := t.producer.stack.target.Node(t.producer.stack.env), append(slices.Clone(downstream), c)

@@ -86,10 +86,13 @@ func TestDeclaringAndImportingASecretCorrectsItsSecretName(t *testing.T) {
 	scenario{name: "stage", since: thirteenthRelease, marker: "secret:Prod-App-Signing-", write: deployStage}.forEachBucket(t, func(a *account) {
 		a.consent = false
 		before := a.secrets()
-		refusal, code := a.run("deploy --app stage-declared")
-		advised := regexp.MustCompile(`cdkd-action (import .*--force.*)`).FindSubmatch(refusal)
-		if code != 1 || advised == nil {
-			a.t.Fatalf("exit code %d, want 1 and an import:\n%s", code, refusal)
+		var advised [][]byte
+		for _, flags := range []string{"", " --replace"} {
+			refusal, code := a.run("deploy --app stage-declared" + flags)
+			advised = regexp.MustCompile(`cdkd-action (import .*--force.*)`).FindSubmatch(refusal)
+			if code != 1 || advised == nil {
+				a.t.Fatalf("exit code %d, want 1 and an import:\n%s", code, refusal)
+			}
 		}
 		a.wantExit(0, string(advised[1])+" --yes")
 		a.wantExit(0, "deploy --app stage-declared")

@@ -20,10 +20,10 @@ import (
 func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 	s.T.Helper()
 	r := s.ProcessWithoutDeadline()
-	done := make(chan *result.Stack, 1)
+	done, started := make(chan *result.Stack, 1), time.Now()
 	go func() { defer close(done); done <- r.Deploy() }()
 	for _, a := range actions {
-		s.AwaitRequest(a)
+		s.awaitRequestsSince(started, 1, a)
 	}
 	r.Signals <- syscall.SIGINT
 	st := <-done
@@ -84,10 +84,15 @@ func (s *Stack) CancelWhileWaiting(what string) *result.Stack {
 func (s *Stack) KillAfter(action string, run func() *result.Stack, written ...string) {
 	s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Hold: true, Drop: true})
 	var killed routine.Group
+	started := time.Now()
 	killed.Go(func() { run() })
-	s.AwaitRequest(action)
+	s.awaitRequestsSince(started, 1, action)
 	for _, text := range written {
-		for end := time.Now().Add(time.Minute); !strings.Contains(s.Object(SlowKey+"create-tokens.json"), text) && time.Now().Before(end); {
+		for end := time.Now().Add(time.Minute); !strings.Contains(s.Object(SlowKey+"create-tokens.json"), text); {
+			if time.Now().After(end) {
+				s.T.Errorf("the create-token ledger does not contain %s", text)
+				break
+			}
 			time.Sleep(5 * time.Millisecond)
 		}
 	}

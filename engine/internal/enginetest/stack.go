@@ -197,9 +197,17 @@ func (s *Stack) AwaitRequest(action string) {
 // AwaitRequests waits for n requests with the action.
 func (s *Stack) AwaitRequests(n int, action string) {
 	s.T.Helper()
+	s.awaitRequestsSince(time.Time{}, n, action)
+}
+
+// awaitRequestsSince is like AwaitRequests, but ignores requests that arrived before the given
+// time, such as those of an earlier run.
+func (s *Stack) awaitRequestsSince(since time.Time, n int, action string) {
+	s.T.Helper()
 	ctx, cancel := context.WithTimeout(s.T.Context(), time.Minute)
 	defer cancel()
-	if _, err := s.Await(ctx, n, func(r sandbox.Request) bool { return r.Action == action && r.State != sandbox.Open }); err != nil {
+	served := func(r sandbox.Request) bool { return r.Action == action && r.State != sandbox.Open }
+	if _, err := s.Await(ctx, n, func(r sandbox.Request) bool { return served(r) && !r.Start.Before(since) }); err != nil {
 		s.T.Fatalf("%s: %v\n%s", action, err, s.Output.String())
 	}
 }

@@ -199,6 +199,25 @@ func (h *tableHistory) cancelledRound() {
 	}
 }
 
+// stalledRound cancels a release that removes several indexes, between two of the removals. The next
+// release keeps some of them. A cancel at a random request rarely stops there, because removals are quick.
+func (h *tableHistory) stalledRound() {
+	h.Settle()
+	h.complete(h.app.withIndexes(historyIndexes...))
+	h.Settle()
+	h.autoscale()
+	some := func(n int) tableSettings {
+		names := slices.Clone(historyIndexes)
+		h.random.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+		return h.app.withIndexes(names[:n]...)
+	}
+	cancelled := some(h.random.IntN(2))
+	removals := 1 + h.random.IntN(len(historyIndexes)-len(cancelled.indexes)-1)
+	h.T.Logf("a cancel after %d removals: %+v", removals, cancelled)
+	h.cancelAfter(removals, cancelled)
+	h.complete(some(1 + h.random.IntN(len(historyIndexes))))
+}
+
 func (h *tableHistory) complete(app tableSettings) {
 	h.T.Logf("release: %+v", app)
 	if done := h.deploy(app); done.Outcome != result.NoChange {
@@ -271,6 +290,8 @@ func TestNoRollbackUndoesWhatATableAlreadyHad(t *testing.T) {
 				h.Output.Reset()
 				h.cancelledRound()
 			}
+			h.Output.Reset()
+			h.stalledRound()
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"iter"
 	"maps"
+	"net/http"
 	"os"
 	"regexp"
 	"slices"
@@ -263,6 +264,13 @@ func engineAs(t *testing.T, s *sandbox.Sandbox, caller aws.Config, observe func(
 	s.Settle()
 	window := signals.Open(signals.Options{Signals: make(chan os.Signal)})
 	t.Cleanup(window.Close)
+	if caller.HTTPClient == nil {
+		// The sandbox outlives the test, so the idle connections of hundreds of engines would
+		// exhaust the process's file descriptors.
+		client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
+		t.Cleanup(client.CloseIdleConnections)
+		caller.HTTPClient = client
+	}
 	return engine.New(engine.Config{
 		AWS: caller, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix,
 		Owner: "corpus@test-" + t.Name(), Version: "test", Window: window, Observe: observe,

@@ -107,6 +107,7 @@ var undeployed = map[string]string{
 	"cdkd-lambda-config-field-removal":                                              motoRuntime,
 	"cdkd-lambda-microvm-image":                                                     misshapen,
 	"cdkd-local-invoke-agentcore":                                                   images,
+	"cdkd-rds-aurora":                                                               sameRule,
 	"chub-domain-redirect":                                                          preexisting,
 	"cp-the-simple-graphql-service-typescript":                                      motoAppSync,
 	"crd-tests-integration-echo4-hunt":                                              motoConcurrency,
@@ -176,6 +177,7 @@ const (
 	content         = "code or definitions are in buckets of others, or made by custom resources"
 	preexisting     = "templates or parameters name resources outside of the assembly"
 	sameName        = "two of its stacks make a policy of the same name"
+	sameRule        = "two of its resources are the same security group rule, which EC2 refuses"
 	acl             = "AWS refuses its ACL, made before buckets had owners"
 	misshapen       = "properties that are not as the embedded schemas want them, so that Cloud Control's emulator refuses them"
 	unnamed         = "Cloud Control's emulator makes up no name for a SageMaker model"

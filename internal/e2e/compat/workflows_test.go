@@ -104,12 +104,22 @@ func (s workflowStep) checkAgainst(t *testing.T, action actionFile, workflow txt
 		literal := given && !strings.Contains(value, "${{")
 		unknown := func(item string) bool { return !slices.Contains(in.Allowed, strings.TrimSpace(item)) }
 		if literal && len(in.Allowed) > 0 && slices.ContainsFunc(strings.Split(value, ","), unknown) {
-			t.Errorf("%s: input %s does not accept %q", workflow.Name, in.Name, value)
+			s.checkSynonym(t, in.Name, workflow)
 		}
 	}
 	for _, m := range regexp.MustCompile(`steps\.`+s.ID+`\.outputs\.([\w-]+)`).FindAllSubmatch(workflow.Data, -1) {
 		if _, ok := action.Outputs[string(m[1])]; !ok {
 			t.Errorf("%s: %s has no output %s", workflow.Name, s.Uses, m[1])
 		}
+	}
+}
+
+// checkSynonym runs the step's command with an input whose value is not one of the listed choices.
+func (s workflowStep) checkSynonym(t *testing.T, input string, workflow txtar.File) {
+	a := newAccount(t)
+	a.inWorkflow("c1")
+	log, code := a.runStep("push", "INPUT_COMMAND="+s.With["command"], "INPUT_APP=v1", "INPUT_"+strings.ToUpper(input)+"="+s.With[input])
+	if code != 0 {
+		t.Errorf("%s: input %s does not accept %q\n%s", workflow.Name, input, s.With[input], log)
 	}
 }

@@ -3,6 +3,7 @@ package compat
 import (
 	"bytes"
 	"cmp"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -38,11 +39,7 @@ const (
 // programEnv returns the variables that every command gets. A command skips garbage collection, unless it
 // grows unusually large.
 func programEnv() []string {
-	env := []string{"GOGC=off", "GOMEMLIMIT=512MiB"}
-	if *record { // the last release needs this variable for the same defaults
-		env = append(env, "CDKD_BEHAVIOR_VERSION=4")
-	}
-	return env
+	return []string{"GOGC=off", "GOMEMLIMIT=512MiB"}
 }
 
 // An account is an emulated AWS account, with a directory that holds the apps of testdata/apps.txtar.
@@ -86,6 +83,9 @@ type cloudState struct {
 
 const cloudFile = "cloud.json"
 
+// responseKey is the only binary object of a state bucket. An archive has it in hexadecimal.
+const responseKey = "cdkd-password-hashes/response-key"
+
 func newAccount(t *testing.T) *account {
 	t.Helper()
 	aws, err := sandbox.StartFor(t, sandbox.Options{})
@@ -128,7 +128,7 @@ func (a *account) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	target := r.Header.Get("X-Amz-Target")
 	_, operation, _ := strings.Cut(target, ".")
-	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter", "CreateSecret", "DeleteSecret", "CreateTable", "UpdateTable"}, operation) {
+	if !slices.Contains([]string{"CreateQueue", "SetQueueAttributes", "TagQueue", "DeleteQueue", "PutParameter", "DeleteParameter", "CreateSecret", "UpdateSecret", "DeleteSecret", "CreateTable", "UpdateTable"}, operation) {
 		a.ServeHTTP(w, r)
 		return
 	}
@@ -243,7 +243,11 @@ func (a *account) save() []byte {
 	check(a.t, err)
 	archive := &txtar.Archive{Files: []txtar.File{{Name: cloudFile, Data: cloud}}}
 	for _, o := range a.S3.Objects(bucket) {
-		archive.Files = append(archive.Files, txtar.File{Name: o.Key, Data: userAtHost.ReplaceAll(o.Body, []byte("${1}user@host"))})
+		data := userAtHost.ReplaceAll(o.Body, []byte("${1}user@host"))
+		if o.Key == responseKey {
+			data = hex.AppendEncode(nil, o.Body)
+		}
+		archive.Files = append(archive.Files, txtar.File{Name: o.Key, Data: data})
 	}
 	return txtar.Format(archive)
 }
@@ -299,6 +303,10 @@ func (a *account) restore(archive []byte) {
 	withNewARNs := a.replay(cloud.Requests)
 	for _, f := range files[1:] {
 		switch {
+		case f.Name == responseKey:
+			key, err := hex.AppendDecode(nil, bytes.TrimSpace(f.Data))
+			check(a.t, err)
+			a.S3.PutObject(bucket, f.Name, key)
 		case strings.HasPrefix(f.Name, "cdkd-password-hashes/"):
 			a.S3.PutObject(bucket, f.Name, bytes.TrimSpace(f.Data)) // remove the newline that txtar added
 		case path.Base(f.Name) == "create-tokens.json" && cloud.Buckets != nil:

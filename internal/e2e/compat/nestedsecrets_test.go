@@ -12,11 +12,16 @@ import (
 // editApp replaces text in a template of the app "nested-words".
 func (a *account) editApp(template, old, new string) {
 	a.t.Helper()
-	file := filepath.Join(a.dir, "nested-words", template)
+	a.editFile("nested-words/"+template, old, new)
+}
+
+func (a *account) editFile(name, old, new string) {
+	a.t.Helper()
+	file := filepath.Join(a.dir, name)
 	text, err := os.ReadFile(file)
 	check(a.t, err)
 	if !bytes.Contains(text, []byte(old)) {
-		a.t.Fatalf("%s has no %s", template, old)
+		a.t.Fatalf("%s has no %s", name, old)
 	}
 	check(a.t, os.WriteFile(file, bytes.ReplaceAll(text, []byte(old), []byte(new)), 0o600))
 }

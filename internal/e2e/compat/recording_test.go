@@ -15,9 +15,9 @@ var record = flag.Bool("record", false, "write the files of the last release; fo
 
 // The last release, and the directories of testdata that it wrote.
 const (
-	lastRelease = "b6d98840"
+	lastRelease = "18c26ea4"
 	releaseDir  = "testdata/release"
-	bucketDir   = "testdata/stored/nested-stack-names"
+	bucketDir   = "testdata/stored/encrypted-responses"
 )
 
 // recorded returns the contents of a file in [releaseDir]. With -record, it first writes the result of

@@ -17,8 +17,6 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
-	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/org/cdkd-action/engine/assembly"
@@ -138,31 +136,12 @@ func (r *verdictRun) deployBase() *sandbox.Sandbox {
 	// The emulator has these types only in Cloud Control.
 	r.deploy(cloud, "--app base --via-cc-api AWS::RDS::DBInstance --via-cc-api AWS::EC2::SecurityGroup "+r.deployFlags)
 	store("/current", r.value.new)
-	storeReleasedNestedIDs(cloud)
 	return cloud
-}
-
-var nestedID = regexp.MustCompile(`(:nested-stack/[^/"]+)-[^-/"]+/`)
-
-// storeReleasedNestedIDs gives nested stacks the IDs that the last release stored, with the parent's name in
-// place of their own. Those IDs stay after an upgrade, and are part of a plan's digest.
-func storeReleasedNestedIDs(cloud *sandbox.Sandbox) {
-	for _, listed := range cloud.S3.Objects(bucket) {
-		o, _ := cloud.S3.Object(bucket, listed.Key)
-		if strings.HasSuffix(listed.Key, "/state.json") && nestedID.Match(o.Body) {
-			cloud.S3.PutObject(bucket, listed.Key, nestedID.ReplaceAll(o.Body, []byte("$1/")))
-		}
-	}
 }
 
 // addHandler creates the function of [handlerToken], which accepts every request.
 func (r *verdictRun) addHandler(cloud *sandbox.Sandbox) {
-	_, err := lambda.NewFromConfig(cloud.Config()).CreateFunction(r.t.Context(), &lambda.CreateFunctionInput{
-		FunctionName: new("handler"), Role: new("arn:aws:iam::123456789012:role/handler"), Runtime: types.RuntimeNodejs22x,
-		Handler: new("index.handler"), Code: &types.FunctionCode{ZipFile: []byte("zip")},
-	})
-	check(r.t, err)
-	cloud.Handle("handler", func(ctx context.Context, event map[string]any) (any, error) {
+	createHandler(r.t, cloud, func(ctx context.Context, event map[string]any) (any, error) {
 		return nil, sandbox.Respond(ctx, event, map[string]any{})
 	})
 }

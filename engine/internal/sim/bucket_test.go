@@ -32,6 +32,7 @@ type document struct {
 	Owner, Operation string // from lock.json
 
 	Resources map[string]entry // from state.json
+	Outputs   map[string]json.RawMessage
 	Orphans   []struct{ State entry }
 
 	Nonce string // from create-tokens.json
@@ -44,6 +45,7 @@ type document struct {
 
 type entry struct {
 	LogicalID, ResourceType, PhysicalID, RequestID, ResponseKey, DeletionPolicy string
+	Properties, Attributes                                                      map[string]json.RawMessage
 	Metadata                                                                    struct {
 		MovingTo string `json:"cdkd-action:movingTo"`
 	}

@@ -55,6 +55,7 @@ type cloud struct {
 	deleting    []*resource // deleted, but visible until busyUntil
 	serial      int
 	streamDelay time.Duration // how long each change to a stream takes
+	handlers    handlers
 	observe     func(effect, *resource)
 }
 

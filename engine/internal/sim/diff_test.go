@@ -16,7 +16,7 @@ import (
 // checkListed can compare the deploy's deletes with that diff.
 func (w *world) diffAndDeploy(s step, o engine.DeployOptions) *process {
 	o.RollbackTriggers = w.alarm.triggers
-	if len(w.cloud.resources) > 0 {
+	if len(w.cloud.resources) > 0 && !w.skipDiffs {
 		s.diff = w.execute(step{command: "diff"}, func(ctx context.Context, e *engine.Engine) *result.Run {
 			run, _ := e.Diff(ctx, engine.DiffOptions{Selection: o.Selection, Moves: o.Moves, Replacements: o.Replacements, StackConcurrency: o.StackConcurrency})
 			return run

@@ -4,5 +4,8 @@
 // fault. It runs through the real engine, providers and SDK retries on the virtual clock of
 // testing/synctest. The invariants are checked against the account after every request.
 //
+// A history edits data stores over many commits. A series deploys releases with secret responses,
+// outputs and bucket deployments.
+//
 // The package contains only tests. See docs/contributing/simulation.md.
 package sim

@@ -36,6 +36,14 @@ const (
 	unlistedDelete check = "10/unlisted-delete"
 	remedyFailed   check = "11/remedy-failed"
 	itemsLost      check = "12/items-lost"
+	wrongValue     check = "13/wrong-value"
+	wrongOutput    check = "13/wrong-output"
+	outputLost     check = "13/output-lost"
+	requestChanged check = "14/request-changed"
+	secretStored   check = "15/secret-stored"
+	secretExposed  check = "15/secret-exposed"
+	responseLeft   check = "15/response-left"
+	objectLost     check = "16/object-lost"
 	internalError  check = "internal-error"
 )
 

@@ -27,9 +27,9 @@ var knownFailures = []struct {
 // failing the test. Each such violation must be [violation.tolerable].
 const maxToleratedPer10000 = 3
 
-// harmful reports whether a violation touches another owner's resource, or loses a resource or data.
+// harmful reports whether a violation touches another owner's resource, loses a resource or data, or stores a secret.
 func (v *violation) harmful() bool {
-	return v.is(foreignTouched, createdTwice, deletedInUse, dataLost, unlistedDelete, itemsLost)
+	return v.is(foreignTouched, createdTwice, deletedInUse, dataLost, unlistedDelete, itemsLost, secretStored, secretExposed, objectLost)
 }
 
 // tolerable reports whether a violation is not [violation.harmful] and occurred only after two or

@@ -4,16 +4,24 @@ import (
 	"maps"
 	"math/rand/v2"
 	"testing"
+	"time"
 )
 
 // An outage starts at the call that its fault targets, and rejects each matching call until the command ends.
 // After any other fault, the command's next write of the same file makes up for the failed one.
 const (
-	denyAll faultKind = "deny-all" // AccessDenied
-	outage  faultKind = "outage"   // status 500, no effect
+	denyAll     faultKind = "deny-all"     // AccessDenied
+	outage      faultKind = "outage"       // status 500, no effect
+	shortOutage faultKind = "short-outage" // like outage, but ends after shortOutageTime
 )
 
-func (k faultKind) lasts() bool { return k == denyAll || k == outage }
+// shortOutageTime outlasts the SDK's retries, but not those of a save of state.
+const shortOutageTime = 5 * time.Second
+
+// lasts reports whether a fault is still in effect so long after it first struck.
+func (k faultKind) lasts(elapsed time.Duration) bool {
+	return k == denyAll || k == outage || (k == shortOutage && elapsed < shortOutageTime)
+}
 
 // TestOutagesOfTheStateBucketKeepInvariants plays sequences in which a command can no longer write a file, or any
 // file, of the state bucket. The final deploy repeats the last release or reverts it, because a stale state file

@@ -41,6 +41,7 @@ type process struct {
 	sent        map[string]int // the number of attempts of each call
 	matching    int            // the number of calls so far of the kind that the fault targets
 	faultedCall *call          // the call at which the fault was injected, or nil
+	faultedAt   time.Time      // when the fault first struck
 	dead        bool
 	monitoring  bool // the deploy has made its changes and is monitoring alarms
 	changes     int
@@ -147,7 +148,11 @@ func (p *process) latency(c call) time.Duration {
 	if random.IntN(8) == 0 {
 		spread *= 12
 	}
-	return 5*time.Millisecond + time.Duration(random.Int64N(int64(spread)))
+	least := 5 * time.Millisecond
+	if c.class == change {
+		least += p.world.changeDelay
+	}
+	return least + time.Duration(random.Int64N(int64(spread)))
 }
 
 // arrive applies a call to the simulated AWS account. If the process's fault targets this call,
@@ -162,10 +167,16 @@ func (p *process) arrive(c call) *answer {
 	if p.dead || !f.targets(c) {
 		return w.apply(p, c)
 	}
-	if p.matching++; p.matching <= f.nth || (p.faultedCall != nil && !f.kind.lasts()) {
+	if p.matching++; p.matching <= f.nth || (p.faultedCall != nil && !f.kind.lasts(time.Since(p.faultedAt))) {
 		return w.apply(p, c)
 	}
+	if p.faultedCall == nil {
+		p.faultedAt = time.Now()
+	}
 	p.faultedCall = &c
+	if w.pipeline != nil && f.kind.denies() && c.deletesResponse() {
+		w.pipeline.undeletable[c.subject] = true
+	}
 	w.tracef("  FAULT %s at %s", f.kind, c)
 	if f.kind.kills() {
 		p.kill()
@@ -177,7 +188,7 @@ func (p *process) arrive(c call) *answer {
 	switch f.kind {
 	case deny, denyAll:
 		a.output, a.err = c.reject(http.StatusForbidden, "AccessDenied")
-	case serverError, outage:
+	case serverError, outage, shortOutage:
 		a.output, a.err = c.reject(http.StatusInternalServerError, "InternalError")
 	case loseAnswer:
 		w.apply(p, c)
@@ -187,7 +198,7 @@ func (p *process) arrive(c call) *answer {
 	case foreignResource:
 		w.createForeign()
 		return w.apply(p, c)
-	case killBefore:
+	case killBefore, cancelBefore:
 		return nil
 	case killAfter, cancelUnanswered:
 		w.apply(p, c)

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
@@ -34,6 +35,7 @@ type call struct {
 	service, operation string
 	subject            string // the key, name or ID in the input
 	class              callClass
+	input              any // the SDK's input struct
 	apply              func(*cloud) (any, error)
 	reject             func(status int, code string) (any, error)
 }
@@ -47,8 +49,23 @@ func (c call) String() string {
 	return strings.TrimSpace(c.operation + " " + subject)
 }
 
+// payload returns the event that the call sends to a function, or nil.
+func (c call) payload() []byte {
+	if in, ok := c.input.(*lambda.InvokeInput); ok {
+		return in.Payload
+	}
+	return nil
+}
+
+func (c call) bucket() string {
+	if f := reflect.ValueOf(c.input).Elem().FieldByName("Bucket"); f.IsValid() && !f.IsNil() {
+		return f.Elem().String()
+	}
+	return bucketName
+}
+
 func newCall(ctx context.Context, input any) call {
-	c := call{service: middleware.GetServiceID(ctx), operation: middleware.GetOperationName(ctx), class: change}
+	c := call{service: middleware.GetServiceID(ctx), operation: middleware.GetOperationName(ctx), class: change, input: input}
 	if slices.ContainsFunc([]string{"Get", "List", "Describe", "Head"}, func(verb string) bool { return strings.HasPrefix(c.operation, verb) }) {
 		c.class = read
 	} else if c.service == s3.ServiceID {
@@ -132,6 +149,8 @@ func (send transport) intercept(stack *middleware.Stack) error {
 		}), middleware.After)
 }
 
+const authorization = "Credential=AKIDSIMULATION/20000101/" + region + "/s3/aws4_request"
+
 // Do sends a request to the sandbox's S3 or Cloud Control handler.
 func (send transport) Do(r *http.Request) (*http.Response, error) {
 	c := r.Context().Value(callKey{}).(call)
@@ -142,8 +161,8 @@ func (send transport) Do(r *http.Request) (*http.Response, error) {
 		}
 	}
 	received := r.Clone(context.Background())
-	received.Host, received.Body, received.ContentLength = bucketName+".localhost", io.NopCloser(&body), int64(body.Len())
-	received.Header.Set("Authorization", "Credential=AKIDSIMULATION/20000101/"+region+"/s3/aws4_request")
+	received.Host, received.Body, received.ContentLength = c.bucket()+".localhost", io.NopCloser(&body), int64(body.Len())
+	received.Header.Set("Authorization", authorization)
 	w := httptest.NewRecorder()
 	c.apply = func(account *cloud) (any, error) {
 		if c.service == s3.ServiceID {

@@ -39,8 +39,8 @@ type step struct {
 var unlockMethods = []string{"post-step", "force-unlock", "expiry"}
 
 // A fault is injected at the nth call, counting from 0, that matches its target. The target is a
-// [callClass], an operation name such as CreateVpc, or a file that the call writes, such as
-// state.json.
+// [callClass], an operation name such as CreateVpc, a file that the call writes, such as
+// state.json, [responseKey] or [responseDelete].
 type fault struct {
 	kind   faultKind
 	target string
@@ -48,8 +48,16 @@ type fault struct {
 }
 
 func (f fault) targets(c call) bool {
-	return f.target == string(c.class) || f.target == c.operation || c.class == write && f.target == path.Base(c.subject)
+	switch f.target {
+	case responseKey:
+		return c.usesResponseKey()
+	case responseDelete:
+		return c.deletesResponse()
+	}
+	return f.target == string(c.class) || f.target == c.operation || (c.class == write && f.target == path.Base(c.subject))
 }
+
+func (f fault) targetsChange() bool { return f.target == string(change) }
 
 type faultKind string
 
@@ -58,6 +66,7 @@ const (
 	serverError      faultKind = "server-error"      // status 500, no effect
 	loseAnswer       faultKind = "lose-answer"       // the connection breaks after the effect
 	cancel           faultKind = "cancel"            // SIGINT while the call is in flight
+	cancelBefore     faultKind = "cancel-before"     // SIGINT; the call has no effect and is never answered
 	cancelUnanswered faultKind = "cancel-unanswered" // SIGINT; the call takes effect and is never answered
 	cancelLate       faultKind = "cancel-late"       // SIGINT; the call takes effect after the process has ended
 	killBefore       faultKind = "kill-before"       // SIGKILL; the call has no effect
@@ -66,6 +75,7 @@ const (
 	foreignResource  faultKind = "foreign-resource"  // someone else creates a resource with a name that the app uses
 )
 
+func (k faultKind) denies() bool  { return k == deny || k == denyAll }
 func (k faultKind) kills() bool   { return strings.HasPrefix(string(k), "kill") }
 func (k faultKind) cancels() bool { return strings.HasPrefix(string(k), "cancel") }
 

@@ -1,15 +1,12 @@
 package sim
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"path"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -34,6 +31,8 @@ func (c *cloud) serve(input any) (any, error) {
 		return &sts.GetCallerIdentityOutput{Account: new(accountID), Arn: new("arn:aws:iam::" + accountID + ":user/deployer")}, nil
 	case *cloudformation.DescribeStacksInput:
 		return nil, badRequest("ValidationError", "Stack with id %s does not exist", *in.StackName)
+	case *cloudformation.ListExportsInput:
+		return &cloudformation.ListExportsOutput{}, nil
 	case *cloudformation.DescribeStackResourcesInput:
 		if in.StackName != nil {
 			return nil, badRequest("ValidationError", "Stack with id %s does not exist", *in.StackName)
@@ -323,36 +322,4 @@ func (c *cloud) serveStreams(input any) (any, error) {
 		})
 	}
 	return nil, errNoFake
-}
-
-// handleCustomResource is a handler that is not idempotent: every Create, and every
-// Update that changes Key, creates a resource with a new ID.
-func (c *cloud) handleCustomResource(payload []byte) error {
-	var event struct {
-		RequestType, RequestID, ResponseURL, StackID, LogicalResourceID, PhysicalResourceID string
-		ResourceProperties                                                                  properties
-	}
-	if err := json.Unmarshal(payload, &event); err != nil {
-		return err
-	}
-	id, status := event.PhysicalResourceID, "SUCCESS"
-	switch r := c.find(customType, id); {
-	case event.RequestType == "Delete":
-		if r != nil {
-			c.delete(r)
-		}
-	case event.RequestType == "Update" && r == nil:
-		status = "FAILED"
-	case r != nil && r.props["Key"] == event.ResourceProperties["Key"]:
-		c.update(r, event.ResourceProperties)
-	default:
-		id = c.create(&resource{typ: customType, id: c.newID("thing"), props: event.ResourceProperties, requestID: event.RequestID}).id
-	}
-	to, err := url.Parse(event.ResponseURL)
-	if err != nil {
-		return err
-	}
-	c.s3.PutObject(bucketName, strings.TrimPrefix(to.Path, "/"+bucketName+"/"), toJSON(object{"Status": status, "PhysicalResourceId": id,
-		"RequestId": event.RequestID, "StackId": event.StackID, "LogicalResourceId": event.LogicalResourceID}))
-	return nil
 }

@@ -18,6 +18,7 @@ import (
 var (
 	sequenceCount = flag.Int("sequences", 100, "number of sequences that TestRandomFaultsKeepInvariants runs")
 	historyCount  = flag.Int("histories", 100, "number of histories that TestRandomCommitsLoseNoData runs")
+	seriesCount   = flag.Int("series", 100, "number of series that TestRandomReleasesKeepSecretsOutputsAndObjects runs")
 	firstSeed     = flag.Int("seed", 1, "first seed")
 	maxFailures   = flag.Int("failures", 3, "stop after this many failing seeds")
 	keepGoing     = flag.Bool("keep-going", false, "run every seed and list the failing ones by check, without traces")
@@ -25,8 +26,8 @@ var (
 	traceCalls    = flag.Bool("calls", false, "include reads and bucket writes in traces")
 )
 
-// A scenario is a test case of the simulation: a [sequence] of commands with faults, or a [history]
-// of commits.
+// A scenario is a test case of the simulation: a [sequence] of commands with faults, a [history]
+// of commits, or a [series] of releases.
 type scenario interface {
 	fmt.Stringer
 	play(*world)
@@ -192,12 +193,17 @@ func TestSavedSequencesKeepInvariants(t *testing.T) {
 			if w.violation != nil {
 				t.Fatal(w.report(s))
 			}
-			for _, p := range w.processes {
-				if p.fault.kind != "" && p.faultedCall == nil {
-					t.Errorf("the fault of step %q was never injected", p.step)
-				}
-			}
+			w.requireFaults(t)
 		})
+	}
+}
+
+// requireFaults fails a saved case whose fault no longer strikes.
+func (w *world) requireFaults(t *testing.T) {
+	for _, p := range w.processes {
+		if p.fault.kind != "" && p.faultedCall == nil {
+			t.Errorf("the fault of step %q was never injected", p.step)
+		}
 	}
 }
 

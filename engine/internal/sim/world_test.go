@@ -35,6 +35,9 @@ type world struct {
 	t      *testing.T
 	dir    string // the directory of the cloud assembly
 	timing int
+	// skipDiffs omits the diff before each deploy, and the checks that need it.
+	skipDiffs   bool
+	changeDelay time.Duration // added to the latency of each change
 
 	// mu guards the fields below. The test's goroutine holds it, except while it sleeps or runs an
 	// engine command.
@@ -49,12 +52,17 @@ type world struct {
 	alarm      alarm
 	trace      []string
 	team       *team          // nil unless the test runs a [history]
+	pipeline   *pipeline      // nil unless the test runs a [series]
 	counts     map[string]int // statistics that are logged after all seeds have run
+}
+
+func newWorld(dir string) *world {
+	return &world{dir: dir, counts: map[string]int{}, bucket: bucketView{}}
 }
 
 // simulate runs a scenario until it ends or violates an invariant.
 func simulate(t *testing.T, dir string, s scenario) *world {
-	w := &world{dir: dir, counts: map[string]int{}, bucket: bucketView{}}
+	w := newWorld(dir)
 	watchdog := time.AfterFunc(hangTimeout, func() {
 		debug.SetTraceback("all")
 		panic("virtual time has stopped; a goroutine in sync.Mutex.Lock below may need package iosync\n" + s.String())
@@ -281,6 +289,9 @@ func (w *world) apply(p *process, c call) *answer {
 			w.violate(internalError, nil, "%s: %v", c.subject, err)
 		}
 		w.checkBucket()
+	}
+	if w.pipeline != nil {
+		w.pipeline.observe(p, c)
 	}
 	return &answer{out, err}
 }

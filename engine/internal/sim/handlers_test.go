@@ -22,9 +22,10 @@ type response struct {
 
 // handlers configures the account's custom resource handlers.
 type handlers struct {
-	field  string // the name under which a client returns its secret
-	silent bool   // a registration returns no data on Update
-	// removed, if set, is called for each object that a deployment's handler deletes.
+	field     string // the name under which a client returns its secret
+	silent    bool   // a registration returns no data on Update
+	droppedID bool   // it has done so
+	// removed is called for each object that a deployment's handler deletes.
 	removed func(e event, key string)
 }
 
@@ -84,7 +85,10 @@ func (h *handlers) data(e event, props properties) properties {
 	switch {
 	case e.ResourceType == clientType:
 		return properties{h.field: secretOf(props["Generation"])}
-	case e.ResourceType != registrationType, h.silent && e.RequestType == "Update":
+	case e.ResourceType != registrationType:
+		return nil
+	case h.silent && e.RequestType == "Update":
+		h.droppedID = true
 		return nil
 	}
 	return properties{"Id": h.registrationID(e.LogicalResourceID, props["Size"])}

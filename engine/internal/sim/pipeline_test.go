@@ -19,10 +19,8 @@ type pipeline struct {
 	withConsumer bool // the app has stack Data
 	release      release
 	synthesis    *synthesis
-	// generationBefore has the Generation of each client in state before the current command, by logical ID.
-	generationBefore map[string]string
-	delivered        []string   // the outputs that stack Data has read, and has declared in every release since
-	changes          [][]string // the changes that reached AWS, for each action
+	delivered    []string   // the outputs that stack Data has read, and has declared in every release since
+	changes      [][]string // the changes that reached AWS, for each action
 }
 
 // play runs the series. If it has a secret, it then runs it in a second account whose handler
@@ -91,25 +89,21 @@ func (p *pipeline) deploy(a action) {
 		run := p.runCommand(a.step)
 		p.checkRelease(run)
 		mayFail := a.fault.kind != "" || p.release.has("broken")
-		if mayFail || run.result.Outcome.ExitCode() == 0 || p.isAppAtFault(run) {
+		if mayFail || run.result.Outcome.ExitCode() == 0 {
 			return
 		}
-		if f := run.failure(); attempt == 3 || kindOf(f) != guide.LeftOver {
+		// CloudFormation too fails a deploy that changes an export in use, or reads a missing attribute.
+		f, lacksID := run.failure(), p.cloud.handlers.droppedID && strings.Contains(run.printed(), outputNames["id"])
+		switch {
+		case kindOf(f) == guide.ExportInUse, lacksID && attempt > 1:
+			return
+		case lacksID: // the user tries again
+		case kindOf(f) == guide.LeftOver && attempt < 3:
+			p.sleep(5 * time.Minute)
+		default:
 			p.violate(deployStuck, nil, "%s %s: %s", f.Type, kindOf(f), f.Message)
 		}
-		p.sleep(5 * time.Minute)
 	}
-}
-
-// isAppAtFault reports whether CloudFormation would fail the deploy too: it changes an export that is
-// in use, or reads an attribute that the handler no longer returns.
-func (p *pipeline) isAppAtFault(run *process) bool {
-	lostID := slices.ContainsFunc(p.changes, func(changes []string) bool {
-		return slices.ContainsFunc(changes, func(c string) bool {
-			return strings.Contains(c, `RequestType="Update"`) && strings.Contains(c, registrationType)
-		})
-	})
-	return kindOf(run.failure()) == guide.ExportInUse || (p.cloud.handlers.silent && lostID && strings.Contains(run.printed(), "Second"))
 }
 
 func (p *pipeline) runCommand(s step) (run *process) {
@@ -119,11 +113,7 @@ func (p *pipeline) runCommand(s step) (run *process) {
 	if p.changeDelay = 0; s.fault.targetsChange() {
 		concurrency, p.changeDelay = 1, time.Second
 	}
-	before := p.storedResponses()
-	p.generationBefore = map[string]string{}
-	for id := range before {
-		p.generationBefore[id] = strings.Trim(string(p.bucket.get(stackName, stateFile).Resources[id].Properties["Generation"]), `"`)
-	}
+	before := p.bucket.get(stackName, stateFile).Resources
 	selection := engine.Selection{Assembly: p.dir}
 	selection.All = true
 	if s.command == "deploy" {
@@ -175,15 +165,15 @@ func (p *process) stackNamed(name string) *result.Stack {
 	return &result.Stack{}
 }
 
-// checkRelease compares each stack that a deploy reports as deployed with the release.
+// checkRelease compares AWS with the release, as far as a deploy reports success.
 func (p *pipeline) checkRelease(run *process) {
 	var declared []*resource
-	for _, d := range p.synthesis.resources {
-		if top, _, _ := strings.Cut(d.stack, "~"); run.deployed(top) && d.typ != deploymentType {
-			declared = append(declared, p.checkDeclared(d))
-		}
-	}
 	if run.deployed(stackName) {
+		for _, d := range p.synthesis.resources {
+			if top, _, _ := strings.Cut(d.stack, "~"); run.deployed(top) && d.typ != deploymentType {
+				declared = append(declared, p.checkDeclared(d))
+			}
+		}
 		p.checkFiles()
 		p.checkOutputs(run)
 	}
@@ -222,7 +212,7 @@ func (p *pipeline) checkDeclared(d declaration) *resource {
 func (p *pipeline) checkOutputs(run *process) {
 	for _, name := range slices.Sorted(maps.Keys(p.synthesis.outputs)) {
 		got, want := run.stackNamed(stackName).Outputs.String(name), p.synthesis.outputs[name].text
-		skipped := got == "" && p.cloud.handlers.silent && strings.HasPrefix(name, "Second")
+		skipped := got == "" && p.cloud.handlers.droppedID && strings.HasPrefix(name, outputNames["id"])
 		if got != want && !skipped {
 			p.violate(wrongOutput, nil, "output %s is %q, want %q", name, got, want)
 		}

@@ -39,8 +39,9 @@ var (
 	secretReaders = []string{"plain", "echo", "patched", "immutable", "handler", "base64", "split", "nested"}
 	// Outputs and their readers are named by a source and a suffix, as in id-weak. A reader implies
 	// its output.
-	outputSources  = []string{"secret", "id"}
 	outputSuffixes = []string{"-output", "-export", "-weak", "-import"}
+	// outputNames has the name of each source's output, which does not show whether it is secret.
+	outputNames = map[string]string{"secret": "First", "id": "Second"}
 )
 
 func releaseOf(a action) release {
@@ -174,7 +175,7 @@ func (r release) addReaders(s *synthesis, secret term) {
 				s.addParameter(stackName, id, plain.after(setting))
 			}
 		case "patched":
-			s.addStrategy(id, literal(setting[:len(word)]), v)
+			s.addStrategy(id, literal(word), v)
 		case "immutable":
 			s.addStrategy(id, secret, literal(setting))
 		case "handler":
@@ -192,8 +193,7 @@ func (r release) addReaders(s *synthesis, secret term) {
 }
 
 func (r release) addOutputs(s *synthesis, source string, v term) {
-	// An output's name does not say whether it is secret.
-	name := map[string]string{"secret": "First", "id": "Second"}[source]
+	name := outputNames[source]
 	if r.has(source+"-output", source+"-weak") {
 		s.outputs[name] = v
 	}

@@ -62,40 +62,31 @@ func (p *pipeline) checkStored(run *process, key string) {
 	}
 }
 
-// storedResponses returns the secret field of each client in state, by logical ID.
-func (p *pipeline) storedResponses() map[string]string {
-	fields := map[string]string{}
-	for id, e := range p.bucket.get(stackName, stateFile).Resources {
-		if e.ResourceType == clientType {
-			fields[id] = string(e.Attributes[secretField])
-		}
-	}
-	return fields
-}
-
-// checkSecrets runs after a command. It takes the result of storedResponses from before the command.
-func (p *pipeline) checkSecrets(run *process, before map[string]string) {
+// checkSecrets runs after a command. It takes the resources that stack App had in state before it.
+func (p *pipeline) checkSecrets(run *process, before map[string]entry) {
 	if p.unencrypted == run && run.result != nil && !run.warned("plain text") {
 		p.violate(secretStored, nil, "the key was denied, and no warning says that state has a secret in plain text")
 	}
-	failed := len(run.stackNamed(stackName).Failures) > 0
-	after := p.storedResponses()
-	for _, g := range generations {
-		for _, id := range slices.Sorted(maps.Keys(after)) {
-			wasEncrypted := strings.Contains(before[id], "{{resolve:")
-			exposed := wasEncrypted && strings.Contains(after[id], secretOf(g))
-			isNew := p.generationBefore[id] != g
-			if exposed && failed && !(isNew || p.released[g]) {
-				p.violate(secretExposed, nil, "a failed %s decrypted the stored response of %s", run.command, id)
-			}
-		}
+	failed, succeeded := len(run.stackNamed(stackName).Failures) > 0, run.deployed(stackName)
+	if failed {
+		p.checkStillEncrypted(before)
 	}
-	if run.deployed(stackName) && p.release.needsPlaintext() {
+	if succeeded && p.release.needsPlaintext() {
 		p.released[p.release.generation()] = true
 	}
-	finished := failed || run.deployed(stackName)
-	if run.faultedCall == nil && finished {
+	if run.faultedCall == nil && (failed || succeeded) {
 		p.checkResponses()
+	}
+}
+
+func (p *pipeline) checkStillEncrypted(before map[string]entry) {
+	after := p.bucket.get(stackName, stateFile).Resources
+	for _, id := range slices.Sorted(maps.Keys(before)) {
+		g := strings.Trim(string(before[id].Properties["Generation"]), `"`)
+		isPlain := func(e entry) bool { return bytes.Contains(e.Attributes[secretField], []byte(secretOf(g))) }
+		if !p.released[g] && !isPlain(before[id]) && isPlain(after[id]) {
+			p.violate(secretExposed, nil, "a failed run decrypted the stored response of %s", id)
+		}
 	}
 }
 

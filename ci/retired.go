@@ -16,8 +16,9 @@ func RetiredRemedy(version string) string {
 	return `read "Upgrade steps" in the changelog (` + guide.UpgradeSteps.URL(version) + `), and then remove the line that sets it`
 }
 
-// A retiredSetting is an input, and its environment variable, whose other values selected defaults that
-// this program does not have. To ignore those could change which stacks a run selects, and in which region.
+// A retiredSetting is an input, and its environment variable if it had one, whose other values selected
+// behavior that this program does not have. To ignore those could change which stacks a run selects, in which
+// region, or which tools can read their state.
 type retiredSetting struct {
 	input, variable string
 	field           func(*Inputs) any // only its type matters
@@ -32,6 +33,7 @@ var retiredSettings = []retiredSetting{
 		on, _ := strconv.ParseBool(strings.ToLower(text))
 		return on || strings.EqualFold(text, "on")
 	}},
+	{"state-schema-version", "", func(*Inputs) any { return new(string) }, func(text string) bool { return text == "11" }},
 }
 
 func retiredInputs() (rows []Input) {
@@ -57,7 +59,9 @@ func (g given) checkRetired(getenv func(string) string, version string) error {
 		for _, text := range g[r.input] {
 			check(r.input, text)
 		}
-		check(r.variable, getenv(r.variable))
+		if r.variable != "" {
+			check(r.variable, getenv(r.variable))
+		}
 	}
 	if faults != nil {
 		return &InputError{faults}

@@ -80,7 +80,6 @@ var kinds = []kind{
 	{guide.OutputsIncomplete, result.ReasonOutput, run.Is[*deploy.OutputsError]},
 
 	{guide.RecordNewer, result.ReasonStateConflict, run.Is[*state.VersionError]},
-	{guide.RecordNewer, result.ReasonInput, run.Is[*state.PinError]},
 	{guide.RecordMalformed, result.ReasonStateConflict, run.Is[*state.MalformedError]},
 	{guide.ResponseKey, result.ReasonInput, run.Is[*state.ResponseKeyError]},
 	{guide.MoveRejected, result.ReasonInput, run.Is[*move.Error]},

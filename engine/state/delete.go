@@ -11,11 +11,11 @@ import (
 )
 
 // Own checks that this stack may be changed on the basis of the state r. It returns an error if r
-// names a different stack than its S3 key does or fails [Stack.Deletable], a *PinError if r has a
-// newer schema version than [Options.Version], and a *MovingError if a move of a resource between
+// names a different stack than its S3 key does or fails [Stack.Deletable], a *VersionError if r has a
+// newer schema version than [Version], and a *MovingError if a move of a resource between
 // stacks is incomplete.
 func (k *Stack) Own(r *Record) error {
-	if err := cmp.Or(k.checkSchemaVersion(r), k.checkNoMoveInProgress(r)); err != nil {
+	if err := cmp.Or(k.refuseView(r), k.checkNoMoveInProgress(r)); err != nil {
 		return err
 	}
 	if r == nil || r.StackName == "" || r.StackName == k.Name {

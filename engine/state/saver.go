@@ -308,7 +308,7 @@ func (s *Saver) run(busy chan struct{}, done func()) {
 // write saves the state. An earlier write may have succeeded although its response was lost, which
 // makes this write conflict. In that case write retries with the ETag of the stored version.
 func (s *Saver) write(r *Record, etag ETag) (ETag, error) {
-	if version, reason := s.stack.versionFor(r); reason != "" && version > s.upgraded {
+	if version, reason := versionFor(r); reason != "" && version > s.upgraded {
 		s.upgraded = version
 		s.warn(fmt.Sprintf("upgrading the state of stack %s from schema version %d to %d because %s; older cdkd releases cannot read it", printable(s.stack.Name), r.Version, version, reason))
 	}

@@ -38,6 +38,14 @@ func (s *Stack) SavedState() *state.Record {
 	return Must(state.ParseRecord("state.json", []byte(s.Object(SlowKey+"state.json"))))
 }
 
+// DowngradeState rewrites the stack's state as schema version 8, which has no list of export names.
+func (s *Stack) DowngradeState() {
+	o := Must(value.ParseObject([]byte(s.Object(SlowKey + "state.json"))))
+	o.Set("version", value.Int(8))
+	o.Delete("exportNames")
+	s.S3.PutObject(Bucket, SlowKey+"state.json", Must(value.MarshalIndent(o)))
+}
+
 // IDOf returns a resource's stored physical id.
 func (s *Stack) IDOf(logicalID string) *string {
 	return &Must(state.ParseRecord("state.json", []byte(s.Object(SlowKey+"state.json")))).Row(logicalID).PhysicalID

@@ -41,9 +41,6 @@ func (i *importer) encryptAll(ctx context.Context, typ, property string, secrets
 		// The next deploy may store the same value in another form, and would take that for a change.
 		return nil, errors.New("encrypting it could replace the resource")
 	}
-	if !i.stack.Run.Store.CanEncrypt() {
-		return nil, errors.New("state-schema-version is below 11")
-	}
 	references = map[string]string{}
 	for _, text := range secrets {
 		if references[text], err = i.stack.Run.Store.Encrypt(ctx, text); err != nil {

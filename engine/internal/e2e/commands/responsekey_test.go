@@ -162,17 +162,10 @@ func TestResponsesWithoutSecretsNeedNoKey(t *testing.T) {
 	}
 }
 
-func TestOldSchemaVersionWarnsInsteadOfEncrypting(t *testing.T) {
+func TestScrubUpgradesOldStateToEncryptAResponse(t *testing.T) {
 	s := startFetching(t, fetching("Fetch", 1))
-	config := enginetest.ConfigOn(t, s.Sandbox)
-	config.SchemaVersion = 8
-	st := enginetest.DeployOne(t, engine.New(config), s.Dir, "Slow")
-	s.Want(st, result.Success)
-	s.wantMention(fmt.Sprint(st.Warnings), "Client.ClientSecret", "plain text", "state-schema-version")
-	done := enginetest.Must(engine.New(config).Scrub(t.Context(), engine.ScrubOptions{Selection: s.selection()}))
-	if done[0].Err != nil || s.storedSecret("Fetch") != firstSecret || s.Object(responseKey) != "" {
-		t.Errorf("scrub returned %+v, and state has %s; want plain text and no key", done, s.storedSecret("Fetch"))
-	}
+	s.deployInPlainText()
+	s.DowngradeState()
 
 	s.scrub(false)
 	s.wantNotStored(firstSecret)

@@ -97,37 +97,6 @@ func TestNoEchoCustomResourceResponseIsNeverShownOrStored(t *testing.T) {
 	deploy(given, "2", "one", result.Failed)
 }
 
-// State schema version 8 cannot store masked secrets. If that version is pinned and a value turns
-// out to be secret only during the deploy, the resource fails and state stays at version 8.
-func TestDeployFailsIfTheStateFormatCannotMaskASecret(t *testing.T) {
-	t.Parallel()
-	_, cloud := enginetest.NewEngine(t)
-	config := enginetest.ConfigOn(t, cloud)
-	config.SchemaVersion = 8
-	cloud.Handle("handler", func(context.Context, map[string]any) (any, error) {
-		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true, "Data": map[string]any{"Key": "made-secret-value"}}, nil
-	})
-	enginetest.CreateFunction(t, cloud, "handler")
-	enginetest.Must(ssm.NewFromConfig(cloud.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/s"), Value: new("kept-secret-value"), Type: "SecureString"}))
-	for stack, resource := range map[string]string{
-		"Answer":   `"Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler"}`,
-		"Function": `"AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Base64": "{{resolve:ssm-secure:/s}}"}}`,
-	} {
-		dir := t.TempDir()
-		enginetest.WriteApp(t, dir, map[string]string{stack: `"First": {"Type": "AWS::SNS::Topic"}, "It": {"DependsOn": "First", "Type": ` + resource + "}"})
-		opt := enginetest.DeployAll(t, dir)
-		opt.NoRollback = true
-		s := enginetest.Must(engine.New(config).Deploy(t.Context(), opt)).Stacks[0]
-		if len(s.Failures) != 1 || !strings.Contains(s.Failures[0].Message, "cannot be written in schema version 8: It contains a masked secret") {
-			t.Errorf("%s: %+v; want a schema version failure", stack, s)
-		}
-		o, _ := cloud.S3.Object(enginetest.Bucket, "cdkd/"+stack+"/us-east-1/state.json")
-		if text := string(o.Body); !strings.Contains(text, `"version": 8`) || strings.Contains(text, secret.Masked) || strings.Contains(text, `"thing"`) != (stack == "Answer") {
-			t.Errorf("%s: %s; want version 8 without masks, and the custom resource's ID", stack, text)
-		}
-	}
-}
-
 // The CDK sets a database's MasterUsername, which is create-only, from a reference to a secret. An
 // unchanged reference must not prevent updating other properties or rolling them back.
 func TestSecretInCreateOnlyPropertyDoesNotBlockUpdate(t *testing.T) {

@@ -50,9 +50,8 @@ func (x *Executor) finalRow(d Definition, previous *state.Resource, created prov
 	row.PhysicalID, row.Sources = created.PhysicalID, d.Resolved.Sources
 	masked := d.Resolved.Masked
 	if created.Effective != nil {
-		if v, paths := x.env.Config.Secrets.Redact(created.Effective, row.Properties); paths == nil || x.stack.Objects.MayMask(id) == nil {
-			row.Properties, masked = v.(*value.Object), paths
-		}
+		v, paths := x.env.Config.Secrets.Redact(created.Effective, row.Properties)
+		row.Properties, masked = v.(*value.Object), paths
 	}
 	for _, path := range masked {
 		row.NoEchoLeaves = append(row.NoEchoLeaves, RecordedPath(path))

@@ -65,9 +65,6 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 	if changed, err := a.Edit(r.Record); err != nil || !changed {
 		return err
 	}
-	if err := s.Objects.Fits(r.Record); err != nil {
-		return err
-	}
 	if run.IsClosed(s.Lock.lost()) {
 		return run.ErrLockLost
 	}

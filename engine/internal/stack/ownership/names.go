@@ -215,13 +215,6 @@ func (n *Names) Expected(ctx context.Context, c *plan.Change) string {
 	return r.Name(n.chooseSuffix(c, r, state.Entry{}, retained)).Value
 }
 
-// Suffixed reports whether the generated name that a deploy chooses for c has a suffix, leaving
-// aside retained resources and interrupted creates.
-func (n *Names) Suffixed(c *plan.Change) bool {
-	r := n.Namer(c.LogicalID, c.Type, c.Desired)
-	return r.Name("").Generated && n.chooseSuffix(c, r, state.Entry{}, nil) != ""
-}
-
 // ChooseAgain chooses the generated physical name for c again. Call it if the resource that c
 // replaces entered state only after planning.
 func (n *Names) ChooseAgain(ctx context.Context, c *plan.Change) {

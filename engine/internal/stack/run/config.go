@@ -31,8 +31,7 @@ type Config struct {
 	Bucket state.Wanted // state bucket; zero selects the account's default
 	// Prefix is the key prefix in the bucket, usually state.DefaultPrefix. Trailing slashes are
 	// ignored, unless state already exists under the untrimmed prefix.
-	Prefix        string
-	SchemaVersion int // state schema to write; 0 means state.Version
+	Prefix string
 	// CDKStorage publishes assets to the buckets and repositories that the CDK app names, even in
 	// regions that have cdkd's own asset storage.
 	CDKStorage bool

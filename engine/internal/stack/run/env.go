@@ -121,7 +121,7 @@ func (e *Env) openStore(ctx context.Context) (*state.Store, error) {
 		e.Observe(Event{Kind: Warning, Text: choice.Notice})
 	}
 	store, err := state.Open(ctx, e.Config.AWS, state.Options{
-		Bucket: choice.Bucket, Prefix: e.Config.Prefix, Version: e.Config.SchemaVersion, Account: e.account, Draining: e.Config.Window.Draining(),
+		Bucket: choice.Bucket, Prefix: e.Config.Prefix, Account: e.account, Draining: e.Config.Window.Draining(),
 		Warn:      func(text string) { e.Observe(Event{Kind: Warning, Text: text}) },
 		Unchecked: func(text string) { e.Observe(Event{Kind: Warning, Omission: true, Text: text}) },
 		Detail:    func(text string) { e.Observe(Event{Kind: Detail, Text: text}) },

@@ -21,6 +21,15 @@ func (s fetchingStack) deleteKey() (restore func()) {
 	return func() { s.S3.PutObject(enginetest.Bucket, responseKey, []byte(key)) }
 }
 
+// loseKey permanently deletes the key's versions.
+func (s fetchingStack) loseKey() {
+	client := s3.NewFromConfig(s.Config())
+	listed := enginetest.Must(client.ListObjectVersions(s.T.Context(), &s3.ListObjectVersionsInput{Bucket: new(enginetest.Bucket), Prefix: new(responseKey)}))
+	for _, v := range listed.Versions {
+		enginetest.Must(client.DeleteObject(s.T.Context(), &s3.DeleteObjectInput{Bucket: new(enginetest.Bucket), Key: v.Key, VersionId: v.VersionId}))
+	}
+}
+
 func (s fetchingStack) overwriteKey(size int) (restore func()) {
 	restore = s.deleteKey()
 	s.S3.PutObject(enginetest.Bucket, responseKey, bytes.Repeat([]byte("k"), size))
@@ -99,6 +108,7 @@ func TestStackWithALostResponseKeyCanBeUnlockedOrphanedAndImported(t *testing.T)
 	s := startFetchingOn(t, enginetest.WithMoto, fetching("Fetch", 1), storing("Reader", getSecret), storing("Other", getSecret))
 	s.deploy(result.Success)
 	s.deleteKey()
+	s.loseKey()
 	e := s.Process().Engine
 	if done := enginetest.Must(e.Scrub(t.Context(), engine.ScrubOptions{Selection: s.selection()})); done[0].Err == nil || s.Object(responseKey) != "" {
 		t.Errorf("scrub returned %+v; want an error, and no new key", done)

@@ -291,7 +291,7 @@ func (g *Registry) ReleaseUnused(ctx context.Context) error {
 	wg.Go(func() { pending, errs[2] = g.stack.ReadPending(ctx) })
 	wg.Go(func() { ledger, _, errs[3] = g.stack.readLedger(ctx) })
 	wg.Wait()
-	hasPending := pending != nil && !pending.empty()
+	hasPending := pending != nil && !pending.Empty()
 	hasCreates := ledger != nil && len(ledger.sent) > 0
 	if record != nil || journal.owns() || hasPending || hasCreates {
 		return nil

@@ -129,7 +129,7 @@ func (k *Stack) owns(ctx context.Context) (key string, err error) {
 		return keys[0], nil
 	case journal.owns():
 		return keys[1], nil
-	case pending != nil && !pending.empty():
+	case pending != nil && !pending.Empty():
 		return keys[2], nil
 	}
 	if record != nil && errors.Join(errs[:]...) == nil {

@@ -3,6 +3,7 @@ package state
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -10,10 +11,26 @@ import (
 )
 
 // A custom resource's handler uploads its response to the state bucket, and the object is deleted
-// once no pending operation refers to it. A run that is killed before that delete leaves the object
-// behind. Its key does not name the stack, so it can be found only by its body.
+// once no pending operation refers to it. Until then, [Pending.Responses] lists it if it may contain
+// a secret. Its key does not name the stack, so any other object that a run leaves behind can be found
+// only by its body.
 
 const answersFolder = "custom-resource-responses"
+
+func isResponse(key string) bool { return strings.HasPrefix(key, answersFolder+"/") }
+
+// DeleteResponse permanently deletes a handler's response, with all of its versions.
+func (k *Stack) DeleteResponse(ctx context.Context, key string) error {
+	s := k.store
+	out, err := s.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.bucket, Key: &key})
+	if err != nil {
+		return s.failed("delete", key, "s3:DeleteObject", Absent, err)
+	}
+	if out.VersionId == nil { // the bucket has no versions
+		return nil
+	}
+	return s.purge(ctx, key)
+}
 
 // Answers lists versions of custom resource response objects.
 type Answers []types.ObjectIdentifier

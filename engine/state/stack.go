@@ -247,6 +247,9 @@ func (t Trace) Started() bool {
 	return !t.Handover && (slices.Contains(t.Objects, lockName) || slices.Contains(t.Objects, ledgerName))
 }
 
+// OnlyPending reports whether the stack has no object other than pending.json.
+func (t Trace) OnlyPending() bool { return slices.Equal(t.Objects, []string{pendingName}) }
+
 // ListAll is like List, but also returns a Trace for each stack that has unfinished work but no
 // state file, or that is being migrated.
 func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err error) {

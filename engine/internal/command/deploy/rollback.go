@@ -167,7 +167,7 @@ func noJournal(ctx context.Context, store *state.Store, stack string) error {
 		if err != nil {
 			return err
 		}
-		if present.Lock || checkpoint.Unfinished(present) {
+		if present.Lock || checkpoint.ReadUnfinished(ctx, objects, present) {
 			return rollback.UnfinishedRunError(objects)
 		}
 	}

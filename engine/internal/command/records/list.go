@@ -62,6 +62,9 @@ func reportIncompleteStacks(ctx context.Context, env *run.Env, store *state.Stor
 			}
 			continue
 		}
+		if t.OnlyPending() && !checkpoint.ReadUnfinished(ctx, store.Stack(t.Stack, t.Region), state.Presence{Listed: true, Pending: true}) {
+			continue
+		}
 		env.Observe(run.Event{Kind: run.Notice, Stack: t.Stack, Region: t.Region, Text: fmt.Sprintf(
 			"the stack has no state in %s, but a run is in progress or ended before saving (found %s); deploy or destroy the stack, or discard these files: %s",
 			t.Region, strings.Join(t.Objects, ", "), advice.Code(advice.Command("state orphan", t.Stack, "--stack-region", t.Region)))})

@@ -162,7 +162,7 @@ func (s *Stack) lockAndRead(ctx context.Context, wait time.Duration) (checkpoint
 	if err != nil {
 		return reading, nil, err
 	}
-	if journal == nil && (s.stack.Lock.TookOver() || checkpoint.Unfinished(reading.Presence)) {
+	if journal == nil && (s.stack.Lock.TookOver() || checkpoint.ReadUnfinished(ctx, s.stack.Objects, reading.Presence)) {
 		return reading, nil, UnfinishedRunError(s.stack.Objects)
 	}
 	return reading, journal, s.checkJournal(reading.Record, journal)

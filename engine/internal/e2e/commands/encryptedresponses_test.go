@@ -78,6 +78,10 @@ func startFetching(t *testing.T, resources ...string) fetchingStack {
 
 func startFetchingOn(t *testing.T, options sandbox.Options, resources ...string) fetchingStack {
 	t.Parallel()
+	return newFetchingStack(t, options, resources...)
+}
+
+func newFetchingStack(t *testing.T, options sandbox.Options, resources ...string) fetchingStack {
 	s := fetchingStack{enginetest.StartStackOn(t, options, "{}")}
 	s.Declare(resources...)
 	if options.Upstream == sandbox.Moto { // it checks a function's role

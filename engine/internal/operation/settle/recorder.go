@@ -50,7 +50,7 @@ func (w recorder) record(outcomes []outcome, gone []inventory.Instance) (history
 			history = append(history, ev)
 		}
 		if o.response != nil && o.closed() {
-			w.cloud.Custom().Discard(writes, w.cloud.Request(o.op.LogicalID, o.op.ResourceType), *o.response)
+			w.stack.Pending.Discard(writes, w.cloud.Request(o.op.LogicalID, o.op.ResourceType), *o.response)
 		}
 	}
 	for _, in := range inventory.DeposedIn(w.pending) {

@@ -24,8 +24,18 @@ type Reading struct {
 	Early bool
 }
 
-// Unfinished reports whether an earlier run left creates or other operations pending.
+// Unfinished reports whether an earlier run may have left creates or other operations pending.
 func Unfinished(p state.Presence) bool { return p.OpenCreates || (p.Listed && p.Pending) }
+
+// ReadUnfinished is like [Unfinished], but reads the pending file, which may list only responses to delete.
+// An unreadable file counts as unfinished work.
+func ReadUnfinished(ctx context.Context, objects *state.Stack, p state.Presence) bool {
+	if p.OpenCreates || !Unfinished(p) {
+		return p.OpenCreates
+	}
+	pending, err := objects.ReadPending(ctx)
+	return pending != nil || err != nil
+}
 
 // Acquire takes the lock and reads the stack's state concurrently. Because the read may finish
 // before the lock is held, the result must be checked with [Stack.Confirm] before anything is

@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -24,11 +25,18 @@ func (s *Stack) Delete(ctx context.Context, remains *state.Remains, deleted func
 	if err != nil {
 		return err
 	}
-	if remains != nil {
-		remains.Ledger = remains.Ledger && !ledgerGone
-		err = s.Objects.DeleteWith(ctx, s.State.ETag(), *remains)
-	} else {
-		err = s.Objects.Delete(ctx, s.State.ETag())
+	if remains == nil {
+		found, err := s.Objects.Remains(ctx)
+		if err != nil {
+			return fmt.Errorf("delete the state of stack %s in %s: %w", s.Objects.Name, s.Objects.Region, err)
+		}
+		remains = &found
+	}
+	hasSecrets := s.Pending.hasSecretResponses()
+	remains.Ledger, remains.Pending = remains.Ledger && !ledgerGone, remains.Pending && !hasSecrets
+	err = s.Objects.DeleteWith(ctx, s.State.ETag(), *remains)
+	if err == nil && hasSecrets {
+		err = s.Pending.closeWithResponses(ctx)
 	}
 	if err != nil {
 		return err

@@ -31,6 +31,7 @@ func (s *Stack) Orphan(etag state.ETag, force bool) error {
 	} else if _, _, err := place.ForceUnlock(ctx); err != nil {
 		return err
 	}
+	s.Pending.deleteBeforeForgetting(ctx)
 	if err := place.Forget(ctx, etag); err != nil {
 		return err
 	}

@@ -45,8 +45,13 @@ type Pending struct {
 	// them.
 	unstored []inventory.Instance
 	dirty    bool // entries were written since the last Seal
-	// awaitsSave is set if the last Seal left a finished update or delete, because its outcome was not saved yet.
+	// awaitsSave is set if the last Seal left a finished update or delete, or a secret response, because
+	// its outcome was not saved yet.
 	awaitsSave bool
+
+	undelivered keySet // responses to requests that never reached their handlers
+	attempted   keySet // listed responses that this run has tried to delete
+	warned      keySet // those that it has reported as remaining
 }
 
 func (p *Pending) open(ctx context.Context) (*state.PendingFile, error) {
@@ -115,7 +120,7 @@ func (p *Pending) change(ctx context.Context, edit func(*state.Pending)) error {
 			doc.RunID, doc.Owner, doc.WrittenAt = p.runID, p.env.Config.Owner, time.Now().UnixMilli()
 		}
 		p.addDeposed(doc, retried)
-		edit(doc)
+		p.listingResponses(edit)(doc)
 		doc.LedgerNonce, doc.RecordModified = ledger.Nonce(), modified
 	})
 	return p.retryIfFailed(retried, err)

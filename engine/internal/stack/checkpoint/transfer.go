@@ -77,6 +77,7 @@ func (s *Stack) ForgetExported(etag state.ETag) error {
 	if err := s.Lock.Assure(ctx); err != nil {
 		return errors.Join(run.ErrLockLost, err)
 	}
+	s.Pending.deleteBeforeForgetting(ctx)
 	if err := s.Objects.Forget(ctx, etag); err != nil {
 		return err
 	}

@@ -190,6 +190,7 @@ func (p *Pending) Sending(ctx context.Context, r *provider.Request, requestType 
 // Undelivered records that a custom resource request never reached its handler, so there is no
 // response to delete from S3.
 func (p *Pending) Undelivered(sent customresource.Sent) {
+	p.undelivered.add(sent.ResponseKey)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, op := range p.running {

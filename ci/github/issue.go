@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/google/go-github/v60/github"
 
 	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/internal/routine"
 )
 
 // An Issue is the desired GitHub issue for one subject, such as a drifted stack.
@@ -31,34 +33,110 @@ type Issue struct {
 }
 
 // Issues opens, updates or closes issues in the run's repository, and returns the URLs of the open
-// ones in order. A failure for one issue does not stop the others.
+// ones in order. A failure for one issue does not stop the others, and the time limit applies to each.
 func Issues(ctx context.Context, getenv func(string) string, opt Options, issues []Issue) ([]string, error) {
 	owner, repo, found := strings.Cut(getenv("GITHUB_REPOSITORY"), "/")
 	if !found {
 		return nil, errors.New("update issues: GITHUB_REPOSITORY is not set to owner/repository")
 	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(opt.Limit, Limit))
-	defer cancel()
 	c, err := newClient(getenv, opt.Client)
 	if err != nil {
 		return nil, fmt.Errorf("update issues of %s/%s: %w", owner, repo, err)
 	}
-	k := &issueSyncer{client: c, owner: owner, repo: repo, opt: opt}
+	k := &issueSyncer{client: c, owner: owner, repo: repo, opt: opt, limit: cmp.Or(opt.Limit, Limit), created: map[string]int{}}
 	if err := k.read(ctx); err != nil {
 		return nil, fmt.Errorf("find the issues of %s/%s: %w", owner, repo, issuesDenied(err))
 	}
+	results := make([]issueResult, len(issues))
+	for n, i := range issues {
+		results[n].Issue = i
+	}
+	err = k.syncEach(ctx, results, func(Issue) bool { return true })
+	// Two jobs may each open an issue at the same time. If the issues cannot be listed again, the next run
+	// closes the newer one.
+	if err == nil && k.readAfterCreates(ctx) {
+		err = k.syncEach(ctx, results, k.isDuplicate)
+	}
 	var urls []string
 	var errs []error
-	for _, i := range issues {
-		kept, err := k.syncIssue(ctx, i)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("update issue %q of %s/%s: %w", report.Line(i.Title), owner, repo, issuesDenied(err)))
+	for _, r := range results {
+		if r.err != nil {
+			errs = append(errs, fmt.Errorf("update issue %q of %s/%s: %w", report.Line(r.Title), owner, repo, issuesDenied(r.err)))
 		}
-		if kept.GetHTMLURL() != "" {
-			urls = append(urls, kept.GetHTMLURL())
+		if r.open.GetHTMLURL() != "" {
+			urls = append(urls, r.open.GetHTMLURL())
 		}
 	}
+	if err != nil {
+		errs = append(errs, fmt.Errorf("update the remaining issues of %s/%s: %w", owner, repo, err))
+	}
 	return urls, errors.Join(errs...)
+}
+
+// An issueResult is what became of an Issue.
+type issueResult struct {
+	Issue
+	open *github.Issue // nil if it is closed or was not reached
+	err  error
+}
+
+// maxUnavailable is how many time limits may pass on issues that fail because GitHub is unavailable.
+// Without it, an outage would cost the limit for each stack.
+const maxUnavailable = 3
+
+// syncEach calls syncIssue for the selected issues. It returns an error only if it stops early.
+func (k *issueSyncer) syncEach(ctx context.Context, results []issueResult, selected func(Issue) bool) error {
+	var lost time.Duration
+	for n := range results {
+		r := &results[n]
+		switch {
+		case !selected(r.Issue):
+			continue
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case lost >= maxUnavailable*k.limit:
+			return errors.New("GitHub is unavailable")
+		}
+		start := time.Now()
+		r.open, r.err = k.syncIssue(ctx, r.Issue)
+		if Unavailable(r.err) {
+			lost += time.Since(start)
+		}
+	}
+	return nil
+}
+
+// readAfterCreates lists the issues again, once those that other jobs created meanwhile are visible. It returns
+// false if that fails, or if this job created none.
+func (k *issueSyncer) readAfterCreates(ctx context.Context) bool {
+	return len(k.created) > 0 && k.awaitLastPost(ctx) == nil && k.read(ctx) == nil
+}
+
+// isDuplicate reports whether this job created an issue about a subject that has an older one.
+func (k *issueSyncer) isDuplicate(i Issue) bool {
+	number, created := k.created[i.Subject]
+	found := k.withMarker(issueMarker(i.Subject))
+	return created && len(found) > 0 && found[0].GetNumber() != number
+}
+
+// awaitLastPost waits until a second has passed since the last new issue or comment. GitHub's secondary rate
+// limit requires that pause, in which other jobs' writes also become visible.
+// https://docs.github.com/en/rest/using-the-rest-api/best-practices-for-using-the-rest-api#pause-between-mutative-requests
+func (k *issueSyncer) awaitLastPost(ctx context.Context) error {
+	return routine.Sleep(ctx, cmp.Or(k.opt.Settling, writePropagationDelay)-time.Since(k.lastPost))
+}
+
+// post sends a request that creates an issue or comment.
+func (k *issueSyncer) post(ctx context.Context, send func() error) error {
+	err := k.awaitLastPost(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = withRetry(ctx, false, func() (struct{}, error) { return struct{}{}, send() })
+	if err == nil {
+		k.lastPost = time.Now()
+	}
+	return err
 }
 
 // issuesDenied converts an authorization failure to an *IssuesDeniedError.
@@ -93,7 +171,10 @@ type issueSyncer struct {
 	*client
 	owner, repo string
 	opt         Options
+	limit       time.Duration   // for one issue, or for listing them
 	open        []*github.Issue // open issues that this action created, oldest first
+	created     map[string]int  // the numbers of the issues that this job created, by subject
+	lastPost    time.Time
 }
 
 // issueMarker is the first line of an issue about a subject.
@@ -107,6 +188,8 @@ const issueMark = "<!-- cdkd-action issue "
 // read loads the open issues that this action created. It checks each issue's author, because any
 // user can copy the identifying first line into an issue; see [isOwnAuthor].
 func (k *issueSyncer) read(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, k.limit)
+	defer cancel()
 	opt := &github.IssueListByRepoOptions{State: "open", Sort: "created", Direction: "asc", ListOptions: github.ListOptions{PerPage: 100}}
 	k.open = nil
 	for {
@@ -143,13 +226,12 @@ func (k *issueSyncer) withMarker(marker string) (found []*github.Issue) {
 	return found
 }
 
-// syncIssue opens, updates or closes the issue for a subject, and returns it if it is open.
-//
-// Two jobs may each open an issue at the same time. After opening one, a job therefore waits, lists
-// the issues again and closes all but the oldest.
+// syncIssue opens, updates or closes the issue for a subject, and returns it if it is open. Of several
+// issues, it closes all but the oldest.
 func (k *issueSyncer) syncIssue(ctx context.Context, i Issue) (*github.Issue, error) {
-	marker := issueMarker(i.Subject)
-	found := k.withMarker(marker)
+	ctx, cancel := context.WithTimeout(ctx, k.limit)
+	defer cancel()
+	found := k.withMarker(issueMarker(i.Subject))
 	var unchecked []report.DriftSubject
 	if len(found) > 0 {
 		unchecked = i.uncheckedIn(found[0].GetBody())
@@ -168,21 +250,8 @@ func (k *issueSyncer) syncIssue(ctx context.Context, i Issue) (*github.Issue, er
 			}
 		}
 		return nil, nil
-	}
-	text := k.body(i, i.alerts(), nil)
-	if len(found) == 0 {
-		made, err := withRetry(ctx, false, func() (*github.Issue, error) {
-			made, _, err := k.rest.Issues.Create(ctx, k.owner, k.repo, &github.IssueRequest{Title: &i.Title, Body: &text})
-			return made, err
-		})
-		if err != nil || !pause(ctx, cmp.Or(k.opt.Settling, writePropagationDelay)) || k.read(ctx) != nil {
-			// Either the issue was not created, or it was created but the issues cannot be listed
-			// again to look for duplicates.
-			return made, err
-		}
-		if found = k.withMarker(marker); len(found) == 0 || found[0].GetNumber() == made.GetNumber() {
-			return made, nil
-		}
+	case len(found) == 0:
+		return k.createIssue(ctx, i)
 	}
 	first := found[0]
 	for _, f := range found[1:] {
@@ -193,6 +262,18 @@ func (k *issueSyncer) syncIssue(ctx context.Context, i Issue) (*github.Issue, er
 	announced, commentErr := k.announce(ctx, first, i.alerts())
 	edited, err := k.edit(ctx, first, i.Title, k.body(i, announced, unchecked))
 	return edited, cmp.Or(err, commentErr)
+}
+
+func (k *issueSyncer) createIssue(ctx context.Context, i Issue) (made *github.Issue, err error) {
+	text := k.body(i, i.alerts(), nil)
+	err = k.post(ctx, func() (err error) {
+		made, _, err = k.rest.Issues.Create(ctx, k.owner, k.repo, &github.IssueRequest{Title: &i.Title, Body: &text})
+		return err
+	})
+	if err == nil {
+		k.created[i.Subject] = made.GetNumber()
+	}
+	return made, err
 }
 
 func (k *issueSyncer) edit(ctx context.Context, issue *github.Issue, title, body string) (*github.Issue, error) {
@@ -257,11 +338,10 @@ func (k *issueSyncer) announce(ctx context.Context, issue *github.Issue, alerts 
 
 func (k *issueSyncer) comment(ctx context.Context, issue *github.Issue, text string) error {
 	text = report.Fit(text, report.CommentLimit, k.opt.Rest)
-	_, err := withRetry(ctx, false, func() (*github.IssueComment, error) {
-		made, _, err := k.rest.Issues.CreateComment(ctx, k.owner, k.repo, issue.GetNumber(), &github.IssueComment{Body: &text})
-		return made, err
+	return k.post(ctx, func() error {
+		_, _, err := k.rest.Issues.CreateComment(ctx, k.owner, k.repo, issue.GetNumber(), &github.IssueComment{Body: &text})
+		return err
 	})
-	return err
 }
 
 // close comments on an issue and closes it, even if the comment fails.

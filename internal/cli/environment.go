@@ -82,13 +82,14 @@ var autolink = regexp.MustCompile(`^https?://[\w.:/~%#$+-]+$`)
 
 // endDeployment sets a deployment's final status within the step's remaining time.
 func (s *step) endDeployment(id int64, status github.DeploymentStatus) {
+	status.Description = s.surface.Redact(status.Description)
+	s.postWriter.deploymentStatus(status)
 	opt := s.commentOptions()
 	if at, cancelled := s.window.Deadline(); cancelled {
 		if opt.Limit = time.Until(at) - 500*time.Millisecond; opt.Limit <= 0 {
 			return // no time is left, so the Action's post step sets the status
 		}
 	}
-	status.Description = s.surface.Redact(status.Description)
 	err := github.SetDeploymentStatus(context.Background(), s.surface.Getenv, opt, id, status)
 	s.notice(err, guide.GitHub)
 	if err == nil {

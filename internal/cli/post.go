@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,8 +39,8 @@ const (
 func isPost(program string) bool { return filepath.Base(program) == postName }
 
 // post cleans up after a step that ended without reporting its outcome. It waits for the step's
-// container, releases locks that are provably abandoned, and reports pending operations. It never
-// fails the job.
+// container, releases locks that are provably abandoned, and reports pending operations. After a step
+// that finished, it only ends the GitHub deployment. It never fails the job.
 func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 	log := s.surface.Log()
 	defer log.Close()
@@ -49,6 +50,11 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 	kept, err := readPostState(s.surface.Getenv)
 	if err != nil {
 		return fmt.Errorf("read the data saved for the post step: %w", err)
+	}
+	if kept.ended && kept.interrupted.IsZero() {
+		s.log.Info().Msg("the main step finished, but could not end its deployment")
+		s.endKeptDeployment(kept, "")
+		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, postLimit)
 	defer cancel()
@@ -193,14 +199,7 @@ func (s *step) reportCleanup(kept postState, message, remedy string, left []engi
 	if !slices.ContainsFunc(run.Stacks, func(st *result.Stack) bool { return st.Outcome == result.Cancelled }) {
 		run.Message, run.Remedy, run.Page = message, remedy, guide.Interrupted.URL(version)
 	}
-	ctx, cancel := s.window.Cleanup(github.Limit)
-	defer cancel()
-	// Check with GitHub before setting the deployment's status. If the main step's container kept
-	// running after the step was killed, it may have set the final status without being able to
-	// record that for the post step.
-	if kept.deployment != 0 && !github.DeploymentEnded(ctx, s.surface.Getenv, s.commentOptions(), kept.deployment) {
-		s.endDeployment(kept.deployment, github.DeploymentStatus{State: github.DeploymentError, Description: report.Title(run)})
-	}
+	s.endKeptDeployment(kept, report.Title(run))
 	if kept.reported && !news {
 		return nil
 	}
@@ -208,6 +207,21 @@ func (s *step) reportCleanup(kept postState, message, remedy string, left []engi
 	s.check(s.surface.SetSummary(report.StepSummary(run)))
 	s.comment(run)
 	return nil
+}
+
+// endKeptDeployment gives a deployment that is still in progress the status that the main step could not set.
+// If that step saved none, the status is an error with the given description.
+func (s *step) endKeptDeployment(kept postState, description string) {
+	ctx, cancel := s.window.Cleanup(github.Limit)
+	defer cancel()
+	// Check with GitHub first. It may have stored a status despite an error. And if the main step's
+	// container kept running after the step was killed, it may have set the final status without being
+	// able to record that for the post step.
+	if kept.deployment == 0 || github.DeploymentEnded(ctx, s.surface.Getenv, s.commentOptions(), kept.deployment) {
+		return
+	}
+	status := cmp.Or(kept.status, &github.DeploymentStatus{State: github.DeploymentError, Description: description})
+	s.endDeployment(kept.deployment, *status)
 }
 
 // reportStackCleanup logs a stack's cleanup result, and reports whether there is anything new to

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -28,6 +29,7 @@ const (
 	keptInterrupted = "interrupted" // time of the first signal, in Unix milliseconds
 	keptReported    = "reported"    // the outcome was fully reported
 	keptDeployment  = "deployment"  // GitHub deployment that has no final status yet
+	keptStatus      = "status"      // final status that the deployment is to get
 	keptEnded       = "ended"       // the step exited normally
 )
 
@@ -58,6 +60,13 @@ func (m *postStateWriter) begin(owner string) {
 }
 
 func (m *postStateWriter) ended() { m.keep(keptEnded, "true") }
+
+// deploymentStatus saves the final status of the deployment, in case GitHub does not accept it.
+func (m *postStateWriter) deploymentStatus(status github.DeploymentStatus) {
+	text, err := json.Marshal(status)
+	m.check(err)
+	m.keep(keptStatus, string(text))
+}
 
 func (m *postStateWriter) interrupted(at time.Time) {
 	m.keep(keptInterrupted, strconv.FormatInt(at.UnixMilli(), 10))
@@ -105,7 +114,8 @@ type postState struct {
 	finished                      []finishedStack
 	interrupted                   time.Time // zero if no interruption was saved
 	reported, ended               bool
-	deployment                    int64 // 0 if none is in progress
+	deployment                    int64                    // 0 if none is in progress
+	status                        *github.DeploymentStatus // nil if the step ended before it knew the deployment's final status
 }
 
 func readPostState(getenv func(string) string) (postState, error) {
@@ -124,6 +134,9 @@ func readPostState(getenv func(string) string) (postState, error) {
 	}
 	if json.Unmarshal([]byte(get(keptFinished)), &m.finished) != nil {
 		m.finished = nil // the locks must still be released
+	}
+	if json.Unmarshal([]byte(get(keptStatus)), &m.status) != nil {
+		m.status = nil
 	}
 	// Validate the values: any process in the step can write the GITHUB_STATE file.
 	switch {

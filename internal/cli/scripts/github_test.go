@@ -82,7 +82,8 @@ func addComment(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Value(githubKey{}).(*githubHolder).start(ts).Add(repository, pullNumber, githubtest.Actions, ts.ReadFile(args[0]))
 }
 
-// github-fails STATUS makes GitHub answer every request with an error, until "! github-fails".
+// github-fails STATUS [TEXT] makes GitHub answer every request, or those with TEXT in their body, with an
+// error, until "! github-fails".
 func githubFails(ts *testscript.TestScript, neg bool, args []string) {
 	if neg {
 		hubOf(ts).Fail(0)
@@ -90,7 +91,7 @@ func githubFails(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	status, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	hubOf(ts).Fail(status)
+	hubOf(ts).FailMentioning(status, strings.Join(args[1:], " "))
 }
 
 // pull NUMBER open|closed makes a pull request.

@@ -7,6 +7,8 @@
 package githubtest
 
 import (
+	"bytes"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -36,7 +38,8 @@ type Server struct {
 	lastID   int64
 	answers  []func(http.ResponseWriter, *http.Request) bool
 	requests []string
-	outage   int // the status of every answer, or 0
+	outage   int    // the status of every answer, or 0
+	mentions string // limits the outage to requests with this text in their body
 }
 
 type token struct {
@@ -141,10 +144,13 @@ func (s *Server) Next(answer func(http.ResponseWriter, *http.Request) bool) {
 }
 
 // Fail answers all later requests with an error status. The status 0 ends the outage.
-func (s *Server) Fail(status int) {
+func (s *Server) Fail(status int) { s.FailMentioning(status, "") }
+
+// FailMentioning is like Fail, for the requests whose body contains text.
+func (s *Server) FailMentioning(status int, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.outage = status
+	s.outage, s.mentions = status, text
 }
 
 // Requests returns the requests received, as "METHOD /path", without the API root.
@@ -157,6 +163,8 @@ func (s *Server) Requests() []string {
 // authorized wraps a handler to check the token first, as GitHub does. The token needs one of the scopes.
 func (s *Server) authorized(handle func(http.ResponseWriter, *http.Request, token), scopes ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // the handler rejects a truncated body
+		r.Body = io.NopCloser(bytes.NewReader(body))
 		s.mu.Lock()
 		s.requests = append(s.requests, r.Method+" "+strings.TrimPrefix(r.URL.RequestURI(), "/api/v3"))
 		var answer func(http.ResponseWriter, *http.Request) bool
@@ -164,12 +172,12 @@ func (s *Server) authorized(handle func(http.ResponseWriter, *http.Request, toke
 			answer, s.answers = s.answers[0], s.answers[1:]
 		}
 		t, known := s.tokens[strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")]
-		outage := s.outage
+		outage, affected := s.outage, bytes.Contains(body, []byte(s.mentions))
 		s.mu.Unlock()
 		w.Header().Set("Content-Type", "application/json; charset=utf-8")
 		switch {
 		case answer != nil && answer(w, r):
-		case outage != 0:
+		case outage != 0 && affected:
 			refuse(w, outage, http.StatusText(outage))
 		case !known:
 			refuse(w, http.StatusUnauthorized, "Bad credentials")

@@ -26,10 +26,9 @@ const cliVersion = "2.1000.0"
 
 // run runs the app once and returns its missing context lookups.
 func (s *synthesis) run(ctx context.Context) ([]assembly.Missing, error) {
-	// Remove any earlier manifest, so that it is not mistaken for the output of this run.
-	manifest := filepath.Join(s.Output, assembly.ManifestFile)
-	if err := os.Remove(manifest); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("remove the previous manifest: %w", err)
+	err := assembly.Discard(s.Output)
+	if err != nil {
+		return nil, fmt.Errorf("remove the previous assembly: %w", err)
 	}
 	values, err := s.context()
 	if err != nil {
@@ -60,7 +59,7 @@ func (s *synthesis) run(ctx context.Context) ([]assembly.Missing, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.missing(manifest)
+	return s.missing(filepath.Join(s.Output, assembly.ManifestFile))
 }
 
 // execute runs command with sh. The written argument is the command as the user wrote it, for error

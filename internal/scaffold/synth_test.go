@@ -225,6 +225,24 @@ func TestAssemblyNamesItsAppAndCommit(t *testing.T) {
 	commit := strings.TrimSpace(r.shell(".", "git rev-parse HEAD"))
 	log := r.run(strings.Replace(synthJob(""), synthAction, assemblyAction, 1), "push").Log
 	wantText(t, log, "Unpacked the assembly of my app/cdk.json at commit "+commit+" into ./cdk.out.\n", true)
+	if got := strings.TrimSpace(r.shell(".", "cat cdk.out/cdkd-action-origin.txt")); got != "my app/cdk.json at commit "+commit {
+		t.Errorf("the assembly records %q, want its app and commit", got)
+	}
+}
+
+// No manifest refers to these files, so only their absence says that an assembly lacks them.
+func TestActionsRemoveTheReportAndOriginOfAnEarlierAssembly(t *testing.T) {
+	const report, origin = "cdk.out/validation-report.json", "cdk.out/cdkd-action-origin.txt"
+	r := withStubs(t, checkout(t, "cdk.json", "package.json", report, origin))
+	r.run(synthJob(""), "push")
+	archive := "RUNNER_TEMP=" + r.Artifact("", "assembly")
+	packed := strings.Fields(r.shell(".", `tar -tf "$RUNNER_TEMP/assembly.tar"`, archive))
+	if diff := cmp.Diff([]string{"./", "./manifest.json", "cdkd-action-origin.txt"}, packed); diff != "" {
+		t.Errorf("packed files (-want +got):\n%s", diff)
+	}
+
+	r.shell(".", `tar -cf "$RUNNER_TEMP/assembly.tar" -C cdk.out manifest.json`, archive) // as an earlier release did
+	r.run(strings.Replace(synthJob(""), synthAction, assemblyAction, 1), "push")
 	if files := r.files("cdk.out"); len(files) != 1 {
 		t.Errorf("want only the manifest, got %q", files)
 	}

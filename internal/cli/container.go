@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -56,6 +57,15 @@ func (s *step) expandAssemblyOutput(app string) string {
 }
 
 // resolveApp selects the app from the input, the environment or cdk.json.
-func (s *step) resolveApp() (synth.App, error) {
-	return s.project.Resolve(s.expandAssemblyOutput(s.in.App), s.expandAssemblyOutput(s.surface.Getenv("CDKD_APP")))
+func (s *step) resolveApp() (synth.App, error) { return s.resolveAppIn(s.project) }
+
+func (s *step) resolveAppIn(project *synth.Project) (synth.App, error) {
+	return project.Resolve(s.expandAssemblyOutput(s.in.App), s.expandAssemblyOutput(s.surface.Getenv("CDKD_APP")))
+}
+
+// givenAssembly returns the directory of the app, or "" if the app is not an existing assembly.
+func (s *step) givenAssembly() string {
+	project := cmp.Or(s.project, &synth.Project{Dir: s.in.WorkingDirectory}) // a run may end before it reads cdk.json
+	app, _ := s.resolveAppIn(project)                                        // a missing app is no assembly
+	return app.Assembly
 }

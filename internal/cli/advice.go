@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -24,7 +25,7 @@ func (s *step) appFlags() (flags [][2]string) {
 	if s.surface.InStep() && strings.Contains(app, " ") {
 		app = secret.Masked // a command line may contain a secret, and GitHub does not mask comments
 	}
-	add("--app", app, true)
+	add("--app", app, !s.omitsAssembly())
 	add("--working-directory", in.WorkingDirectory, in.WorkingDirectory != ".")
 	add("--context", secret.Masked, len(in.Context) > 0)
 	add("--parameters", secret.Masked, len(in.Parameters) > 0)
@@ -32,6 +33,28 @@ func (s *step) appFlags() (flags [][2]string) {
 	add("--region", in.Region, in.Region != s.projectRegion) // the flag would permit a second copy of a stack
 	add("--profile", os.Getenv("AWS_PROFILE"), s.explicit("profile"))
 	return flags
+}
+
+// omitsAssembly reports whether advice leaves out the app input, so that a suggested command synthesizes the
+// app. The reader of a workflow's report or of a comment has another machine, whose output directory is
+// outdated, and which lacks the runner's paths. Any other directory stays, because it may be another app.
+func (s *step) omitsAssembly() bool {
+	readElsewhere := s.surface.InStep() || (s.commenting() && s.in.PRNumber != 0)
+	given := s.givenAssembly()
+	if !readElsewhere || s.in.App == "" || given == "" {
+		return false
+	}
+	output, _ := s.project.OutputFolder("")
+	dir, err := filepath.Abs(given)
+	return filepath.IsAbs(s.expandAssemblyOutput(s.in.App)) || (err == nil && dir == output)
+}
+
+// omittedFlags returns the flags that advice leaves out, but that a command on this machine needs.
+func (s *step) omittedFlags() advice.Inputs {
+	if !s.omitsAssembly() {
+		return advice.Inputs{}
+	}
+	return advice.Inputs{Flags: [][2]string{{"--app", s.in.App}}, Mask: s.secrets.Mask}
 }
 
 // omitsRole reports whether advice leaves out a workflow's role, which a person cannot assume. With

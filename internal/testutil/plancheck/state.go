@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
 // unfoundedState applies the rule that state records no value that was neither sent nor read. It
@@ -71,6 +72,10 @@ func (e *evidence) unfoundedValues(id string, old, row *value.Object) (violation
 				return out.Object("TimeToLiveDescription").String("TimeToLiveStatus") == "ENABLED"
 			})
 		}
+		// A deploy can encrypt or decrypt a stored response without a request.
+		found = found || slices.ContainsFunc(unchanged, func(was leaf) bool {
+			return was.path == l.path && dynamicref.MayDecryptAlike(was.text, l.text)
+		})
 		if !found && !slices.Contains(unchanged, l) && !l.needsNoRequest(e.created(id)) {
 			violations = append(violations, fmt.Sprintf("%s (%s): state records %s = %q, which was neither sent nor read", id, typ, l.path[1:], l.text))
 		}

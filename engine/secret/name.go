@@ -42,12 +42,16 @@ func (s *Set) distinctiveSecrets() (texts []string) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for text := range s.known {
-		if len(text) >= 16 || (len(text) >= 8 && strings.ContainsAny(text, "0123456789")) {
+		if isDistinctive(text) {
 			texts = append(append(texts, text), encoded(text)...)
 		}
 	}
 	slices.SortFunc(texts, func(a, b string) int { return len(b) - len(a) })
 	return texts
+}
+
+func isDistinctive(text string) bool {
+	return len(text) >= 16 || (len(text) >= 8 && strings.ContainsAny(text, "0123456789"))
 }
 
 // looksRandom reports whether text looks like random characters rather than concatenated words. In its

@@ -1,6 +1,10 @@
 package dynamicref
 
-import "strings"
+import (
+	"encoding/base64"
+	"slices"
+	"strings"
+)
 
 // Response is the service of a reference that only state has. Its argument is the ciphertext of a
 // secret field of a custom resource's response.
@@ -26,4 +30,25 @@ func Encrypted(text string) (all []Reference) {
 		}
 	}
 	return all
+}
+
+// ciphertextOverhead is the size of the nonce and the tag that a [Response] reference has beside its secret.
+const ciphertextOverhead = 12 + 16
+
+// MayDecryptAlike reports whether two different texts may have the same plaintext, because one has in plain text
+// what the other has encrypted. Without the key, only the length of a secret is known.
+func MayDecryptAlike(a, b string) bool {
+	if !HasEncrypted(a) && !HasEncrypted(b) {
+		return false
+	}
+	// Equal secrets have equal ciphertexts, so texts that differ only in their references do differ.
+	return !slices.Equal(Split(a), Split(b)) && decryptedLength(a) == decryptedLength(b)
+}
+
+func decryptedLength(text string) int {
+	n := len(text)
+	for _, r := range Encrypted(text) {
+		n += base64.RawURLEncoding.DecodedLen(len(r.Argument)) - ciphertextOverhead - len(r.Text)
+	}
+	return n
 }

@@ -68,16 +68,18 @@ func (s *Scope) References(logicalID string) []Reference {
 // Reads lists the resource references in a template value, ignoring the Fn::If branches that do not
 // apply.
 func (s *Scope) Reads(v any) (all []Reference) {
-	names(v, nil, func(name string) (yes, no bool) {
-		c, decided := s.conditions[name]
-		open := !decided || c.err != nil
-		return open || c.value, open || !c.value
-	}, func(n name) {
+	names(v, nil, s.branchesThatApply, func(n name) {
 		if s.resources[n.id] != nil {
 			all = append(all, Reference{LogicalID: n.id, Attribute: n.attribute, GetAtt: n.byGetAtt})
 		}
 	})
 	return all
+}
+
+func (s *Scope) branchesThatApply(condition string) (yes, no bool) {
+	c, decided := s.conditions[condition]
+	open := !decided || c.err != nil
+	return open || c.value, open || !c.value
 }
 
 // Parameters returns the parameters that a template value depends on, directly or through

@@ -33,6 +33,11 @@ type Scope struct {
 	kept       []*Resource
 	outputs    []*Output
 
+	plaintextReads struct {
+		sync.Once
+		all []PlaintextRead
+	}
+
 	tokens sync.Map // caches resolved dynamic references, by region and text
 	// received records the dynamic references that resources got from stacks in other regions. It
 	// maps each logical ID and reference to the region that the reference came from.

@@ -40,8 +40,10 @@ func (p *Provider) render(r *provider.Request, stack *types.Stack) document {
 	if r.Type == remote.Application {
 		doc.template.Set("Transform", remote.ServerlessTransform)
 	}
+	responses := p.Secrets.Responses()
 	properties := doc.conceal(r.Properties, nil, func(leaf any, path secret.Path) bool {
 		redacted, _ := p.Secrets.Redact(leaf, nil)
+		redacted, _ = responses.Redact(redacted, nil)
 		return redacted != leaf || leaf == secret.Masked ||
 			slices.ContainsFunc(r.Masked, func(masked secret.Path) bool { return slices.Equal(masked, path) })
 	}).(*value.Object)

@@ -135,15 +135,19 @@ func (e *TimeoutError) Error() string {
 
 // An OpenError reports that the wait for a custom resource handler's response was abandoned. The S3
 // object that receives the response still exists. Err is provider.ErrDraining, the context's error,
-// or a read error.
+// a read error, or the error of the [Encrypter].
 type OpenError struct {
 	Sent
 	LogicalID, Type, Request string
+	Responded                bool // the response has arrived, but could not be encrypted
 	Err                      error
 	Log, LogGroup            string // the handler's log tail and log group; set if the operation timed out
 }
 
 func (e *OpenError) Error() string {
+	if e.Responded {
+		return fmt.Sprintf("%s of %s (%s): its handler has responded, but the response cannot be saved yet: %v", e.Request, e.LogicalID, e.Type, e.Err)
+	}
 	return withLogGroup(fmt.Sprintf("%s of %s (%s): its handler has not responded yet: %v", e.Request, e.LogicalID, e.Type, e.Err), e.LogGroup)
 }
 

@@ -71,7 +71,7 @@ func (c *comparison) risks(r resolution, together []resolution) (all []string) {
 	p := r.plan(r.result.LogicalID, among(r.selected))
 	all = r.dataRisks(p)
 	for _, d := range r.selected {
-		all = run.AppendUnique(all, r.disruptions(c.redacted(d))...)
+		all = run.AppendUnique(all, r.disruptions(c.redacted(d, r.host.row))...)
 	}
 	uploadsCode := r.host.row.ProvisionedBy == state.ByCloudControl || slices.Contains(r.properties(), "Architectures") || slices.Contains(r.properties(), "Runtime")
 	if uploadsCode && slices.Contains(r.audit.Properties(), "Code") {

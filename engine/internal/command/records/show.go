@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/stack/checkpoint"
+	"github.com/org/cdkd-action/engine/internal/stack/cloud"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
+	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/guide"
@@ -49,6 +51,7 @@ func Show(ctx context.Context, env *run.Env, stack, region string) (*Shown, erro
 		err = notFoundIn(ctx, place.Name, place.Region, store)
 	}
 	if err == nil {
+		shown.noteExposed(env.Config.Secrets)
 		shown.Undoable, shown.JournalErr = countUndoable(ctx, store, state.Ref{Stack: place.Name, Region: place.Region})
 	}
 	return shown, err
@@ -89,7 +92,16 @@ func ShowNested(ctx context.Context, env *run.Env, stack, region string) (*Shown
 	if err := showNested(ctx, store, stack, cmp.Or(region, shown.Record.Region), shown); err != nil {
 		return nil, err
 	}
+	shown.noteExposed(env.Config.Secrets)
 	return shown, nil
+}
+
+// noteExposed tells secrets about the responses that the stack and its nested stacks have in plain text.
+func (s *Shown) noteExposed(secrets *secret.Set) {
+	cloud.NoteExposed(secrets, s.Record)
+	for _, nested := range s.Nested {
+		nested.noteExposed(secrets)
+	}
 }
 
 func showNested(ctx context.Context, store *state.Store, stack, region string, in *Shown) error {

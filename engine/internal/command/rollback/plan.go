@@ -19,7 +19,7 @@ import (
 // error if the rollback is not safe. For a nested stack, outside lists the resources of other
 // stacks that have unfinished updates and may use the nested stack's outputs.
 func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.Journal, in scope, outside []user) (*plan.Plan, error) {
-	p := &plan.Plan{Stack: s.stack.Target.Name, Region: s.stack.Target.Region}
+	p := &plan.Plan{Stack: s.stack.Target.Name, Region: s.stack.Target.Region, Secrets: s.stack.Run.Env.Config.Secrets}
 	var nested []string
 	runs := map[string][]string{} // the IDs of the runs that changed each nested stack, newest first
 	for _, segment := range slices.Backward(journal.Segments) {

@@ -96,7 +96,8 @@ func (x *exporter) prepareTemplate(ctx context.Context) (err error) {
 			}
 		}
 		x.linked = run.AppendUnique(x.linked, id)
-		if isEncrypted {
+		isExposed := fitsParameter(resolved.Clear) && x.stack.Run.Env.Config.Secrets.HasExposed(resolved.Clear.(string))
+		if isEncrypted || isExposed {
 			return x.passAsParameter(reference, resolved.Clear.(string)), nil
 		}
 		return resolved.Stored, nil

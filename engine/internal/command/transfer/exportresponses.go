@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/internal/dynamicref"
 )
 
-// CloudFormation cannot resolve an encrypted response, and its plaintext must stay out of templates. Until
+// CloudFormation cannot resolve an encrypted response, and a secret's plaintext must stay out of templates. Until
 // CloudFormation has recreated the custom resource, the readers get the value from a NoEcho parameter.
 
 // maxParameterBytes is CloudFormation's limit for the value of a parameter.
@@ -22,7 +22,7 @@ func fitsParameter(v any) bool {
 	return ok && len(text) <= maxParameterBytes
 }
 
-// passAsParameter returns the Ref that replaces a reference whose value has an encrypted response. The
+// passAsParameter returns the Ref that replaces a reference whose value has a secret response. The
 // parameter's name depends only on the reference, so that a resumed export builds the same template.
 func (x *exporter) passAsParameter(reference any, plaintext string) *value.Object {
 	name := fmt.Sprintf("CdkdResponse%.8x", sha256.Sum256([]byte(value.JSON(reference))))

@@ -72,5 +72,6 @@ func (i *importer) responsesIn(declared, actual any) (secrets []string) {
 
 func (i *importer) isSecretResponse(ref template.Reference) bool {
 	r := i.scope.Resource(ref.LogicalID)
-	return r != nil && ref.Attribute != "" && restype.IsCustom(r.Type) && i.client.MayEncrypt(r.LogicalID, r.Properties, ref.Attribute)
+	isResponse := r != nil && ref.Attribute != "" && restype.IsCustom(r.Type)
+	return isResponse && cloud.MayBeSecret(r.Properties, ref.Attribute) && !i.client.NeedsPlaintext(r.LogicalID, ref.Attribute)
 }

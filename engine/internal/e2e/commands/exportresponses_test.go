@@ -15,13 +15,14 @@ import (
 func TestExportPassesAnEncryptedResponseAsANoEchoParameter(t *testing.T) {
 	s := startFetching(t, fetching("Fetch", 1), storing("Reader", getSecret))
 	s.deploy(result.Success)
-	// A nested stack that is added later receives the encrypted form.
+	ciphertext := s.storedSecret("Fetch")
 	s.S3.AddBucket("templates", "us-east-1", "")
 	s.Write("inner.json", `{"Parameters": {"Given": {"Type": "String"}}, "Resources": {`+storing("Inside", `{"Ref": "Given"}`)+`}}`)
 	s.Declare(fetching("Fetch", 1), storing("Reader", getSecret), `"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.json"},
 		"Properties": {"TemplateURL": "https://s3.amazonaws.com/templates/inner.json", "Parameters": {"Given": `+getSecret+`}}}`)
 	s.deploy(result.Success)
 	s.wantValue("Inside", firstSecret)
+	s.keepEncrypted(firstSecret, ciphertext)
 	export := func() ([]*engine.Exported, error) {
 		return s.Process().Engine.Export(retry.Faster(t.Context(), 1000), engine.ExportOptions{Selection: s.selection(), IncludeNonImportable: true}, nil)
 	}
@@ -65,4 +66,19 @@ func TestExportPassesAnEncryptedResponseAsANoEchoParameter(t *testing.T) {
 	if final, _ := s.CloudFormation.Stack("us-east-1", "Slow"); strings.Contains(final.Body, "NoEcho") {
 		t.Errorf("the parameter remains: %s", final.Body)
 	}
+}
+
+func TestExportKeepsAResponseThatStateHasInPlainTextOutOfTemplates(t *testing.T) {
+	s := startFetching(t)
+	s.declareWithOutput(getSecret, fetching("Fetch", 1), storing("Reader", getSecret))
+	s.deploy(result.Success)
+	s.Handle("handler", func(ctx context.Context, event map[string]any) (any, error) {
+		return nil, sandbox.Respond(ctx, event, map[string]any{"Status": "FAILED"})
+	})
+	_, err := s.Process().Engine.Export(retry.Faster(t.Context(), 1000), engine.ExportOptions{Selection: s.selection(), IncludeNonImportable: true}, nil)
+	temporary, _ := s.CloudFormation.Stack("us-east-1", "Slow")
+	if err == nil || strings.Contains(temporary.Body, firstSecret) {
+		t.Errorf("got %v; want the export stopped, and no secret in %s", err, temporary.Body)
+	}
+	s.wantMention(fmt.Sprint(temporary.Parameters), firstSecret)
 }

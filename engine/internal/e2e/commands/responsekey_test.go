@@ -3,7 +3,9 @@ package commands_test
 import (
 	"bytes"
 	"fmt"
+	"net/http"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -121,30 +123,67 @@ func TestStackWithALostResponseKeyCanBeUnlockedOrphanedAndImported(t *testing.T)
 	s.wantValue("Reader", firstSecret)
 }
 
-func TestResponseKeyIsCreatedOnlyIfS3ReportsItAbsent(t *testing.T) {
-	for name, c := range map[string]struct {
-		status int
-		code   string
-		want   result.Outcome
-		advice []string
-	}{
-		"a denial warns":            {403, "AccessDenied", result.Success, []string{"cdkd-action permissions", "cdkd-action scrub Slow"}},
-		"another error is reported": {400, "InvalidRequest", result.Partial, []string{"cdkd-action scrub Slow"}},
+func TestRoleThatMayNotReadTheResponseKeyStillDeploys(t *testing.T) {
+	s := startFetching(t, fetching("Fetch", 1), storing("Reader", getSecret))
+	st := s.deployInPlainText()
+	s.wantMention(fmt.Sprint(st.Warnings), "cdkd-action permissions", "cdkd-action scrub Slow", "Client.ClientSecret", "plain text")
+	s.wantValue("Reader", firstSecret)
+	if s.Object(responseKey) != "" {
+		t.Error("a key was created")
+	}
+	s.scrub(false)
+	s.wantNotStored(firstSecret)
+}
+
+func TestShortOutageOfTheResponseKeyIsOutlasted(t *testing.T) {
+	s := startFetching(t, fetching("Fetch", 1), storing("Reader", getSecret))
+	s.AddFault(sandbox.Fault{Action: "GetObject", Mentions: "response-key", Count: 5, Status: 503, Code: "SlowDown"})
+	s.deploy(result.Success)
+	s.wantValue("Reader", firstSecret)
+	s.wantNotStored(firstSecret)
+}
+
+func TestResponseThatCannotBeEncryptedIsCollectedByTheNextRun(t *testing.T) {
+	for name, spoil := range map[string]func(fetchingStack) (restore func()){
+		"an error":      func(s fetchingStack) func() { return s.failKeyReads(400, "InvalidRequest") },
+		"an empty key":  func(s fetchingStack) func() { s.overwriteKey(64); return s.overwriteKey(0) },
+		"a deleted key": func(s fetchingStack) func() { s.overwriteKey(64); return s.deleteKey() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startFetching(t, fetching("Fetch", 1), storing("Reader", getSecret))
-			restore := s.failKeyReads(c.status, c.code)
-			st := s.deploy(c.want)
-			restore()
-			s.wantMention(fmt.Sprint(st.Warnings, st.Unaddressed), append(c.advice, "Client.ClientSecret", "plain text")...)
-			s.wantValue("Reader", firstSecret)
-			if s.Object(responseKey) != "" {
-				t.Error("a key was created")
+			restore := spoil(s)
+			key := s.Object(responseKey)
+			st := s.deploy(result.Failed)
+			s.wantMention(fmt.Sprint(st.Message, st.Failures), "has responded, but the response cannot be saved", responseKey)
+			if s.Object(responseKey) != key {
+				t.Error("a new key was written")
 			}
-			s.scrub(false)
+			restore()
+			s.deploy(result.Success)
+			s.wantNoRequest("Invoke")
+			s.wantValue("Reader", firstSecret)
 			s.wantNotStored(firstSecret)
 		})
 	}
+}
+
+func TestCancelEndsTheWaitForTheResponseKey(t *testing.T) {
+	s := startFetching(t, fetching("Fetch", 1), storing("Reader", getSecret))
+	p := s.ProcessWithoutDeadline()
+	interrupt := sync.OnceFunc(p.Interrupt)
+	s.Intercept = func(r *http.Request) *http.Response {
+		if strings.HasSuffix(r.URL.Path, responseKey) {
+			interrupt()
+		}
+		return nil
+	}
+	restore := s.failKeyReads(503, "SlowDown")
+	s.Want(p.Deploy(), result.Cancelled)
+	restore()
+	s.deploy(result.Success)
+	s.wantNoRequest("Invoke")
+	s.wantValue("Reader", firstSecret)
+	s.wantNotStored(firstSecret)
 }
 
 func TestRunThatLosesTheRaceForTheResponseKeyUsesTheWinnersKey(t *testing.T) {

@@ -19,7 +19,7 @@ func TestRecoveryFromALostResponseKeyLeavesNoPlainText(t *testing.T) {
 				storing("Reader", getSecret), storing("Part", `{"Fn::Sub": "key=${Fetch.Client.ClientSecret}"}`), function)
 			s.Write("inner.json", `{"Resources": {`+storing("Child", `"1"`)+`}}`)
 			s.deploy(result.Success)
-			s.deleteKey()
+			s.loseKey()
 
 			enginetest.Must(s.Process().Engine.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow", "Slow~Inner"}}))
 			restore := func() {}

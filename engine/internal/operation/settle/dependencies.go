@@ -36,7 +36,7 @@ func (u *Unconfirmed) saveRecovered(ctx context.Context, deposed []inventory.Ins
 	mentioned := map[string][]string{}
 	for i, actual := range u.readAll(ctx, recovered) {
 		key := recovered[i]
-		u.addDefiningProperties(key, u.prover.Cloud.Redact(actual))
+		u.addDefiningProperties(key, u.prover.Cloud.RedactFound(actual))
 		for _, in := range all {
 			if in.LogicalID != key && refmatch.Mentions(actual, in.Row) {
 				mentioned[key] = run.AppendUnique(mentioned[key], in.LogicalID)

@@ -53,7 +53,7 @@ func (c permit) create(ctx context.Context, p provider.Provider, req *provider.R
 }
 
 func (c permit) update(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Updated, error) {
-	previous, err := c.decrypted(ctx, req.Type, req.Previous)
+	previous, err := decrypted(ctx, c.cloud, req.Type, req.Previous)
 	if err != nil {
 		return provider.Updated{}, err
 	}
@@ -62,7 +62,7 @@ func (c permit) update(ctx context.Context, p provider.Provider, req *provider.R
 }
 
 func (c permit) delete(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Deleted, error) {
-	properties, err := c.decrypted(ctx, req.Type, req.Properties)
+	properties, err := decrypted(ctx, c.cloud, req.Type, req.Properties)
 	if err != nil {
 		return provider.Deleted{}, err
 	}
@@ -73,11 +73,11 @@ func (c permit) delete(ctx context.Context, p provider.Provider, req *provider.R
 
 // decrypted returns stored properties with the plaintext of their encrypted responses. Unlike other secrets,
 // those cannot have been rotated since they were sent. A nested stack works with the stored form.
-func (c permit) decrypted(ctx context.Context, typ string, stored *value.Object) (*value.Object, error) {
+func decrypted(ctx context.Context, client *cloud.Client, typ string, stored *value.Object) (*value.Object, error) {
 	if typ == stackname.NestedType {
 		return stored, nil
 	}
-	return c.cloud.DecryptAll(ctx, stored)
+	return client.DecryptAll(ctx, stored)
 }
 
 // resume finishes a create whose resource already exists, by sending the API calls that follow the

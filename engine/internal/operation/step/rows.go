@@ -50,8 +50,7 @@ func (x *Executor) finalRow(d Definition, previous *state.Resource, created prov
 	row.PhysicalID, row.Sources = created.PhysicalID, d.Resolved.Sources
 	masked := d.Resolved.Masked
 	if created.Effective != nil {
-		v, paths := x.env.Config.Secrets.Redact(created.Effective, row.Properties)
-		row.Properties, masked = v.(*value.Object), paths
+		row.Properties, masked = x.cloud.RedactLive(created.Effective, row.Properties)
 	}
 	for _, path := range masked {
 		row.NoEchoLeaves = append(row.NoEchoLeaves, RecordedPath(path))

@@ -93,6 +93,7 @@ func (p *Plan) learnOutputs(ctx context.Context, logicalID string, known map[str
 		}
 		r.Properties, r.Unresolved = properties, unresolved
 		keepMasks(ctx, p.Scope, r, p.compared.Row(r.LogicalID))
+		markOtherForms(r, p.compared.Row(r.LogicalID))
 		if dropped := p.Decisions[r.LogicalID].Dropped; len(dropped) > 0 {
 			r.Properties = provider.Without(r.Properties, dropped)
 		}

@@ -69,7 +69,9 @@ func (p *Plan) ValuesRead() []state.ValueRead {
 	p.evaluator.mu.Lock()
 	all := slices.Clone(p.evaluator.values)
 	p.evaluator.mu.Unlock()
-	secret := func(text string) bool { return staterow.StandsForSecret(text) || p.stack.Run.Env.Mask(text) != text }
+	secret := func(text string) bool {
+		return staterow.StandsForSecret(text) || p.stack.Run.Env.MaskName(text) != text
+	}
 	for i, v := range all {
 		if v.Source.Name == "" || secret(v.Value) {
 			all[i].Value = state.Masked

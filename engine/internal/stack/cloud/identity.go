@@ -11,12 +11,13 @@ import (
 type identity struct{ account, stackID, stackName string }
 
 // Identify determines the stack's account ID, stack ID and AWS::StackName, which templates and
-// provider requests need. record is the stack's state, or nil.
+// provider requests need. record is the stack's state, or nil. Its secret responses are hidden from now on.
 func (c *Client) Identify(ctx context.Context, record *state.Record) error {
 	account, err := c.env.Account(ctx)
 	if err != nil {
 		return err
 	}
+	NoteExposed(c.env.Config.Secrets, record)
 	t := c.stack.Target
 	c.identity.Store(&identity{account, t.StackID(account, c.stack.Run.Store.Prefix(), record), t.StackName(record)})
 	return nil

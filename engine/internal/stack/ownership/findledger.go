@@ -41,7 +41,7 @@ func (s ledgerSearch) findFromLedger(ctx context.Context, key string, entry stat
 	case router.NeedsCloudFormation(entry.Type()), entry.OwnStack:
 		c.req.Token = entry.Token
 		found, findErr := f.cloud.Fallback().Find(ctx, c.req)
-		row.ProvisionedBy, row.Attributes = state.ByCloudFormation, f.cloud.Redact(found.Attributes)
+		row.ProvisionedBy, row.Attributes = state.ByCloudFormation, f.cloud.RedactFound(found.Attributes)
 		v, err = verdictOf(found.PhysicalID, ByToken, findErr)
 	case driver == nil:
 		row.ProvisionedBy, row.OwnerTag = state.ByCloudControl, c.req.OwnerTag // a Cloud Control resource is found only by its ownership tag

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/aws/cloudformation"
 	"github.com/org/cdkd-action/internal/aws/reference"
+	"github.com/org/cdkd-action/internal/dynamicref"
 	"github.com/org/cdkd-action/internal/provider"
 )
 
@@ -43,6 +44,10 @@ func (e *Env) clients(region string) *regionClients {
 }
 
 func (e *Env) decrypt(ctx context.Context, argument string) (string, error) {
+	reference := dynamicref.New(dynamicref.Response, argument).Text
+	if plaintext := e.Config.Secrets.Decrypted(reference); plaintext != reference {
+		return plaintext, nil
+	}
 	store, err := e.Store(ctx)
 	if err != nil {
 		return "", err

@@ -152,9 +152,12 @@ func (e *Env) StateBucket(account string) string { return e.In(account).BucketCh
 // Mask replaces the known secrets in text.
 func (e *Env) Mask(text string) string { return e.Config.Secrets.Mask(text) }
 
+// MaskName is [Env.Mask] for text that must still identify something; see [secret.Set.MaskName].
+func (e *Env) MaskName(text string) string { return e.Config.Secrets.MaskName(text) }
+
 // PublicName returns name, or "" if it contains a secret.
 func (e *Env) PublicName(name string) string {
-	if staterow.StandsForSecret(name) || e.Mask(name) != name {
+	if staterow.StandsForSecret(name) || e.MaskName(name) != name {
 		return ""
 	}
 	return name

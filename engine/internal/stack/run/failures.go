@@ -165,7 +165,7 @@ func (r *Reporter) Unawaited(logicalID, typ, physicalID, command string) {
 		return
 	}
 	r.result.Unawaited = append(r.result.Unawaited, result.Unawaited{
-		Stack: r.stack.Name, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Command: r.env.Mask(command),
+		Stack: r.stack.Name, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Command: r.env.MaskName(command),
 	})
 }
 

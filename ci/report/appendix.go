@@ -91,7 +91,7 @@ func (m member) stacks() (all []*result.Stack) {
 func (o *outline) properties(r *row) string {
 	m := r.members[0]
 	var b strings.Builder
-	for _, d := range (view{show: o.run.ShowValues}).declared(r.source) {
+	for _, d := range viewOf(o.run).declared(r.source) {
 		b.WriteString(shorten(strings.TrimSuffix(diffText(m.in.named(d)), "\n"), maxValueLength) + "\n")
 	}
 	if m.twins != nil {

@@ -151,7 +151,7 @@ func (o *outline) row(in *scope, c, source *plan.Change) *row {
 		r.action = newRevision
 		if previous != c {
 			source = comparedWith(previous, source)
-			c = view{show: o.run.ShowValues}.change(source)
+			c = viewOf(o.run).change(source)
 		}
 	}
 	r.source, r.details = source, o.details(in, c, source)

@@ -320,7 +320,7 @@ func (o *outline) settings(in *scope, c, source *plan.Change) (all []detail) {
 	if c.Action != plan.Create {
 		return o.details(in, c, source)
 	}
-	for _, d := range (view{show: o.run.ShowValues}).declared(source) {
+	for _, d := range viewOf(o.run).declared(source) {
 		all = append(all, in.named(d))
 	}
 	return all

@@ -170,7 +170,7 @@ func (o *outline) showDifferentProperties(variants []*sharing[*row]) {
 	}
 	for _, g := range variants {
 		for _, r := range g.items {
-			for _, d := range (view{show: o.run.ShowValues}).declared(r.source) {
+			for _, d := range viewOf(o.run).declared(r.source) {
 				if differs(d.path) {
 					r.details = append(r.details, r.members[0].in.named(d))
 				}

@@ -86,7 +86,7 @@ func (s *step) adviceInputs(account string) advice.Inputs {
 	if s.in.StatePrefix != state.DefaultPrefix {
 		flags = append(flags, [2]string{"--state-prefix", s.in.StatePrefix})
 	}
-	return advice.Inputs{Flags: flags, Repeated: s.repeatedFlags(), Mask: s.secrets.Mask}
+	return advice.Inputs{Flags: flags, Repeated: s.repeatedFlags(), Mask: s.secrets.MaskName}
 }
 
 // remedy returns the advice for an error that belongs to no stack.

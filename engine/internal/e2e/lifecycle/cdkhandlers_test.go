@@ -220,7 +220,12 @@ func (s *handledStack) syncFiles(ctx context.Context, e handlerEvent) error {
 			return err
 		}
 	}
-	s.S3.PutObject(bucket, directory+"index", nil)
+	if e.properties["Prune"] != "false" {
+		if err := s.empty(ctx, bucket, directory); err != nil {
+			return err
+		}
+	}
+	s.S3.PutObject(bucket, directory+"index", []byte(textOf(e.properties, "Value")))
 	return nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/model/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/provider"
 )
 
@@ -27,6 +29,9 @@ func retargetingOf(req *provider.Request) retargeting {
 
 // guardDestinations prepares a deploy's update of the resource row.
 func (r *Repairer) guardDestinations(ctx context.Context, req *provider.Request, row *state.Resource) {
+	if value.Equal(req.Previous, req.Properties) { // it repeats an event whose outcome is unknown
+		disablePruning(req)
+	}
 	change := retargetingOf(req)
 	if change.from != change.to {
 		r.noteVacancy(ctx, req)
@@ -52,6 +57,15 @@ func (r *Repairer) spareOlderObjects(req *provider.Request) {
 func (r *Repairer) keepDestination(req *provider.Request, t restype.HandlerTarget, why string) {
 	req.Properties = provider.Without(req.Properties, []string{"RetainOnDelete"})
 	r.report.Warn("%s (%s) does not empty s3://%s/%s, %s; the files that it uploaded stay there", req.LogicalID, req.Type, t.Name, t.Directory, why)
+}
+
+// disablePruning is for an Update that only writes a deployment's files again. The app has not changed that
+// deployment, so the objects that others have added to its destination must stay.
+func disablePruning(req *provider.Request) {
+	if property := catalog.Of(req.Type).Writes.Prunes; property != "" {
+		req.Properties = req.Properties.Clone()
+		req.Properties.Set(property, false)
+	}
 }
 
 // retainsBucket reports whether a plan says that a bucket leaves its stack and stays in AWS.

@@ -401,3 +401,41 @@ func TestPlanReadsEachStackOutputFromTheRightAccount(t *testing.T) {
 		t.Errorf("got %+v; want the planned value 1 365", shop)
 	}
 }
+
+func TestOutdatedOutputKeepsItsValueForAReaderInAnotherAccount(t *testing.T) {
+	t.Parallel()
+	for producerAccount, want := range map[string]result.Outcome{ours: result.Partial, theirs: result.Success} {
+		t.Run("the producer's name in "+producerAccount, func(t *testing.T) {
+			t.Parallel()
+			_, o := newOrganization(t)
+			o.ours.Handle("endpoint", func(ctx context.Context, event map[string]any) (any, error) {
+				data := map[string]any{}
+				if event["RequestType"] == "Create" {
+					data["Id"] = "one"
+				}
+				return nil, sandbox.Respond(ctx, event, map[string]any{"Data": data})
+			})
+			enginetest.CreateFunction(t, o.ours, "endpoint")
+			deploy := func(version string) *result.Stack {
+				dir := appOf(t, accountStack{id: "Net", name: "Net", resources: `"Endpoint": {"Type": "Custom::Endpoint", "Properties": {
+					"ServiceToken": "arn:aws:lambda:us-east-1:` + ours + `:function:endpoint", "Version": "` + version + `"}}},
+					"Outputs": {"Id": {"Value": {"Fn::GetAtt": ["Endpoint", "Id"]}}`})
+				return enginetest.DeployOne(t, engine.New(o.config(t)), dir, "Net")
+			}
+			deploy("1")
+			read := state.OutputRead{SourceStack: "Net", SourceRegion: "us-east-1", OutputName: "Id"}
+			if producerAccount == ours {
+				read.SourceAccount = ours
+			}
+			reader := state.NewRecord("Reader", "us-east-1")
+			reader.OutputReads = []state.OutputRead{read}
+			o.theirs.S3.PutObject("cdkd-state-"+theirs, "cdkd/Reader/us-east-1/state.json", enginetest.Must(reader.Marshal()))
+			st := deploy("2")
+			saved, _ := o.ours.S3.Object("cdkd-state-"+ours, "cdkd/Net/us-east-1/state.json")
+			kept := enginetest.Must(state.ParseRecord("state.json", saved.Body)).Outputs.Has("Id")
+			if st.Outcome != want || kept != (want == result.Partial) {
+				t.Errorf("got %s (%s), and kept is %t; want %s", st.Outcome, st.Message, kept, want)
+			}
+		})
+	}
+}

@@ -174,7 +174,7 @@ func (s *handledStack) handle(ctx context.Context, event map[string]any) (any, e
 	case "Custom::S3BucketNotifications":
 		err = s.notify(e)
 	case "Custom::CrossAccountZoneDelegation":
-		s.set(e, textOf(e.properties, "DelegatedZoneName"))
+		s.set(e, textOf(e.properties, "DelegatedZoneName")+parentZoneOf(e))
 	case "Custom::VpcRestrictDefaultSG":
 		s.set(e, textOf(e.properties, "DefaultSecurityGroupId"))
 	default:
@@ -201,6 +201,21 @@ func (s *handledStack) set(e handlerEvent, name string) {
 	if e.request == "Delete" {
 		delete(s.settings, name)
 	}
+}
+
+// parentZoneOf returns " in ID" for the hosted zone that has a delegation's record. A name is looked up in
+// the role's account.
+func parentZoneOf(e handlerEvent) string {
+	id := strings.TrimPrefix(textOf(e.properties, "ParentZoneId"), "/hostedzone/")
+	switch {
+	case id != "":
+		return " in " + id
+	case textOf(e.properties, "ParentZoneName") == "":
+		return ""
+	case strings.Contains(textOf(e.properties, "AssumeRoleArn"), ":111111111111:"):
+		return " in Z1"
+	}
+	return " in Z2"
 }
 
 func (s *handledStack) syncFiles(ctx context.Context, e handlerEvent) error {

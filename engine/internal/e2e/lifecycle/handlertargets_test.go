@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
@@ -137,6 +138,39 @@ func TestRemovedCustomResourceDoesNotUndoOneThatStays(t *testing.T) {
 			s.wantEvents("Create Old", "Create New")
 		},
 	})
+}
+
+func TestRemovedDelegationIsDeletedOnlyFromAnotherParentZone(t *testing.T) {
+	t.Parallel()
+	parent := func(account, property, zone string) string {
+		return fmt.Sprintf(`"AssumeRoleArn": "arn:aws:iam::%s:role/dns", %q: %q`, account, property, zone)
+	}
+	const one, two = "111111111111", "222222222222"
+	byID, byName := parent(one, "ParentZoneId", "Z1"), parent(one, "ParentZoneName", "example.com")
+	for name, c := range map[string]struct{ old, new, zone string }{
+		"another ID":                  {byID, parent(one, "ParentZoneId", "Z2"), "Z2"},
+		"the name in another account": {byName, parent(two, "ParentZoneName", "example.com"), "Z2"},
+		"the same ID":                 {byID, byID, "Z1"},
+		"the ID with its prefix":      {byID, parent(one, "ParentZoneId", "/hostedzone/Z1"), "Z1"},
+		"the name in place of the ID": {byID, byName, "Z1"},
+		"the ID in place of the name": {byName, byID, "Z1"},
+		"another role of the account": {byName, strings.Replace(byName, "role/dns", "role/other", 1), "Z1"},
+		"a reference to the ID":       {byID, parent(one, "ParentZoneId", "{{resolve:secretsmanager:dns:SecretString:zone}}"), "Z1"},
+		"a reference to the account":  {byID, parent("{{resolve:secretsmanager:dns:SecretString:account}}", "ParentZoneId", "Z1"), "Z1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			delegation := func(id, parent string) string {
+				return handled(id, "CrossAccountZoneDelegation", `"DelegatedZoneName": "shop.example.com", "Value": "`+id+`", `+parent)
+			}
+			s := startHandled(t, delegation("Old", c.old))
+			enginetest.Must(secretsmanager.NewFromConfig(s.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{
+				Name: new("dns"), SecretString: new(`{"zone": "Z1", "account": "` + one + `"}`),
+			}))
+			s.deploy(result.Success, delegation("New", c.new))
+			s.wantSettings("shop.example.com in " + c.zone + "=New")
+		})
+	}
 }
 
 const declaredLogs = `"Logs": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "logs", "RetentionInDays": 3653}}`

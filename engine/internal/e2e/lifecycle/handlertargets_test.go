@@ -306,6 +306,84 @@ func TestRollbackKeepsDataThatIsOlderThanItsDeploy(t *testing.T) {
 	})
 }
 
+func TestUndoneDeploymentEmptiesOnlyABucketThatTheRunDeletes(t *testing.T) {
+	enginetest.ConsentToDataLoss(t)
+	bucket, site := siteBucketWith("site", "Delete"), filesIn("Site", `{"Ref": "It"}`, "v1")
+	// inChild declares a nested stack whose parameter It is the name of the bucket.
+	inChild := func(s *handledStack, name string, resources ...string) string {
+		s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+strings.Join(resources, ",")+`}}`)
+		return strings.Replace(enginetest.ChildStack, `{"Ref": "It"}`, name, 1)
+	}
+	wantDeleted := func(s *handledStack) {
+		s.T.Helper()
+		s.wantEvents("Create Site", "Delete Site")
+		s.WantOnce("DeleteBucket")
+	}
+	runInParallel(t, map[string]func(*testing.T){
+		"a new bucket of the parent stack": func(t *testing.T) {
+			s := startHandled(t)
+			s.leaveUnfinished(bucket, inChild(s, bucketRef, site))
+			s.Want(s.Rollback(), result.Success)
+			wantDeleted(s)
+		},
+		"also in a deploy of the previous version": func(t *testing.T) {
+			s := startHandled(t)
+			s.leaveUnfinished(bucket, inChild(s, bucketRef, site))
+			s.deploy(result.Success)
+			wantDeleted(s)
+		},
+		"also if the nested stack stays": func(t *testing.T) {
+			s := startHandled(t)
+			s.deploy(result.Success, inChild(s, `"none"`, enginetest.NoResource))
+			s.leaveUnfinished(bucket, inChild(s, bucketRef, enginetest.NoResource, site))
+			s.Want(s.Rollback(), result.Success)
+			wantDeleted(s)
+		},
+		"not an older one": func(t *testing.T) {
+			s := startHandled(t, bucket)
+			s.S3.PutObject("site", "v1/photo", nil)
+			s.leaveUnfinished(bucket, inChild(s, bucketRef, site))
+			s.Want(s.Rollback(), result.Success)
+			s.wantObjects("site", "v1/index", "v1/photo")
+		},
+		"nor a retained one": func(t *testing.T) {
+			s := startHandled(t)
+			s.leaveUnfinished(siteBucketWith("site", "Retain"), inChild(s, bucketRef, site))
+			s.S3.PutObject("site", "v1/photo", nil)
+			s.Want(s.Rollback(), result.Success)
+			s.wantObjects("site", "v1/index", "v1/photo")
+		},
+		"nor one that the failed deploy was to delete": func(t *testing.T) {
+			s := startHandled(t, bucket)
+			s.deploy(result.Success, bucket, inChild(s, `"site"`, enginetest.NoResource))
+			s.S3.PutObject("site", "v1/photo", nil)
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+			s.deploy(result.Failed, inChild(s, `"site"`, enginetest.ThenQueue(enginetest.NoResource, site)...))
+			s.wantObjects("site", "v1/index", "v1/photo")
+		},
+		"also if it fails after the nested stack": func(t *testing.T) {
+			s := startHandled(t, bucket)
+			s.deploy(result.Success, bucket, inChild(s, `"site"`, enginetest.NoResource))
+			s.S3.PutObject("site", "v1/photo", nil)
+			s.leaveUnfinished(bucket, inChild(s, `"site"`, enginetest.NoResource, site))
+			s.rollBack(inChild(s, `"site"`, enginetest.NoResource))
+			s.wantObjects("site", "v1/index", "v1/photo")
+		},
+		"nor a replacement that UpdateReplacePolicy retains": func(t *testing.T) {
+			replaceable := func(name string) string {
+				return strings.Replace(siteBucketWith(name, "Delete"), `"UpdateReplacePolicy": "Delete"`, `"UpdateReplacePolicy": "Retain"`, 1)
+			}
+			s := startHandled(t)
+			child := inChild(s, bucketRef, site)
+			s.deploy(result.Success, replaceable("old"), child)
+			s.leaveUnfinished(replaceable("new"), child)
+			s.S3.PutObject("new", "v1/photo", nil)
+			s.Want(s.Rollback(), result.Partial)
+			s.wantObjects("new", "v1/index", "v1/photo")
+		},
+	})
+}
+
 func TestRollbackRestoresWhatAnUndoneCustomResourceOverwrote(t *testing.T) {
 	runInParallel(t, map[string]func(*testing.T){
 		"another retention": func(t *testing.T) {

@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/analysis/permission"
 	"github.com/org/cdkd-action/internal/retry"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -54,6 +56,17 @@ func (s guardedStack) detachOutsider() {
 	if _, err := s.iam.DetachRolePolicy(s.T.Context(), &iam.DetachRolePolicyInput{RoleName: new("outsider"), PolicyArn: new(guardARN)}); err != nil {
 		s.T.Fatalf("the outside role lost the policy: %v", err)
 	}
+}
+
+// secretNaming stores a role's name in a secret of the same name, and returns the quoted reference to it.
+func (s guardedStack) secretNaming(role string) string {
+	enginetest.Must(secretsmanager.NewFromConfig(s.Config()).CreateSecret(s.T.Context(), &secretsmanager.CreateSecretInput{Name: &role, SecretString: &role}))
+	return `"{{resolve:secretsmanager:` + role + `}}"`
+}
+
+func (s guardedStack) deleteSecret(name string) {
+	in := &secretsmanager.DeleteSecretInput{SecretId: &name, ForceDeleteWithoutRecovery: new(true)}
+	enginetest.Must(secretsmanager.NewFromConfig(s.Config()).DeleteSecret(s.T.Context(), in))
 }
 
 func (s guardedStack) wantGuarded(role string, want bool) {
@@ -135,6 +148,28 @@ func TestManagedPolicyStaysOnOutsidePrincipals(t *testing.T) {
 			s.Want(s.deployOnly(guard), result.Success)
 			key := enginetest.SlowKey + "state.json"
 			s.S3.PutObject(enginetest.Bucket, key, []byte(strings.ReplaceAll(s.Object(key), `"declared"`, `"DECLARED"`)))
+			return s.destroy()
+		},
+		"a secret names a declared role": func(s guardedStack) *result.Stack {
+			s.Want(s.deployOnly(guardFor(s.secretNaming("declared"))), result.Success)
+			s.attachOutsider()
+			wantUnaddressed(s.Stack, s.destroy(), "to role outsider")
+			s.wantGuarded("declared", false)
+			s.detachOutsider()
+			return s.destroy()
+		},
+		"the printed policy can read that secret once the app no longer names it": func(s guardedStack) *result.Stack {
+			s.Want(s.deployOnly(guardFor(s.secretNaming("declared"))), result.Success)
+			s.Declare(enginetest.NoResource)
+			restricted := restrictedStack{s.Stack}
+			st := restricted.deployAs(permission.Deploy)
+			restricted.wantAllowed(st)
+			return st
+		},
+		"a secret that is gone prevents neither the delete nor the reading of another": func(s guardedStack) *result.Stack {
+			s.Want(s.deployOnly(guardFor(s.secretNaming("outsider")+", "+s.secretNaming("declared"))), result.Success)
+			s.deleteSecret("outsider")
+			s.detachOutsider()
 			return s.destroy()
 		},
 		"the rollback of its create": func(s guardedStack) *result.Stack {

@@ -38,16 +38,30 @@ type Dismantled struct {
 // A UsedError reports that bootstrapped storage is still in use.
 type UsedError struct {
 	What string
-	By   []string // what uses the storage, such as the S3 keys of state files
+	By   []string // the S3 keys of the state files that use the storage
+	// Regions lists the other regions whose asset storage the state bucket records.
+	Regions []string
 }
 
 func (e *UsedError) Error() string {
-	return fmt.Sprintf("cannot delete %s: it is in use by %s", e.What, strings.Join(e.By, ", "))
+	users := slices.Clone(e.By)
+	for _, region := range e.Regions {
+		users = append(users, "the asset storage of "+region)
+	}
+	return fmt.Sprintf("cannot delete %s: it is in use by %s", e.What, strings.Join(users, ", "))
 }
 
 // Remedy returns the advice for the user.
 func (e *UsedError) Remedy() string {
-	return "to keep those stacks, move them to CloudFormation with the export command and then deploy them with the cdk CLI; otherwise, destroy them first"
+	const stacks = "to keep those stacks, move them to CloudFormation with the export command and then deploy them with the cdk CLI; otherwise, destroy them first"
+	regions := "run this command without include-state-bucket, with region set to " + strings.Join(e.Regions, ", then to ")
+	switch {
+	case e.Regions == nil:
+		return stacks
+	case e.By == nil:
+		return "first " + regions
+	}
+	return stacks + "; then " + regions
 }
 
 // Dismantle deletes the region's asset storage, then the marker object that names that storage,
@@ -71,7 +85,7 @@ func Dismantle(ctx context.Context, env *run.Env, opt DismantleOptions) (d Disma
 			return d, err
 		}
 		if users != nil {
-			return d, &UsedError{"the asset storage of " + region, users}
+			return d, &UsedError{What: "the asset storage of " + region, By: users}
 		}
 		sharers, err := app.StorageSharers(ctx, env, store, *a, opt.SharedByNone)
 		if err != nil {
@@ -89,14 +103,16 @@ func Dismantle(ctx context.Context, env *run.Env, opt DismantleOptions) (d Disma
 		if err != nil {
 			return d, err
 		}
+		var regions []string
 		for _, o := range others {
 			if d.Assets == nil || o.Region != d.Assets.Region {
-				users = append(users, "the asset storage of "+o.Region)
+				regions = append(regions, o.Region)
 			}
 		}
-		if users != nil {
+		if users != nil || regions != nil {
 			slices.Sort(users)
-			return d, &UsedError{"state bucket " + d.StateBucket, users}
+			slices.Sort(regions)
+			return d, &UsedError{What: "state bucket " + d.StateBucket, By: users, Regions: regions}
 		}
 	}
 	if d.Assets == nil && d.StateBucket == "" {

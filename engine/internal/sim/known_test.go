@@ -3,6 +3,7 @@ package sim
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/engine/result"
@@ -19,6 +20,12 @@ var knownFailures = []struct {
 		return v.is(deployStuck, missing) && slices.ContainsFunc(v.processes, func(p *process) bool {
 			return p.command == "destroy" && p.fault.kind == cancelLate && p.faultedCall != nil && p.faultedCall.operation == "PutObject" &&
 				filepath.Base(p.faultedCall.subject) == stateFile && p.result != nil && p.result.Outcome == result.Success
+		})
+	}},
+	{"output-keeps-id-of-deleted-resource", func(v *violation) bool {
+		output := "output " + outputNames["id"]
+		return v.is(wrongOutput) && strings.HasPrefix(v.detail, output) && slices.ContainsFunc(v.processes, func(p *process) bool {
+			return p.result != nil && strings.Contains(p.printed(), output+" keeps its old value")
 		})
 	}},
 }
@@ -60,10 +67,17 @@ func TestKnownFailuresStillFail(t *testing.T) {
 			file, dir := filepath.Join("testdata", "known", known.name+".txt"), t.TempDir()
 			for shift := range 100 {
 				var s scenario
-				if h := readHistory(t, file); slices.ContainsFunc(h.actions, func(a action) bool { return a.command == "add" }) {
-					h.timing += shift
+				h := readHistory(t, file)
+				h.timing += shift
+				has := func(command string) bool {
+					return slices.ContainsFunc(h.actions, func(a action) bool { return a.command == command })
+				}
+				switch {
+				case has("add"):
 					s = h
-				} else {
+				case has("silent"):
+					s = series(h)
+				default:
 					sequence := readSequence(t, file)
 					sequence.timing += shift
 					s = sequence
@@ -73,7 +87,7 @@ func TestKnownFailuresStillFail(t *testing.T) {
 					return
 				}
 			}
-			t.Error("no longer fails: remove it from knownFailures and move its file to testdata/regressions or testdata/histories")
+			t.Error("no longer fails: remove it from knownFailures and move its file to testdata/regressions, testdata/histories or testdata/series")
 		})
 	}
 }

@@ -140,3 +140,26 @@ func TestDriftNeitherShowsNorStoresACopyOfAResponse(t *testing.T) {
 	}
 	s.wantNotStored(firstSecret)
 }
+
+// The scrub of release 18c26ea4 encrypted the word wherever it occurred.
+func TestDeployRepairsValuesThatAnEarlierScrubEncrypted(t *testing.T) {
+	const url = "postgresql://db.example.com:5432/app"
+	s := startFetching(t)
+	s.respondWithWord()
+	enginetest.WriteApp(t, s.Dir, map[string]string{
+		"Slow": fetching("Fetch", 1) + `}, "Outputs": {"Out": {"Value": "` + url + `", "Export": {"Name": "url"}}`,
+		"Web":  storing("Imported", `{"Fn::ImportValue": "url"}`),
+	})
+	opt := enginetest.DeployAll(t, s.Dir)
+	opt.StackConcurrency = 1
+	enginetest.WantOutcomes(t, s.Sandbox, opt, result.Success, result.Success)
+	s.keepEncrypted(ordinaryWord, s.storedSecret("Fetch"))
+
+	s.ClearLog()
+	run := enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt))
+	if run.Outcome != result.Success || run.Stacks[0].Outputs.String("Out") != url {
+		t.Errorf("got %s with the outputs %v: %s %s", run.Outcome, run.Stacks[0].Outputs, run.Message, enginetest.Failures(run))
+	}
+	s.wantNoRequest("Invoke", "PutParameter")
+	enginetest.WantOutcomes(t, s.Sandbox, opt, result.NoChange, result.NoChange)
+}

@@ -121,8 +121,38 @@ func TestOutputThatAnEarlierReleaseWithheldChangesNoReader(t *testing.T) {
 	}}.forEachBucket(t, func(a *account) {
 		h := a.installHandler()
 		addOutput(a)
+		a.wantExit(1, "diff --fail-on broadening --app responses")
 		a.wantExit(0, deployResponses)
 		h.wantEvents()
 		a.wantNoParameterWritten()
+		a.wantExit(0, diffResponses)
+	})
+}
+
+// Fn::Base64 was added after the response had been encrypted, so the release stored a mask for its result.
+func TestReaderThatAnEarlierReleaseMaskedIsNotWrittenAgain(t *testing.T) {
+	addReader := func(a *account) {
+		a.editFile("responses/App.json", `"Resources": {`, `"Resources": {"Encoded": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String",
+			"Name": "encoded", "Description": {"Ref": "Description"}, "Value": {"Fn::Base64": {"Fn::GetAtt": ["Client", "Client.ClientSecret"]}}}},`)
+	}
+	masked := scenario{name: "encrypted-masked", marker: `"Value": "***"`, write: func(a *account) {
+		a.installHandler()
+		a.wantExit(0, deployResponses)
+		addReader(a)
+		a.wantExit(0, deployResponses)
+	}}
+	masked.forEachBucket(t, func(a *account) {
+		a.installHandler()
+		addReader(a)
+		a.wantExit(0, diffResponses)
+		a.wantExit(0, deployResponses)
+		if state, _ := a.S3.Object(bucket, "cdkd/App/"+region+"/state.json"); bytes.Contains(state.Body, []byte(secretPrefix)) {
+			a.t.Errorf("a deploy without a change decrypted the secret:\n%s", state.Body)
+		}
+
+		a.editFile("responses/App.json", `"Resources": {`, `"Outputs": {"Secret": {"Value": {"Fn::GetAtt": ["Client", "Client.ClientSecret"]}}}, "Resources": {`)
+		a.wantExit(0, deployResponses)
+		a.wantNoParameterWritten()
+		a.wantExit(0, diffResponses)
 	})
 }

@@ -39,7 +39,7 @@ func (r *reader) dependencies() {
 	}
 }
 
-// find looks up an artifact in f, then in its parents, then in all assemblies.
+// find looks up an artifact in f, then in its parents, then in all assemblies of its environment.
 func (r *reader) find(f *folder, id string) (entry, *folder, error) {
 	for at := f; at != nil; at = at.parent {
 		if e, ok := at.artifacts[id]; ok {
@@ -49,7 +49,7 @@ func (r *reader) find(f *folder, id string) (entry, *folder, error) {
 	var found entry
 	var in *folder
 	for _, at := range r.folders {
-		if e, ok := at.artifacts[id]; ok {
+		if e, ok := at.artifacts[id]; ok && at.environment == f.environment {
 			if in != nil {
 				return found, nil, fmt.Errorf("multiple artifacts have this name")
 			}

@@ -33,13 +33,13 @@ type violatingConstruct struct {
 	StackTraces   []string
 }
 
-// validationReport adds the report's violations to the messages of their stacks.
-func (r *reader) validationReport() {
-	name := filepath.Join(r.a.Dir, validationFile)
+// validationReport adds the violations in the report of one synthesis to the messages of their stacks.
+func (r *reader) validationReport(a *Assembly) {
+	name := filepath.Join(a.Dir, validationFile)
 	if _, err := os.Lstat(name); os.IsNotExist(err) {
 		return
 	}
-	plugins, err := readPluginReports(r.a.Dir)
+	plugins, err := readPluginReports(a.Dir)
 	if err != nil {
 		r.fault(name, err)
 		return
@@ -50,7 +50,7 @@ func (r *reader) validationReport() {
 			p.Violations = []violation{{Description: cmp.Or(p.Metadata.Error, "validation failed")}}
 		}
 		for _, v := range p.Violations {
-			r.addViolation(p, v)
+			a.addViolation(p, v)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func readPluginReports(dir string) ([]pluginReport, error) {
 	return report.PluginReports, err
 }
 
-func (r *reader) addViolation(p pluginReport, v violation) {
+func (a *Assembly) addViolation(p pluginReport, v violation) {
 	level := p.level(v)
 	text := fmt.Sprintf("%s (%s)", v.Description, strings.TrimSpace(p.PluginName+" "+v.RuleName))
 	if v.SuggestedFix != "" {
@@ -80,7 +80,7 @@ func (r *reader) addViolation(p pluginReport, v violation) {
 	}
 	for _, c := range v.ViolatingConstructs {
 		path := strings.Trim(c.ConstructPath, "/")
-		stacks, inStack := r.a.stacksAt(path)
+		stacks, inStack := a.stacksAt(path)
 		for _, s := range stacks {
 			if at, ok := c.source(); ok {
 				s.sources[path] = cmp.Or(s.sources[path], at)

@@ -1,0 +1,197 @@
+// Package environments reads and writes the file that declares an app's environments.
+//
+// An environment is one way to run the app: context values and variables, and optionally a default account
+// and region. Its name prefixes the paths by which its stacks are selected, as in prod/Api. The name never
+// reaches AWS or state. The synth action reads the same file, so the two must accept the same texts.
+package environments
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/internal/userfile"
+)
+
+// File is the name of the file, which is beside cdk.json.
+const File = "cdkd-environments.json"
+
+// An Environment is one entry of the file. Until [Environment.Resolve], any of its values may be a
+// reference to a variable, written ${NAME}.
+type Environment struct {
+	Name      string            `json:"name"`
+	Account   string            `json:"account,omitempty"`
+	Region    string            `json:"region,omitempty"`
+	Context   map[string]string `json:"context,omitempty"`
+	Variables map[string]string `json:"variables,omitempty"`
+}
+
+var (
+	validName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
+	validAccount  = regexp.MustCompile(`^\d{12}$`)
+	validRegion   = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-\d+$`)
+	validVariable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	reference     = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)\}$`)
+)
+
+// Parse returns the environments in the file's order. The text may be in any encoding that
+// [userfile.Decode] accepts.
+func Parse(body []byte) ([]Environment, error) {
+	text, err := userfile.Decode(body)
+	if err != nil {
+		return nil, err
+	}
+	var list []json.RawMessage
+	err = decodeObject(text, func(name string, member json.RawMessage) error {
+		if name != "environments" {
+			return fmt.Errorf("unknown member %q; the only one is \"environments\"", name)
+		}
+		if json.Unmarshal(member, &list) != nil {
+			return errors.New(`"environments" must be a list`)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := make([]Environment, len(list))
+	for i, entry := range list {
+		if err := decodeObject(entry, all[i].decodeMember); err != nil {
+			return nil, fmt.Errorf("environment %d: %w", i+1, err)
+		}
+	}
+	if err := check(all); err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
+// Marshal returns the text of a file that declares the environments. It rejects what [Parse] would.
+func Marshal(all []Environment) ([]byte, error) {
+	if err := check(all); err != nil {
+		return nil, err
+	}
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	err := encoder.Encode(map[string][]Environment{"environments": all})
+	return text.Bytes(), err
+}
+
+func (e *Environment) decodeMember(name string, member json.RawMessage) (err error) {
+	switch name {
+	case "name":
+		e.Name, err = decodeString(name, member)
+	case "account":
+		e.Account, err = decodeString(name, member)
+	case "region":
+		e.Region, err = decodeString(name, member)
+	case "context":
+		e.Context, err = decodeStrings(name, member)
+	case "variables":
+		e.Variables, err = decodeStrings(name, member)
+	default:
+		err = fmt.Errorf("unknown member %q; the members are name, account, region, context and variables", name)
+	}
+	return err
+}
+
+// decodeObject visits an object's members. Decoding into a struct would ignore letter case and repeated names.
+func decodeObject(text []byte, visit func(name string, member json.RawMessage) error) error {
+	if err := json.Unmarshal(text, new(json.RawMessage)); err != nil {
+		return fmt.Errorf("not JSON: %w", err)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	if start, _ := decoder.Token(); start != json.Delim('{') {
+		return errors.New("expected an object")
+	}
+	seen := map[string]bool{}
+	for decoder.More() {
+		token, err := decoder.Token()
+		if err != nil {
+			return err
+		}
+		name := fmt.Sprint(token)
+		if seen[name] {
+			return fmt.Errorf("%q appears twice", name)
+		}
+		seen[name] = true
+		var member json.RawMessage
+		if err := decoder.Decode(&member); err != nil {
+			return err
+		}
+		if err := visit(name, member); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func decodeString(name string, member json.RawMessage) (string, error) {
+	var text *string
+	if json.Unmarshal(member, &text) != nil || text == nil {
+		return "", fmt.Errorf("%q must be a string, in quotes", name)
+	}
+	return *text, nil
+}
+
+func decodeStrings(name string, member json.RawMessage) (map[string]string, error) {
+	values := map[string]string{}
+	err := decodeObject(member, func(key string, member json.RawMessage) (err error) {
+		values[key], err = decodeString(key, member)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return values, nil
+}
+
+func check(all []Environment) error {
+	if len(all) == 0 {
+		return errors.New(`"environments" must list at least one environment`)
+	}
+	for i, e := range all {
+		if !validName.MatchString(e.Name) {
+			return fmt.Errorf("environment %d: the name %q must start with a letter, and have only letters, digits, - and _", i+1, e.Name)
+		}
+		// Each name is a folder, and some file systems ignore letter case.
+		if slices.ContainsFunc(all[:i], func(other Environment) bool { return strings.EqualFold(other.Name, e.Name) }) {
+			return fmt.Errorf("two environments are named %s", e.Name)
+		}
+		if err := e.checkValues(); err != nil {
+			return fmt.Errorf("environment %s: %w", e.Name, err)
+		}
+	}
+	return nil
+}
+
+func (e Environment) checkValues() error {
+	if !isEmptyOr(validAccount, e.Account) {
+		return fmt.Errorf("the account %q must have 12 digits", e.Account)
+	}
+	if !isEmptyOr(validRegion, e.Region) {
+		return fmt.Errorf("the region %q must be a name such as us-east-1", e.Region)
+	}
+	for _, key := range slices.Sorted(maps.Keys(e.Context)) {
+		if key == "" || strings.Contains(key, "=") {
+			return fmt.Errorf("%q is not a context key", key)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.Variables)) {
+		if !validVariable.MatchString(name) {
+			return fmt.Errorf("%q is not the name of a variable", name)
+		}
+	}
+	return nil
+}
+
+func isEmptyOr(valid *regexp.Regexp, text string) bool {
+	return text == "" || valid.MatchString(text) || reference.MatchString(text)
+}

@@ -1,0 +1,58 @@
+package environments
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Reference returns the name of the variable that a value reads, if the value is exactly ${NAME}.
+func Reference(value string) (variable string, ok bool) {
+	match := reference.FindStringSubmatch(value)
+	if match == nil {
+		return "", false
+	}
+	return match[1], true
+}
+
+// An UnsetError says that an environment reads a variable that is unset or empty.
+type UnsetError struct{ Environment, Variable string }
+
+func (e *UnsetError) Error() string {
+	return fmt.Sprintf("the environment %s in %s reads the variable %s, which is unset or empty", e.Environment, File, e.Variable)
+}
+
+// Remedy returns advice for the user.
+func (e *UnsetError) Remedy() string {
+	return "set " + e.Variable + " in your shell, or under env in the job"
+}
+
+// Resolve returns a copy in which each reference is replaced by its variable's value.
+func (e Environment) Resolve(getenv func(string) string) (Environment, error) {
+	var unset error
+	read := func(value string) string {
+		variable, ok := Reference(value)
+		if !ok {
+			return value
+		}
+		if getenv(variable) == "" && unset == nil {
+			unset = &UnsetError{Environment: e.Name, Variable: variable}
+		}
+		return getenv(variable)
+	}
+	readAll := func(values map[string]string) map[string]string {
+		resolved := maps.Clone(values)
+		for _, key := range slices.Sorted(maps.Keys(values)) {
+			resolved[key] = read(values[key])
+		}
+		return resolved
+	}
+	resolved := Environment{Name: e.Name, Account: read(e.Account), Region: read(e.Region), Context: readAll(e.Context), Variables: readAll(e.Variables)}
+	if unset != nil {
+		return Environment{}, unset
+	}
+	if err := resolved.checkValues(); err != nil {
+		return Environment{}, fmt.Errorf("environment %s in %s: %w", e.Name, File, err)
+	}
+	return resolved, nil
+}

@@ -34,7 +34,7 @@ func addCdkdFlags(flags *pflag.FlagSet, g given, c Command) {
 	case Destroy:
 		flags.BoolFuncP("force", "f", "Same as --yes", func(v string) error { return flags.Set("yes", v) })
 	case Init:
-		flags.Func("stacks", "Stage or stack `pattern` to deploy, such as 'Dev/**'; repeat in deployment order", func(pattern string) error {
+		flags.Func("stacks", "Stack `patterns` of one deploy job, such as 'Dev/**' or Api,Data; repeat in deployment order", func(pattern string) error {
 			g["stacks"] = append(g["stacks"], pattern)
 			return nil
 		})

@@ -25,11 +25,7 @@ var (
 // contain commas are special cases.
 func (i Input) list(entries []string, command Name) (items []string) {
 	for _, entry := range entries {
-		var array []string
-		if json.Unmarshal([]byte(entry), &array) != nil || array == nil {
-			array = []string{entry}
-		}
-		for _, line := range lines(array...) {
+		for _, line := range entryLines(entry) {
 			switch {
 			case i.Name == "stacks" && command == OrphanPaths: // not split, because construct IDs may contain commas
 				items = append(items, line)
@@ -51,6 +47,27 @@ func (i Input) list(entries []string, command Name) (items []string) {
 		}
 	}
 	return items
+}
+
+// groups is like [Input.list], but keeps the items of each line together.
+func (i Input) groups(entries []string, command Name) (groups [][]string) {
+	for _, entry := range entries {
+		for _, line := range entryLines(entry) {
+			if items := i.list([]string{line}, command); items != nil {
+				groups = append(groups, items)
+			}
+		}
+	}
+	return groups
+}
+
+// entryLines returns the lines of an entry. Each element of a JSON array counts as a line.
+func entryLines(entry string) []string {
+	var array []string
+	if json.Unmarshal([]byte(entry), &array) != nil || array == nil {
+		array = []string{entry}
+	}
+	return lines(array...)
 }
 
 // checkJSON refuses JSON that [Input.list] would misread as lines of text.

@@ -25,7 +25,7 @@ jobs:
       github.event.pull_request.head.repo.full_name == github.repository)
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # env: { NAME: "${{ vars.NAME }}" } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
+    # env: { NAME: "${{ vars.NAME }}" } # EDIT: the app's variables. A GitHub secret here reaches every branch, so give the app a reference.
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }

@@ -1,7 +1,6 @@
 package scaffold
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -11,15 +10,11 @@ import (
 )
 
 // checkAccounts rejects stacks in accounts for which the workflows would have no role.
-func (p project) checkAccounts(ctx context.Context, stacks []*assembly.Stack) error {
+func (p project) checkAccounts(code sources, stacks []*assembly.Stack) error {
 	named := namedAccounts(stacks)
 	missing := slices.DeleteFunc(slices.Clone(named), func(id string) bool { return slices.Contains(p.opt.Accounts, id) })
 	if len(p.opt.Accounts) == 0 || len(missing) == 0 {
 		return nil
-	}
-	code, err := p.findSources(ctx)
-	if err != nil {
-		return err
 	}
 	// One account that the code does not mention may be that of the credentials with which the owner
 	// synthesized. The workflows set the variable to the first --account instead.

@@ -46,26 +46,34 @@ func pipelineStacks(app *assembly.Assembly) []*assembly.Stack {
 	return pipelines
 }
 
-// besidePipelines is like allStages, but covers none of the pipelines' stacks. It names the other stacks
-// outside Stages, because * would select the pipelines too.
-func besidePipelines(app *assembly.Assembly, pipelines []*assembly.Stack) ([]string, error) {
-	var outside, stages []string
+// besidePipelines returns the patterns of each job, which cover none of the pipelines' stacks. It names the
+// other stacks outside Stages, because * would select the pipelines too.
+func besidePipelines(app *assembly.Assembly, pipelines []*assembly.Stack) ([][]string, error) {
+	var outside []string
+	var jobs [][]string
+	jobOf := map[string]int{} // by the directory of a Stage's assembly
 	for _, s := range app.Stacks {
-		if slices.Contains(pipelines, s) || slices.ContainsFunc(stages, s.Matches) {
+		if slices.Contains(pipelines, s) || slices.ContainsFunc(slices.Concat(jobs...), s.Matches) {
 			continue
 		}
 		avoid := pipelines
 		if isWithin(s, pipelines) { // each Stage of a pipeline gets a job, even inside a common construct
 			avoid = slices.Concat(pipelines, slices.DeleteFunc(slices.Clone(app.Stacks), func(other *assembly.Stack) bool { return other.Dir == s.Dir }))
 		}
-		if pattern := widestPattern(s, avoid); strings.Contains(pattern, "/") {
-			stages = append(stages, pattern)
-		} else {
+		pattern := widestPattern(s, avoid)
+		if !strings.Contains(pattern, "/") {
 			outside = append(outside, pattern)
+		} else if i, found := jobOf[s.Dir]; found && s.Dir != app.Dir {
+			jobs[i] = append(jobs[i], pattern)
+		} else {
+			jobOf[s.Dir] = len(jobs)
+			jobs = append(jobs, []string{pattern})
 		}
 	}
-	patterns := slices.Concat(outside, stages)
-	if patterns == nil {
+	if outside != nil {
+		jobs = slices.Insert(jobs, 0, outside)
+	}
+	if jobs == nil {
 		return nil, errors.New("the app has only a CDK pipeline, which cdkd-action must not deploy; add the Stages to the app and run cdk synth again")
 	}
 	for _, r := range app.References() {
@@ -75,7 +83,23 @@ func besidePipelines(app *assembly.Assembly, pipelines []*assembly.Stack) ([]str
 				printable(r.Consumer.DisplayName), printable(r.Producer.DisplayName))
 		}
 	}
-	return patterns, nil
+	return jobs, nil
+}
+
+var unsafeInPattern = regexp.MustCompile(`[^\w./-]`)
+
+// widestPattern returns a pattern for the outermost scope of s that has none of the stacks to avoid. If
+// there is no such scope, the pattern is the path of s.
+func widestPattern(s *assembly.Stack, avoid []*assembly.Stack) string {
+	own := unsafeInPattern.ReplaceAllString(s.DisplayName, "?")
+	parts := strings.Split(own, "/")
+	for n := 1; n < len(parts); n++ {
+		pattern := strings.Join(parts[:n], "/") + "/**"
+		if !slices.ContainsFunc(avoid, func(other *assembly.Stack) bool { return other.Matches(pattern) }) {
+			return pattern
+		}
+	}
+	return own
 }
 
 // isWithin reports whether one of the stacks is a scope of s.

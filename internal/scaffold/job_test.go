@@ -6,7 +6,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 )
@@ -87,4 +90,42 @@ func (r *runner) files(dir string) map[string]string {
 		return nil
 	}))
 	return all
+}
+
+// A workflowFile has the conditions and inputs of a workflow's steps.
+type workflowFile struct {
+	Env  map[string]string
+	Jobs map[string]struct {
+		If    string
+		Steps []struct {
+			If   string
+			With map[string]string
+		}
+	}
+}
+
+func readJobs(t *testing.T, root, name string) (w workflowFile) {
+	t.Helper()
+	check(t, yaml.Unmarshal([]byte(readWorkflow(t, root, name)), &w))
+	return w
+}
+
+// commands returns the given inputs of each step of a job that runs the Action.
+func (w workflowFile) commands(t *testing.T, job string, contexts map[string]string, inputs ...string) string {
+	t.Helper()
+	for name, text := range w.Env {
+		contexts["env."+name] = jobrunner.Interpolate(t, text, contexts)
+	}
+	var steps []string
+	for _, s := range w.Jobs[job].Steps {
+		if s.With["command"] == "" || !jobrunner.Holds(t, s.If, contexts) {
+			continue
+		}
+		var values []string
+		for _, input := range inputs {
+			values = append(values, jobrunner.Interpolate(t, s.With[input], contexts))
+		}
+		steps = append(steps, strings.Join(values, " "))
+	}
+	return strings.Join(steps, "; ")
 }

@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"cmp"
 	"os"
 	"path"
 	"regexp"
@@ -36,13 +37,20 @@ func (p project) cachedLookups() string {
 	return string(text) + strings.Join(p.opt.Context.Keys(), "\n")
 }
 
-// lacksLookups reports whether the app has lookups, but no results for the workflow's account and region.
+// lacksLookups reports whether the app has lookups, but no results for an account and region of the workflow.
 func (p project) lacksLookups() bool {
+	if p.environments == nil {
+		return p.lacksLookupsIn(p.defaultAccount(), p.opt.Region)
+	}
+	return slices.ContainsFunc(p.stages, func(s stage) bool { return p.lacksLookupsIn(cmp.Or(s.account, p.defaultAccount()), s.region) })
+}
+
+func (p project) lacksLookupsIn(account, region string) bool {
 	cached := p.cachedLookups()
 	lacks := func(variable, value string, key *regexp.Regexp) bool {
 		return value != "" && slices.Contains(p.reads.variables, variable) && !slices.Contains(captures(key, cached), value)
 	}
-	elsewhere := lacks(defaultAccountVariable, p.defaultAccount(), lookupAccount) || lacks("CDK_DEFAULT_REGION", p.opt.Region, lookupRegion)
+	elsewhere := lacks(defaultAccountVariable, account, lookupAccount) || lacks("CDK_DEFAULT_REGION", region, lookupRegion)
 	// Results for other accounts do not count, because an app can also name its account in its code.
 	mayUse := func(account string) bool { return len(p.opt.Accounts) == 0 || slices.Contains(p.opt.Accounts, account) }
 	unusable := elsewhere || !slices.ContainsFunc(captures(lookupAccount, cached), mayUse)

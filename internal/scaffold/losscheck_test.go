@@ -3,56 +3,81 @@ package scaffold
 import (
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 	"testing"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/org/cdkd-action/internal/testutil/githubtest"
 	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 )
 
 // Package cli runs the steps of this job.
-func TestLossCheckRunsForEveryPullRequestWithoutARole(t *testing.T) {
+func TestOneJobChecksEveryPullRequestAndMergeGroup(t *testing.T) {
 	opt := stagesApp(t)
-	next := initPipeline(t, opt)
-	wantText(t, next, "Also require cdk-check.", true)
-	wantText(t, next, `Do not require "base / synth"`, true) // a skipped call reports no job of the called workflow
-	jobs := map[string]struct{ If string }{}
-	for _, name := range []string{"synth", "diff"} {
-		var workflow struct {
-			Jobs map[string]struct{ If string }
-		}
-		check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, name)), &workflow))
-		for id, job := range workflow.Jobs {
-			jobs[name+"/"+id] = job
-		}
+	wantText(t, initPipeline(t, opt), "cdk-check as a status check", true)
+	jobs := readJobs(t, opt.Dir, "diff").Jobs
+	if got := fmt.Sprint(slices.Sorted(maps.Keys(jobs))); got != "[base cdk-check synth]" {
+		t.Errorf("the workflow has the jobs %s", got)
 	}
-	for _, tt := range []struct{ event, from, want string }{
-		{"pull_request", "Acme/shop", "synth/synth diff/synth diff/base diff/cdk-check diff/diff-prod"},
-		{"pull_request", "fork/shop", "synth/synth diff/synth diff/base diff/cdk-check"},
-		{"merge_group", "", "synth/synth diff/synth diff/diff-prod"},
-	} {
-		contexts := map[string]string{"github.event_name": tt.event, "github.repository": "Acme/shop", "github.event.pull_request.head.repo.full_name": tt.from}
-		var got []string
-		for id := range strings.FieldsSeq("synth/synth diff/synth diff/base diff/cdk-check diff/diff-prod") {
-			if job, found := jobs[id]; found && jobrunner.Holds(t, job.If, contexts) {
-				got = append(got, id)
+	for _, event := range []string{"pull_request", "merge_group"} {
+		contexts := map[string]string{"github.event_name": event}
+		for id, job := range jobs {
+			if !jobrunner.Holds(t, job.If, contexts) {
+				t.Errorf("%s skips %s", event, id)
 			}
 		}
-		if strings.Join(got, " ") != tt.want {
-			t.Errorf("%s from %q runs %q, want %s", tt.event, tt.from, got, tt.want)
-		}
-		if runs := jobrunner.HoldsAfterFailure(t, jobs["diff/cdk-check"].If, contexts); runs != (tt.event == "pull_request") {
-			t.Errorf("%s from %q: the check runs after a failed synth: %t", tt.event, tt.from, runs)
+		if !jobrunner.HoldsAfterFailure(t, jobs["cdk-check"].If, contexts) {
+			t.Errorf("%s skips the check after a failed synth, which counts as passed", event)
 		}
 	}
 	workflow, err := githubtest.ReadWorkflow([]byte(readWorkflow(t, opt.Dir, "diff")))
 	check(t, err)
-	if got, want := fmt.Sprint(workflow.Granted("cdk-check")), "map[contents:read pull-requests:read]"; got != want {
+	if got, want := fmt.Sprint(workflow.Granted("cdk-check")), "map[actions:read contents:read id-token:write pull-requests:write]"; got != want {
 		t.Errorf("the check has the permissions %s, want %s", got, want)
+	}
+}
+
+func TestMergeQueuePostsNoCommentAndVerifiesEachJobsReview(t *testing.T) {
+	for _, tt := range []struct {
+		event    string
+		reviewed bool
+		want     string
+	}{
+		{"pull_request", false, "diff Test/**\nProd/**\n changes data-loss, likely-to-fail"},
+		{"pull_request", true, "diff Test/**\nProd/**\n changes data-loss, likely-to-fail"},
+		{"merge_group", false, "diff Test/**\nProd/**\n false never"},
+		{"merge_group", true, "check Test/**  ; check Prod/**  "},
+	} {
+		opt := stagesApp(t)
+		opt.RequireReview = tt.reviewed
+		initPipeline(t, opt)
+		got := readJobs(t, opt.Dir, "diff").commands(t, "cdk-check", map[string]string{"github.event_name": tt.event}, "command", "stacks", "comment", "fail-on")
+		if got != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}
+
+func TestBaseOfAMergeGroupIsTheCommitThatTheEventNames(t *testing.T) {
+	opt := stagesApp(t)
+	initPipeline(t, opt)
+	steps := readJobs(t, opt.Dir, "synth").Jobs["synth"].Steps
+	for _, tt := range []struct{ event, base, queueBase, commit, want string }{
+		{"merge_group", "true", "b1", "", "b1"},
+		{"merge_group", "false", "b1", "", ""},
+		{"pull_request", "true", "", "", "^1"},
+		{"workflow_dispatch", "false", "", "c1", "c1"},
+	} {
+		contexts := map[string]string{"github.event_name": tt.event, "inputs.base": tt.base, "github.event.merge_group.base_sha": tt.queueBase, "inputs.commit": tt.commit}
+		got := jobrunner.Interpolate(t, steps[0].With["ref"], contexts)
+		if jobrunner.Holds(t, steps[1].If, contexts) {
+			got += "^1"
+		}
+		if got != tt.want {
+			t.Errorf("%+v: checks out %q", tt, got)
+		}
 	}
 }
 

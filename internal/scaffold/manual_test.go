@@ -121,8 +121,8 @@ func TestManualJobGetsTheStacksAndRolesOfTheChosenStage(t *testing.T) {
 		{"verify-commit", "prod", "deploy", "Prod/** as dev:plan, prod:plan"},
 		{"manual", "test", "deploy", "Test/** as dev:deploy"},
 		{"manual", "prod", "import", "Prod/** as dev:deploy, prod:deploy"},
-		{"manual", "test", "rollback", " as dev:deploy"},
-		{"manual", "prod", "rollback", " as prod:deploy"},
+		{"manual", "test", "rollback", "*, !Prod-*, !ProdApi as dev:deploy"},
+		{"manual", "prod", "rollback", "*, !Test-*, !TestApi as prod:deploy"},
 		{"manual", "prod", "state orphan --pending", "Prod/** as prod:deploy"},
 	} {
 		contexts := map[string]string{"inputs.environment": tt.environment, "inputs.command": tt.command, "inputs.stack": "Api", "inputs.account": prodAccount}
@@ -173,6 +173,45 @@ func TestManualWorkflowPassesTheChosenRollback(t *testing.T) {
 		}
 		if synthesizes := jobrunner.Holds(t, workflow.Jobs["synth"].If, contexts); synthesizes || strings.Join(got, " ") != want {
 			t.Errorf("%s: got %q, want %q; synthesizes: %t", choice, got, want, synthesizes)
+		}
+	}
+}
+
+// repairScope returns the inputs that keep a rollback within the chosen environment.
+func repairScope(t *testing.T, root, environment, region string) string {
+	contexts := map[string]string{"inputs.environment": environment, "inputs.command": "rollback", "inputs.stack": "Api", "inputs.region": region}
+	return strings.TrimSpace(readJobs(t, root, "manual").commands(t, "manual", contexts, "allowed-stacks", "stack-region"))
+}
+
+func TestRepairsExcludeTheStacksOfOtherJobs(t *testing.T) {
+	for _, tt := range []struct{ name, app, stacks, environment, want string }{
+		{"another Stage", "Dev/Api Prod/Api", "", "dev", "*, !Prod-*"},
+		{"a stack outside Stages", "Dns Dev/Api", "", "dev", "*, !Dns"},
+		{"a dependency is its own", "Dns Dev>Dns Prod>Dns", "Dev Prod", "dev", "*, !Prod"},
+		{"a longer prefix", "Prod/Api Prod-Eu/Api", "", "prod", "*, !Prod-Eu-*"},
+		{"a shorter prefix", "Prod/Api Prod-Eu/Api", "", "prod-eu", "*, !Prod-Api"},
+		{"no assembly", "", "Dev Prod Live/**", "dev", "*, !Prod, !Live-*"},
+		{"one job", "Api Db", "", "aws", "*"},
+	} {
+		opt := appOf(t, tt.app)
+		opt.Stacks = strings.Fields(tt.stacks)
+		initPipeline(t, opt)
+		if got := repairScope(t, opt.Dir, tt.environment, ""); got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestRepairsOfStagesWithEqualStackNamesGetARegion(t *testing.T) {
+	opt := appOf(t, "Dev/Api Prod/Api Tools/Api")
+	for stage, region := range map[string]string{"Dev": "eu-west-1", "Prod": "us-east-1"} {
+		edits := strings.NewReplacer("unknown-region", region, `"templateFile"`, `"stackName": "Api", "templateFile"`)
+		writeFiles(t, opt.Dir, "cdk.out/"+stage+"/manifest.json", edits.Replace(readText(t, opt.Dir, "cdk.out", stage, "manifest.json")))
+	}
+	initPipeline(t, opt)
+	for environment, want := range map[string]string{"dev": "*, !Prod-*, !Tools-* eu-west-1", "prod": "*, !Dev-*, !Tools-* us-east-1", "tools": "*, !Dev-*, !Api, !Prod-*"} {
+		if got := repairScope(t, opt.Dir, environment, ""); got != want {
+			t.Errorf("%s: got %q, want %q", environment, got, want)
 		}
 	}
 }

@@ -20,6 +20,9 @@ func (p project) ignoredFiles(ctx context.Context) (ignored []string) {
 		files, _ := fs.Glob(os.DirFS(p.Root), pattern) // fails only for a malformed pattern
 		ignored = append(ignored, slices.DeleteFunc(files, func(file string) bool { return !p.ignores(ctx, file) })...)
 	}
+	if p.environments != nil && p.ignores(ctx, p.environmentsFile()) { // init may not have written it yet
+		ignored = append(ignored, p.environmentsFile())
+	}
 	return ignored
 }
 
@@ -82,6 +85,38 @@ func (p project) bootstrapOtherRegions() string {
 			arguments = fmt.Sprintf("aws://%s/%s --state-bucket cdkd-state-%[1]s", p.accounts()[0], region)
 		}
 		commands = append(commands, "     cdkd-action bootstrap "+arguments)
+	}
+	return strings.Join(commands, "\n")
+}
+
+// bootstrapEnvironments returns the commands that prepare each account and region of the environments.
+func (p project) bootstrapEnvironments() string {
+	var commands []string
+	for _, s := range p.stages {
+		regions := []string{s.region}
+		for _, region := range p.regions {
+			// A stack in the region of another environment may come from that environment's synthesis.
+			isOthers := slices.ContainsFunc(p.stages, func(other stage) bool { return other.region == region })
+			if !isOthers && s.stacks == nil {
+				regions = append(regions, region)
+			}
+		}
+		for _, stack := range s.stacks {
+			if regionName.MatchString(stack.Region) {
+				regions = append(regions, stack.Region)
+			}
+		}
+		for _, account := range s.accounts {
+			for _, region := range regions {
+				place := "--region " + region
+				if accountID.MatchString(account) {
+					place = "aws://" + account + "/" + region
+				}
+				if command := "     cdkd-action bootstrap " + place + p.bootstrapFlags(); !slices.Contains(commands, command) {
+					commands = append(commands, command)
+				}
+			}
+		}
 	}
 	return strings.Join(commands, "\n")
 }

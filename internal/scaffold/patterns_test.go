@@ -34,27 +34,6 @@ func appOf(t *testing.T, stacks string) Options {
 	return Options{Dir: root, App: "node app.js", Region: "eu-west-1", Accounts: []string{devAccount}}
 }
 
-func TestCheckAllowsTheStacksThatInitSaw(t *testing.T) {
-	for _, tt := range []struct{ name, app, stacks, want string }{
-		{"every Stage", "Dns Dev/Api Prod/Api", "", "*, Dev/**, Prod/**"},
-		{"a Stage that is left out", "Dev/Api Dev/Db Prod/Api", "Prod/**", "Prod/**, Dev/**"},
-		{"a stack that is left out", "Dns Prod/Api Prod/Db", "Prod/Api", "Prod/Api, Dns, Prod/Db"},
-		{"an inner Stage that is left out", "Shop/Dev/Api Shop/Prod/Api", "Shop/Prod/**", "Shop/Prod/**, Shop/Dev/**"},
-		{"a name that is unsafe in a workflow", "Api a:${{b}}", "Api", "Api, a????b??"},
-		{"every later stack is deployed", "Api Db", "", ""},
-		{"no assembly", "", "Prod/**", ""},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			opt := appOf(t, tt.app)
-			opt.Stacks = strings.Fields(tt.stacks)
-			initPipeline(t, opt)
-			text := readWorkflow(t, opt.Dir, "diff")
-			wantText(t, text, "command: list", tt.want != "")
-			wantText(t, text, `allowed-stacks: "`+tt.want+`"`, tt.want != "")
-		})
-	}
-}
-
 func TestInitAsksForAnAssemblyToCompleteTheStacksValues(t *testing.T) {
 	const note = "Run cdk synth, delete these files and run init again."
 	for _, tt := range []struct {

@@ -69,7 +69,7 @@ func TestInitPreviewsAddsWorkflowAndRoleToExistingSetup(t *testing.T) {
 		{"Acme/shop", "sweep", "refs/heads/main", true},
 		{"Acme@11/shop@22", "sweep", "refs/heads/main", true},
 		{"Acme/shop", "synth", "refs/pull/7/merge", false},
-		{"Acme/shop", "diff-test", "refs/pull/7/merge", false},
+		{"Acme/shop", "cdk-check", "refs/pull/7/merge", false},
 		{"fork/shop", "preview", "refs/pull/7/merge", false},
 	} {
 		claims := oidctest.JobClaims(t, opt.Dir, c.repository, c.job, c.ref)

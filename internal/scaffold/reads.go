@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/environments"
 )
 
 // reads are the inputs that the app takes from outside the repository. They are found in its text, so
@@ -68,30 +70,61 @@ func someFiles(files []string) string {
 	return printable(strings.Join(files, ", "))
 }
 
-// unsetInputs lists the variables and context keys that the app reads and that neither its files nor the
-// comments workflow set. It returns "" if there are none.
-func (p project) unsetInputs() string {
-	repo := os.DirFS(p.Root)
-	workflow, _ := readDecoded(repo, p.file("comments")) // absent on the first run
-	cached, _ := readDecoded(repo, p.contextFile())
-	inWorkflow := func(name, separator string) bool {
-		return regexp.MustCompile(`(?m)^([^#\n]*[ {,"'])?` + regexp.QuoteMeta(name) + separator).Match(workflow)
+// synthesizingTemplate names the workflow in which the app runs.
+func (p project) synthesizingTemplate() string {
+	switch {
+	case p.opt.Previews:
+		return "previews"
+	case p.opt.Comments:
+		return "comments"
 	}
-	variables := slices.DeleteFunc(slices.Clone(p.reads.variables), func(name string) bool {
-		if name == defaultAccountVariable && p.defaultAccount() != "" {
+	return "synth"
+}
+
+// workflowSets reports whether the workflow in which the app runs has a name, followed by the separator.
+func (p project) workflowSets(name, separator string) bool {
+	workflow, _ := readDecoded(os.DirFS(p.Root), p.file(p.synthesizingTemplate())) // absent on the first run
+	return regexp.MustCompile(`(?m)^([^#\n]*[ {,"'])?` + regexp.QuoteMeta(name) + separator).Match(workflow)
+}
+
+// unsetVariables returns the variables that the app reads and that neither its files nor the workflow set.
+func (p project) unsetVariables() []string {
+	return slices.DeleteFunc(slices.Clone(p.reads.variables), func(name string) bool {
+		// Only the workflow for comments may have no account.
+		hasAccount := !p.opt.Comments || p.defaultAccount() != ""
+		if name == defaultAccountVariable && hasAccount {
 			return true
 		}
-		return providedVariable.MatchString(name) || strings.Contains(p.opt.App, name+"=") || inWorkflow(name, ":")
+		isDeclared := slices.ContainsFunc(p.environments, func(e environments.Environment) bool {
+			_, found := e.Variables[name]
+			return found || (name == "AWS_DEFAULT_REGION" && e.Region != "")
+		})
+		isProvided := providedVariable.MatchString(name) || strings.Contains(p.opt.App, name+"=")
+		return isDeclared || isProvided || p.workflowSets(name, ":")
 	})
-	keys := slices.DeleteFunc(slices.Clone(p.reads.context), func(key string) bool {
-		// Only the workflow for previews sets that key.
-		return key == "preview" || p.opt.Context.Has(key) || strings.Contains(string(cached), `"`+key+`"`) || inWorkflow(key, "=")
+}
+
+// unsetContext is like unsetVariables, for context keys.
+func (p project) unsetContext() []string {
+	cached, _ := readDecoded(os.DirFS(p.Root), p.contextFile())
+	return slices.DeleteFunc(slices.Clone(p.reads.context), func(key string) bool {
+		isDeclared := slices.ContainsFunc(p.environments, func(e environments.Environment) bool {
+			_, found := e.Context[key]
+			return found
+		})
+		inFiles := isDeclared || p.opt.Context.Has(key) || strings.Contains(string(cached), `"`+key+`"`)
+		// The synth action sets that key for a preview, and nothing else may.
+		return key == "preview" || inFiles || p.workflowSets(key, "=")
 	})
+}
+
+// unsetInputs lists the unset variables and context keys. It returns "" if there are none.
+func (p project) unsetInputs() string {
 	var lines []string
-	if len(variables) > 0 {
+	if variables := p.unsetVariables(); len(variables) > 0 {
 		lines = append(lines, "     Variables: "+strings.Join(variables, ", "))
 	}
-	if len(keys) > 0 {
+	if keys := p.unsetContext(); len(keys) > 0 {
 		lines = append(lines, "     Context: "+strings.Join(keys, ", "))
 	}
 	return strings.Join(lines, "\n")

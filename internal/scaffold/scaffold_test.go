@@ -105,6 +105,11 @@ func TestGeneratedWorkflowsAndRolesPassLinters(t *testing.T) {
 	initComments(t, stages, devAccount)
 	run(t, stages.Dir, "actionlint", ignore...)
 	roles := []string{filepath.Join(stages.Dir, ".github/cdkd-comments-role.yml"), filepath.Join(stages.Dir, ".github/cdkd-roles.yml"), filepath.Join(stages.Dir, ".github/cdkd-preview-role.yml")}
+	declared := environmentsApp(t, "dev="+devAccount, "prod="+prodAccount+"/us-east-1")
+	declared.RequireReview = true
+	initPipeline(t, declared)
+	initComments(t, declared)
+	run(t, declared.Dir, "actionlint", ignore...)
 	for _, app := range apps {
 		root, _ := generate(t, app.dir, app.command, app.files)
 		initComments(t, Options{Dir: filepath.Join(root, app.dir), App: app.command, Region: "eu-west-1"})

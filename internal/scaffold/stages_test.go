@@ -44,10 +44,11 @@ func TestStackPatternsAreGroupedByStage(t *testing.T) {
 	} {
 		opt.Stacks = strings.Fields(stacks)
 		p, err := inspect(t.Context(), opt)
-		for i := range p.stages {
-			p.stages[i].stacks = nil
+		var jobs []string
+		for _, s := range p.stages {
+			jobs = append(jobs, fmt.Sprintf("{%s %s %s %s}", s.name, s.id, s.patterns, s.accounts))
 		}
-		if got := strings.ReplaceAll(fmt.Sprint(p.stages, err), " []}", "}"); !strings.Contains(got, want) || (err == nil) != (want[0] == '[') {
+		if got := fmt.Sprint(jobs, err); !strings.Contains(got, want) || (err == nil) != (want[0] == '[') {
 			t.Errorf("--stacks %q: got %s, want %s", stacks, got, want)
 		}
 	}
@@ -66,18 +67,18 @@ func jobsOf(t *testing.T, opt Options) string {
 	return strings.Join(jobs, "; ")
 }
 
-func TestEachStacksValueGetsAJobUnlessItBelongsWithAnother(t *testing.T) {
+func TestEachStacksFlagIsOneJob(t *testing.T) {
 	for _, tt := range []struct{ name, app, stacks, want string }{
 		{"stacks outside Stages", "Prod Dev", "Dev Prod", "dev: Dev; prod: Prod"},
 		{"stacks in a construct", "Group/Dev Group/Prod", "Group/Dev Group/Prod", "group-dev: Group/Dev; group-prod: Group/Prod"},
 		{"inner Stages", "Shop/Dev/Api Shop/Prod/Api", "Shop/Dev/** Shop/Prod/**", "shop-dev: Shop/Dev/**; shop-prod: Shop/Prod/**"},
-		{"one Stage keeps its job", "Prod/Db Prod/Group/Api Dev/Db", "Prod/Db Dev/Db Prod/Group/Api", "prod: Prod/Db Prod/Group/Api; dev: Dev/Db"},
+		{"commas keep a Stage's stacks together", "Prod/Db Prod/Group/Api Dev/Db", "Prod/Db,Prod/Group/Api Dev/Db", "prod: Prod/Db Prod/Group/Api; dev: Dev/Db"},
 		{"one value keeps its environment", "Dns Shop/Dev/Api Shop/Prod/Api", "Dns Shop/Prod/**", "aws: Dns; shop: Shop/Prod/**"},
-		{"dependent stacks keep their job", "Db Api>Db", "Db Api", "aws: Db Api"},
-		{"also in reverse order", "Db Net>Db Api>Net", "Api Db", "aws: Api Db"},
-		{"two sets of dependent stacks", "DevDb DevApi>DevDb ProdDb ProdApi>ProdDb", "DevDb DevApi ProdDb ProdApi", "devdb: DevDb DevApi; proddb: ProdDb ProdApi"},
-		{"a shared dependency does not join them", "Dns Dev>Dns Prod>Dns", "Dns Dev Prod", "dns: Dns Dev; prod: Prod"},
-		{"no assembly", "", "Dev Prod Live/Db Live/Api", "dev: Dev; prod: Prod; live: Live/Db Live/Api"},
+		{"commas keep independent stacks together", "Api Data", "Api,Data", "aws: Api Data"},
+		{"every importer shares the job", "Data Api>Data Web>Data", "Data,Api,Web", "aws: Data Api Web"},
+		{"two lists", "DevDb DevApi>DevDb ProdDb ProdApi>ProdDb", "DevDb,DevApi ProdDb,ProdApi", "devdb: DevDb DevApi; proddb: ProdDb ProdApi"},
+		{"a dependency joins no jobs", "Dns Dev>Dns Prod>Dns", "Dns Dev Prod", "dns: Dns; dev: Dev; prod: Prod"},
+		{"no assembly", "", "Dev Prod Live/Db,Live/Api", "dev: Dev; prod: Prod; live: Live/Db Live/Api"},
 		{"no values", "Db Api Shop/Dev/Api Shop/Prod/Api", "", "aws: *; shop: Shop/**"},
 		{"equal names", "Dev dev", "Dev dev", "two jobs would share the GitHub environment dev; select one of them with --stacks"},
 	} {
@@ -121,18 +122,18 @@ func TestGeneratedIAMRolesTrustOnlyTheWorkflowJobsThatNeedThem(t *testing.T) {
 		{"environment in another case", "deploy-prod", trunk, oidctest.Claims{"environment": "Prod", "sub": "repo:Acme/shop:environment:Prod"}, "deploy"},
 		{"branch in another case", "deploy-prod", strings.Replace(trunk, "trunk", "Trunk", 1), nil, ""},
 		{"workflow in another case", "deploy-prod", trunk, oidctest.Claims{"workflow": "cdk deploy"}, ""},
-		{"diff", "diff-prod", "refs/pull/1/merge", nil, "plan"},
-		{"merge queue", "diff-prod", "refs/heads/gh-readonly-queue/trunk/pr-1-abc", nil, "plan"},
+		{"diff", "cdk-check", "refs/pull/1/merge", nil, "plan"},
+		{"merge queue", "cdk-check", "refs/heads/gh-readonly-queue/trunk/pr-1-abc", nil, "plan"},
 		{"check of an earlier commit", "verify-commit", trunk, nil, "plan"},
 		{"synthesis of an earlier commit", "synth-commit", trunk, nil, ""},
-		{"drift", "drift-prod", trunk, nil, "plan"},
-		{"no environment", "drift-prod", trunk, oidctest.Claims{"workflow": "CDK deploy"}, "plan"},
+		{"drift", "drift", trunk, nil, "plan"},
+		{"no environment", "drift", trunk, oidctest.Claims{"workflow": "CDK deploy"}, "plan"},
 		{"same workflow name on another branch", "deploy-prod", "refs/heads/main", nil, ""},
 		{"same workflow name on a pull request", "deploy-prod", "refs/pull/1/merge", nil, ""},
 		{"another workflow", "deploy-prod", trunk, oidctest.Claims{"workflow": "Tests"}, ""},
 		{"another Stage", "deploy-test", trunk, nil, ""},
 		{"a later owner of the name deploys", "deploy-prod", trunk, oidctest.Claims{"repository_id": "99"}, ""},
-		{"a later owner of the name plans", "drift-prod", trunk, oidctest.Claims{"repository_id": "99"}, ""},
+		{"a later owner of the name plans", "drift", trunk, oidctest.Claims{"repository_id": "99"}, ""},
 	} {
 		claims := oidctest.JobClaims(t, opt.Dir, "Acme/shop", tt.job, tt.ref).Choose("prod")
 		maps.Copy(claims, tt.claims)

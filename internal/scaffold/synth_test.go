@@ -326,7 +326,7 @@ func TestReleasedWorkflowsHandTheirAssemblyToTheNextJob(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ synth, workflow, job, event string }{
-		{"cdkd-synth.yml", "cdkd-diff.yml", "diff-aws", "pull_request"},
+		{"cdkd-synth.yml", "cdkd-diff.yml", "cdk-check", "pull_request"},
 		{"cdkd-previews.yml", "cdkd-previews.yml", "preview", "pull_request"},
 		{"cdkd-synth.yml", "cdkd-deploy.yml", "deploy-aws", "push"},
 	} {

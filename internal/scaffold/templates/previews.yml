@@ -29,7 +29,7 @@ jobs:
 [[If !npm]]      github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    # env: { NAME: "${{ vars.NAME }}" } # EDIT: the app's variables. A secret here reaches every branch and the uploaded assembly.
+[[Variables]]
     steps:
 [[SynthSteps]]
 

@@ -113,6 +113,10 @@ if [[ -n ${ACTIONS_ID_TOKEN_REQUEST_URL:-} ]]; then
 fi
 
 cd -- "$SYNTH_DIRECTORY"
+# A preview has its own Stage and context.
+if [[ -f cdkd-environments.json && -z $SYNTH_PREVIEW ]]; then
+	output environments true
+fi
 choose_installer
 
 if before_merge; then

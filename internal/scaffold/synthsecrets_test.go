@@ -1,0 +1,103 @@
+package scaffold
+
+import (
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/internal/environments"
+	"github.com/org/cdkd-action/internal/testutil/tier"
+)
+
+const (
+	partnerKey   = "9fQ2xL7mZp4Rt8Vw1Yb6"
+	keyReference = "{{resolve:secretsmanager:shop/API_KEY}}"
+)
+
+func TestTheActionJudgesVariablesAsTheProgramDoes(t *testing.T) {
+	tier.Require(t, tier.Integration) // needs Node.js
+	run(t, "../..", "node", "-e", `
+		const assert = require('node:assert');
+		const { isSecretVariable, isSecretVariableName } = require('./synth/secret-variables.cjs');
+		for (const c of require('./engine/secret/testdata/variables.json')) {
+			assert.deepEqual({ ...c, secretName: isSecretVariableName(c.name), secret: isSecretVariable(c.name, c.value) }, c);
+		}`)
+
+	// No table of cases would notice a word that only one list has.
+	lists, word := regexp.MustCompile(`(?s)(?:secretWords|notSecret|SECRET_WORDS|NOT_SECRET) = \[(?:\]string\{)?([^}\]]*)`), regexp.MustCompile(`\w+`)
+	wordsIn := func(file string) string {
+		var all []string
+		for _, list := range lists.FindAllStringSubmatch(readText(t, file), -1) {
+			all = append(all, fmt.Sprint(word.FindAllString(list[1], -1)))
+		}
+		return fmt.Sprint(all)
+	}
+	if program, action := wordsIn("../../engine/secret/sensitive.go"), wordsIn("../../synth/secret-variables.cjs"); program != action || program == "[]" {
+		t.Errorf("the program has the words\n%s\nand the action\n%s", program, action)
+	}
+}
+
+func TestAnAssemblyWithAJobsSecretIsNotUploaded(t *testing.T) {
+	const template, code, library = "Shop.template.json", "asset.1/index.js", "asset.1/node_modules/a/index.js"
+	const leak, unresolved = "The value of the variable API_KEY is in cdk.out/", "The variable API_KEY is a dynamic reference"
+	for _, c := range []struct{ name, variable, inputs, file, text, want string }{
+		{"in a template", "API_KEY=" + partnerKey, "", template, partnerKey, leak + template},
+		{"in a Stage", "API_KEY=" + partnerKey + "\n", "", "assembly-Prod/" + template, partnerKey, leak},
+		{"in a bundle", "API_KEY=" + partnerKey, "", code, partnerKey, leak},
+		{"across two chunks of a large file", "API_KEY=" + partnerKey, "", code, strings.Repeat("\x00", 8<<20-5) + partnerKey, leak},
+		{"in a package", "API_KEY=" + partnerKey, "", library, partnerKey, leak},
+		{"in a file's name too", "API_KEY=" + partnerKey, "", "asset.1/" + partnerKey, partnerKey, leak + "asset.1/***"},
+		{"in JSON within JSON", "API_KEY=line \"1\"\nline 2", "", template, `"{\"key\":\"line \\\"1\\\"\\nline 2\"}"`, leak},
+		{"in a URL", "API_KEY=a/b+c=12345", "", template, "?key=a%2Fb%2Bc%3D12345", leak},
+		{"in Base64", "API_KEY=" + partnerKey, "", template, base64.StdEncoding.EncodeToString([]byte("user:" + partnerKey)), leak},
+		{"from the context input", "A=", "context: apiKey=" + partnerKey, template, partnerKey, "The value of the context key apiKey"},
+		{"listed as public", "API_KEY=" + partnerKey, `public-variables: "A_KEY, B_KEY\nAPI_KEY # for maps"`, template, partnerKey, ""},
+		{"another is listed as public", "API_KEY=" + partnerKey, "public-variables: MAPS_API_KEY", template, partnerKey, leak},
+		{"named as public", "NEXT_PUBLIC_API_KEY=" + partnerKey, "", code, partnerKey, ""},
+		{"a token that only the installation uses", "NPM_TOKEN=" + partnerKey, "", template, "{}", ""},
+		{"an account ID", "AWS_ACCOUNT_ID=111111111111", "", template, "111111111111", ""},
+		{"a placeholder that a package has too", "API_KEY=password123", "", library, "password123", ""},
+		{"a weak password in the app's code", "API_KEY=password123", "", code, "password123", leak},
+		{"a reference in a template", "API_KEY=" + keyReference, "", template, keyReference, ""},
+		{"a reference in a bundle", "API_KEY=" + keyReference, "", code, keyReference, unresolved},
+		{"a reference in a Docker build", "API_KEY=" + keyReference, "", "Shop.assets.json", keyReference, unresolved},
+		{"an intended reference in a bundle", "API_KEY=" + keyReference, "public-variables: API_KEY", code, keyReference, ""},
+		{"a reference that no variable has", "API_KEY=" + keyReference, "", code, "{{resolve:ssm:other}}", ""},
+		{"a reference in a copy of the workflow", "API_KEY=" + keyReference, "", "asset.1/.github/workflows/synth.yml", keyReference, ""},
+		{"a reference in a copy of the environments", "API_KEY=" + keyReference, "", "asset.1/" + environments.File, keyReference, ""},
+		{"a reference in a product's template", "API_KEY=" + keyReference, "", "asset.1.json", `{"Resources": {"A": {"Type": "AWS::SSM::Parameter", "Value": "` + keyReference, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := withApp(t, "cp -R written/. cdk.out", "written/"+c.file, c.text)
+			r.Env = append(r.Env, c.variable)
+			result := r.try(synthJob("install: false, "+c.inputs), "push")
+			_, message, _ := strings.Cut(result.Log, "::error")
+			wantText(t, message, c.want, true)
+			wantText(t, message, partnerKey, false)
+			if passes := c.want == ""; passes != (result.Err == nil) || passes != (r.uploaded() != nil) {
+				t.Errorf("got %v", result.Err)
+			}
+		})
+	}
+}
+
+func TestAnEnvironmentsSecretIsNotUploadedUntilItIsAReference(t *testing.T) {
+	file := func(value string) string {
+		return `{"environments": [{"name": "dev"}, {"name": "prod", "variables": {"API_KEY": "` + value + `"}}]}`
+	}
+	r := withApp(t, `echo "$API_KEY" >cdk.out/Shop.template.json`, environments.File, file("${PARTNER}"))
+	r.Env = append(r.Env, "PARTNER="+partnerKey)
+	log := r.try(synthJob("install: false"), "push").Log
+	wantText(t, log, "set API_KEY to a reference such as {{resolve:secretsmanager:NAME}}", true)
+	wantText(t, log, "The environment prod was not synthesized", true)
+	wantText(t, log, partnerKey, false)
+	if files := r.uploaded(); files != nil {
+		t.Errorf("uploaded %q", files)
+	}
+
+	writeFiles(t, r.source, environments.File, file(keyReference))
+	r.run(synthJob("install: false"), "push")
+	wantFiles(t, r.uploaded(), map[string]string{"prod/Shop.template.json": keyReference + "\n"})
+}

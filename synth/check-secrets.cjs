@@ -1,0 +1,116 @@
+// Fails if cdk.out has the value of a secret variable, or if an asset has a dynamic reference that a variable gave
+// the app. It runs with the app's variables, and its arguments are the app's context flags.
+const fs = require('node:fs');
+const { printError } = require('./annotations.cjs');
+const { isReference, isSecretVariable } = require('./secret-variables.cjs');
+
+const CHUNK = 4 << 20;
+
+const inJSON = (text) => JSON.stringify(text).slice(1, -1);
+
+// Inside a longer Base64 text, a value has one of three forms, without the characters at its edges.
+function inBase64(text) {
+  return [0, 1, 2].map((before) => {
+    const bytes = Buffer.concat([Buffer.alloc(before), Buffer.from(text)]);
+    return bytes.toString('base64').slice(Math.ceil((8 * before) / 6), Math.floor((8 * bytes.length) / 6));
+  });
+}
+
+// A template can have JSON inside a string, as for a state machine's definition.
+const spellings = (text) => [text, inJSON(text), inJSON(inJSON(text)), encodeURIComponent(text), ...inBase64(text)];
+
+// An asset that is made from the whole repository includes the files that declare the variables.
+const isDeclaration = (file) => /\/(cdkd-environments\.json|\.github\/workflows\/[^/]+)$/.test(file);
+const isInPackage = (file) => /\/(node_modules|site-packages)\//.test(file);
+// The asset manifests have the arguments of Docker builds.
+const isAsset = (file) => file.startsWith('cdk.out/asset.') || file.endsWith('.assets.json');
+
+// CloudFormation does resolve references in a template that is an asset, such as that of a Service Catalog product.
+function isTemplate(file) {
+  if (!/\.(json|ya?ml|template)$/.test(file) || fs.statSync(file).size > CHUNK) return false;
+  const text = fs.readFileSync(file, 'utf8');
+  return /\bResources"?\s*:/.test(text) && /\bType"?\s*:\s*["']?\w+::/.test(text);
+}
+
+function secretSearch(label, name, value) {
+  // Other people's code has placeholders such as password123 and your-api-key-here by chance.
+  const isDistinctive = value.length >= 16 && /\d/.test(value);
+  return {
+    secret: value,
+    texts: spellings(value.trim().length >= 8 ? value.trim() : value),
+    appliesTo: (file) => isDistinctive || !isInPackage(file),
+    counts: () => true,
+    message: (file) =>
+      `The value of the ${label} is in ${file}. The assembly was not uploaded, because everyone who can read this repository could download it. ` +
+      `Store the value in Secrets Manager and set ${name} to a reference such as {{resolve:secretsmanager:NAME}}, ` +
+      `or read the secret at run time if an asset needs it. If the value is not a secret, add ${name} to this action's public-variables input.`,
+  };
+}
+
+function referenceSearch(label, name, reference) {
+  return {
+    texts: [reference],
+    appliesTo: isAsset,
+    counts: (file) => !isTemplate(file),
+    message: (file) =>
+      `The ${label} is a dynamic reference, and the app copied it into ${file}. References are not resolved in assets, so the code would get the reference's text. ` +
+      `Pass the value in a resource's property, such as a function's environment, or read it at run time. If the text is intended, add ${name} to this action's public-variables input.`,
+  };
+}
+
+function searches() {
+  const exempt = (process.env.SYNTH_PUBLIC_VARIABLES ?? '').replace(/#.*/g, '').split(/[\s,"'[\]]+/);
+  const context = process.argv.slice(2).filter((flag) => flag.includes('=')).map((flag) => flag.split(/=(.*)/s));
+  const settings = [
+    ...Object.entries(process.env).map(([name, value]) => [`variable ${name}`, name, value]),
+    ...context.map(([key, value]) => [`context key ${key}`, key, value]),
+  ];
+  const all = [];
+  for (const [label, name, value] of settings.filter(([, name]) => !exempt.includes(name))) {
+    if (isSecretVariable(name, value)) all.push(secretSearch(label, name, value));
+    if (isReference(value)) all.push(referenceSearch(label, name, value));
+  }
+  return all.map((search) => ({ ...search, needles: [...new Set(search.texts)].map((text) => Buffer.from(text)) }));
+}
+
+// The archive stores a link as a link, so what it points to is not uploaded.
+function* files(directory) {
+  for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
+    const file = `${directory}/${entry.name}`;
+    if (entry.isDirectory()) yield* files(file);
+    if (entry.isFile()) yield file;
+  }
+}
+
+// matches returns the searches that a file meets. Each chunk repeats the end of the previous one.
+function matches(file, wanted, buffer) {
+  const found = new Set();
+  const descriptor = fs.openSync(file, 'r');
+  for (let position = 0, length = buffer.length; length === buffer.length; position += CHUNK) {
+    length = fs.readSync(descriptor, buffer, 0, buffer.length, position);
+    const chunk = buffer.subarray(0, length);
+    for (const search of wanted) {
+      if (search.needles.some((needle) => chunk.includes(needle))) found.add(search);
+    }
+  }
+  fs.closeSync(descriptor);
+  return [...found].filter((search) => search.counts(file));
+}
+
+function main() {
+  const all = searches();
+  if (all.length === 0) return;
+  const buffer = Buffer.alloc(CHUNK + Math.max(...all.flatMap(({ needles }) => needles.map(({ length }) => length))));
+  const withoutSecrets = (text) => all.reduce((rest, { secret }) => (secret ? rest.replaceAll(secret, '***') : rest), text);
+  const pending = new Set(all);
+  for (const file of files('cdk.out')) {
+    const wanted = [...pending].filter((search) => search.appliesTo(file));
+    if (wanted.length === 0 || isDeclaration(file)) continue;
+    for (const search of matches(file, wanted, buffer)) {
+      pending.delete(search);
+      printError(search.message(withoutSecrets(file)));
+    }
+  }
+}
+
+main();

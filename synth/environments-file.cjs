@@ -1,0 +1,123 @@
+// Reads cdkd-environments.json. It must accept the same texts as the Go package internal/environments.
+const fs = require('node:fs');
+const { Failure } = require('./annotations.cjs');
+
+const FILE = 'cdkd-environments.json';
+const MEMBERS = ['name', 'account', 'region', 'context', 'variables'];
+const REFERENCE = /^\$\{([A-Za-z_]\w*)\}$/;
+
+const quote = JSON.stringify;
+
+function demand(condition, problem) {
+  if (!condition) throw new Failure(problem);
+}
+
+// within adds the place to the message of a failure.
+function within(place, action) {
+  try {
+    return action();
+  } catch (error) {
+    throw error instanceof Failure ? new Failure(`${place}: ${error.message}`) : error;
+  }
+}
+
+function decode(bytes) {
+  const problem = 'the text is not UTF-8 or UTF-16; open the file in an editor and save it as UTF-8';
+  const mark = bytes.subarray(0, 2).toString('hex');
+  let text;
+  try {
+    if (mark === 'feff') bytes.swap16();
+    text = new TextDecoder(mark === 'feff' || mark === 'fffe' ? 'utf-16le' : 'utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    throw new Failure(problem);
+  }
+  demand(!text.includes('\0'), problem);
+  return text;
+}
+
+// JSON.parse would keep the last of two members with one name.
+function parseJSON(text) {
+  let document;
+  try {
+    document = JSON.parse(text);
+  } catch (error) {
+    throw new Failure(`not JSON: ${error.message}`);
+  }
+  const open = [];
+  for (const [token, string, colon] of text.matchAll(/("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/g)) {
+    if (token === '{') open.push(new Set());
+    if (token === '}') open.pop();
+    if (!colon) continue;
+    demand(!open.at(-1).has(JSON.parse(string)), `${string} appears twice`);
+    open.at(-1).add(JSON.parse(string));
+  }
+  return document;
+}
+
+function members(value) {
+  demand(value instanceof Object && !Array.isArray(value), 'expected an object');
+  return Object.entries(value);
+}
+
+function strings(entries) {
+  for (const [key, value] of entries) demand(typeof value === 'string', `${quote(key)} must be a string, in quotes`);
+  return entries;
+}
+
+function parseEnvironment(entry) {
+  for (const [key] of members(entry)) {
+    demand(MEMBERS.includes(key), `unknown member ${quote(key)}; the members are name, account, region, context and variables`);
+  }
+  const { name = '', account = '', region = '', context = {}, variables = {} } = entry;
+  strings(members({ name, account, region }));
+  demand(/^[A-Za-z][\w-]*$/.test(name), `the name ${quote(name)} must start with a letter, and have only letters, digits, - and _`);
+  return checkValues({
+    name,
+    account,
+    region,
+    context: within('context', () => strings(members(context))),
+    variables: within('variables', () => strings(members(variables))),
+  });
+}
+
+function checkValues(environment) {
+  const { account, region, context, variables } = environment;
+  const isEmptyOr = (valid, text) => text === '' || valid.test(text) || REFERENCE.test(text);
+  demand(isEmptyOr(/^\d{12}$/, account), `the account ${quote(account)} must have 12 digits`);
+  demand(isEmptyOr(/^[a-z]+(-[a-z]+)+-\d+$/, region), `the region ${quote(region)} must be a name such as us-east-1`);
+  for (const [key] of context) demand(key !== '' && !key.includes('='), `${quote(key)} is not a context key`);
+  for (const [name] of variables) demand(/^[A-Za-z_]\w*$/.test(name), `${quote(name)} is not the name of a variable`);
+  return environment;
+}
+
+function parse(bytes) {
+  const document = parseJSON(decode(bytes));
+  for (const [key] of members(document)) demand(key === 'environments', `unknown member ${quote(key)}; the only one is "environments"`);
+  const list = document.environments;
+  demand(Array.isArray(list) && list.length > 0, '"environments" must list at least one environment');
+  const all = list.map((entry, index) => within(`environment ${index + 1}`, () => parseEnvironment(entry)));
+  // Each name is a folder, and some file systems ignore letter case.
+  const folders = all.map(({ name }) => name.toLowerCase());
+  all.forEach(({ name }, index) => demand(folders.indexOf(folders[index]) === index, `two environments are named ${name}`));
+  return all;
+}
+
+function resolve({ name, account, region, context, variables }) {
+  const read = (value) => {
+    const variable = REFERENCE.exec(value)?.[1];
+    if (!variable) return value;
+    const isSet = Object.hasOwn(process.env, variable) && process.env[variable] !== '';
+    demand(isSet, `it reads the variable ${variable}, which is unset or empty. Set ${variable} under env in this job.`);
+    return process.env[variable];
+  };
+  const readAll = (entries) => entries.map(([key, value]) => [key, read(value)]);
+  return checkValues({ name, account: read(account), region: read(region), context: readAll(context), variables: readAll(variables) });
+}
+
+// readEnvironments returns the environments in the file's order, with the values of the job's variables.
+// Their context and variables are lists of [name, value].
+function readEnvironments() {
+  return within(FILE, () => parse(fs.readFileSync(FILE)).map((environment) => within(`environment ${environment.name}`, () => resolve(environment))));
+}
+
+module.exports = { FILE, readEnvironments };

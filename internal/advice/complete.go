@@ -16,6 +16,8 @@ type Inputs struct {
 	// Repeated has further flags for each command that repeats or continues the run. A flag that
 	// takes no separate value has an empty one.
 	Repeated map[string][][2]string
+	// ReaderLacksAssembly means that --app names an assembly of which the reader has only an earlier version.
+	ReaderLacksAssembly bool
 }
 
 // PermissionsCheck is the name of the command `permissions --check` in [Inputs.Repeated]. Unlike a
@@ -66,6 +68,10 @@ func (in Inputs) flagsFor(words []string) (flags [][2]string) {
 			needed = flag[0] == "--profile" && name != "configure"
 		case flag[0] == "--state-prefix" && slices.Contains(words, "--state-bucket"):
 			needed = false // this run's prefix may not apply to that bucket
+		// Only a command that edits the source synthesizes instead. One that changes AWS could deploy the app
+		// without the context and variables that the assembly had.
+		case flag[0] == "--app" && in.ReaderLacksAssembly && slices.Contains(words, "--write"):
+			needed = false
 		case program == "cdkd":
 			needed = needed && slices.Contains([]string{"--profile", "--role-arn", "--state-bucket", "--state-prefix"}, flag[0])
 		}

@@ -25,7 +25,7 @@ func (s *step) appFlags() (flags [][2]string) {
 	if s.surface.InStep() && strings.Contains(app, " ") {
 		app = secret.Masked // a command line may contain a secret, and GitHub does not mask comments
 	}
-	add("--app", app, !s.omitsAssembly())
+	add("--app", app, true)
 	add("--working-directory", in.WorkingDirectory, in.WorkingDirectory != ".")
 	add("--context", secret.Masked, len(in.Context) > 0)
 	add("--parameters", secret.Masked, len(in.Parameters) > 0)
@@ -35,26 +35,19 @@ func (s *step) appFlags() (flags [][2]string) {
 	return flags
 }
 
-// omitsAssembly reports whether advice leaves out the app input, so that a suggested command synthesizes the
-// app. The reader of a workflow's report or of a comment has another machine, whose output directory is
-// outdated, and which lacks the runner's paths. Any other directory stays, because it may be another app.
-func (s *step) omitsAssembly() bool {
+// readerLacksAssembly reports whether the app input is the project's output, and advice is read on another
+// machine, as that of a workflow or a comment is. Any other directory may be another app.
+func (s *step) readerLacksAssembly() bool {
 	readElsewhere := s.surface.InStep() || (s.commenting() && s.in.PRNumber != 0)
 	given := s.givenAssembly()
-	if !readElsewhere || s.in.App == "" || given == "" {
+	if !readElsewhere || given == "" || s.project == nil {
 		return false
 	}
-	output, _ := s.project.OutputFolder("")
-	dir, err := filepath.Abs(given)
-	return filepath.IsAbs(s.expandAssemblyOutput(s.in.App)) || (err == nil && dir == output)
-}
-
-// omittedFlags returns the flags that advice leaves out, but that a command on this machine needs.
-func (s *step) omittedFlags() advice.Inputs {
-	if !s.omitsAssembly() {
-		return advice.Inputs{}
-	}
-	return advice.Inputs{Flags: [][2]string{{"--app", s.in.App}}, Mask: s.secrets.Mask}
+	configured, _ := s.project.OutputFolder("")
+	usual, _ := s.project.OutputFolder("cdk.out") // the assembly action ignores cdk.json
+	dir, _ := filepath.Abs(given)
+	isOutput := dir == configured || dir == usual
+	return s.project.App != "" && (isOutput || filepath.IsAbs(s.expandAssemblyOutput(s.in.App)))
 }
 
 // omitsRole reports whether advice leaves out a workflow's role, which a person cannot assume. With
@@ -86,7 +79,7 @@ func (s *step) adviceInputs(account string) advice.Inputs {
 	if s.in.StatePrefix != state.DefaultPrefix {
 		flags = append(flags, [2]string{"--state-prefix", s.in.StatePrefix})
 	}
-	return advice.Inputs{Flags: flags, Repeated: s.repeatedFlags(), Mask: s.secrets.MaskName}
+	return advice.Inputs{Flags: flags, Repeated: s.repeatedFlags(), Mask: s.secrets.MaskName, ReaderLacksAssembly: s.readerLacksAssembly()}
 }
 
 // remedy returns the advice for an error that belongs to no stack.

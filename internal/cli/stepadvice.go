@@ -13,14 +13,13 @@ import (
 
 // adviseSteps adds the inputs of a step to each remedy that imports or orphans something, or checks
 // permissions, and names the job after a cancel. The reader of a workflow's report may have no credentials for a terminal.
-// The steps also get the omitted flags, which the commands lack.
-func adviseSteps(run *result.Run, omitted advice.Inputs) {
+func adviseSteps(run *result.Run) {
 	add := func(remedy *string) {
 		if *remedy == advice.RerunCommand {
 			*remedy = advice.RerunJob
 		}
 		for _, command := range []ci.Name{ci.StateOrphan, ci.Import, ci.Permissions} {
-			*remedy = withSteps(command, *remedy, omitted)
+			*remedy = withSteps(command, *remedy)
 		}
 	}
 	add(&run.Remedy)
@@ -42,15 +41,14 @@ func adviseSteps(run *result.Run, omitted advice.Inputs) {
 }
 
 // withSteps adds inputs after each use of a command, unless the remedy already has such a step.
-func withSteps(command ci.Name, remedy string, omitted advice.Inputs) string {
+func withSteps(command ci.Name, remedy string) string {
 	if strings.Contains(remedy, "`command: "+string(command)) {
 		return remedy
 	}
 	var b strings.Builder
 	for _, part := range advice.Split(remedy) {
 		b.WriteString(part.String())
-		line, _ := omitted.AddFlags(part.Text)
-		switch inputs := stepInputs(command, line); {
+		switch inputs := stepInputs(command, part.Text); {
 		case inputs == "":
 		case checksCaller(command):
 			b.WriteString(" (in a workflow, keep the step's role and use " + advice.Code(inputs) + ")")

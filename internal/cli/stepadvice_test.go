@@ -7,7 +7,6 @@ import (
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -28,7 +27,7 @@ func TestOrphanCommandBecomesTheInputsOfAStep(t *testing.T) {
 
 func TestAdviceThatAlreadyHasAStepGetsNoSecondOne(t *testing.T) {
 	remedy := state.ImportAdvice("Shop", "Jobs", "jobs", "")
-	if got := withSteps(ci.Import, remedy, advice.Inputs{}); strings.Count(got, "in a workflow") != 1 {
+	if got := withSteps(ci.Import, remedy); strings.Count(got, "in a workflow") != 1 {
 		t.Errorf("want one step:\n%s", got)
 	}
 }

@@ -133,9 +133,7 @@ func (k *issueSyncer) post(ctx context.Context, send func() error) error {
 		return err
 	}
 	_, err = withRetry(ctx, false, func() (struct{}, error) { return struct{}{}, send() })
-	if err == nil {
-		k.lastPost = time.Now()
-	}
+	k.lastPost = time.Now() // a rejected request counts for the rate limit too
 	return err
 }
 

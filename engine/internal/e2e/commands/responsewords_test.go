@@ -163,3 +163,12 @@ func TestDeployRepairsValuesThatAnEarlierScrubEncrypted(t *testing.T) {
 	s.wantNoRequest("Invoke", "PutParameter")
 	enginetest.WantOutcomes(t, s.Sandbox, opt, result.NoChange, result.NoChange)
 }
+
+func TestScrubDeletesALeftResponseWithAnEarlierSecret(t *testing.T) {
+	s := startFetching(t, fetching("Fetch", 2))
+	s.deploy(result.Success)
+	left := fmt.Appendf(nil, `{"StackId": %q, "PhysicalResourceId": "id", "Data": {"Client.ClientSecret": %q}}`, s.Events[0]["StackId"], firstSecret)
+	s.S3.PutObject(enginetest.Bucket, "custom-resource-responses/left.json", left)
+	s.scrub(false)
+	s.wantNotStored(firstSecret)
+}

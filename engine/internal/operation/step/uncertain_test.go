@@ -77,7 +77,7 @@ func TestPendingUpdateKeepsTheValuesOfAnEarlierInterruptedUpdate(t *testing.T) {
 	} {
 		s := Update{Row: &state.Resource{Properties: timeout("1")}, Uncertain: []string{"Timeout"}}
 		s.Resolved.Stored = timeout(tt.sending)
-		op := s.pendingUpdate(tt.earlier)
+		op := s.pendingUpdate(tt.earlier, nil)
 		if properties, sent := op.Properties.String("Timeout"), op.Sent.String("Timeout"); properties != tt.properties || sent != tt.sent {
 			t.Errorf("%s: pending %q, sent %q; want %q, %q", name, properties, sent, tt.properties, tt.sent)
 		}

@@ -143,7 +143,7 @@ func (x *Executor) plannedUpdates() (ops []state.OpenOperation) {
 		if x.inspector(definition) != nil {
 			continue
 		}
-		op := Update{Definition: definition, Row: row}.pendingUpdate(x, nil)
+		op := Update{Definition: definition, Row: row}.pendingUpdate(nil, nil)
 		op.LogicalID, op.ResourceType = c.LogicalID, c.Type
 		ops = append(ops, op)
 	}

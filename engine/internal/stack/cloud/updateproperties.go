@@ -37,7 +37,7 @@ func (c *Client) PreviousProperties(row *state.Resource, wanted template.Resolve
 		case !previous.Has(name) || !plain.Has(name):
 		case catalog.Of(row.ResourceType).IsCredential(name):
 			previous.Set(name, withUnchangedSecrets(previous.Value(name), stored, plain.Value(name), changes))
-		case changes || !c.SameButForEncryption(stored, previous.Value(name)):
+		case changes || !SameButForEncryption(c.env.Config.Secrets, stored, previous.Value(name)):
 		case fixed == schema.Replaces, fixed == schema.MayReplace, staterow.MaskedLeaves(stored, nil) == nil:
 			previous.Set(name, plain.Value(name))
 		}

@@ -41,7 +41,7 @@ func (n planNames) weightOf(e exposure.Effect) weight {
 		return gainsUnplaced
 	case n.isRoutineGain(e):
 		return gainsRoutine
-	case e.Deny, e.Form == exposure.AllExcept, e.Form == exposure.Policy:
+	case e.Deny, e.Form == exposure.AllExcept, e.Form == exposure.Policy, e.Form == exposure.Secret:
 		return gainsControl
 	case assumesNewRole(e) && strings.HasSuffix(e.Who, ".amazonaws.com"):
 		return gainsExpected

@@ -3,7 +3,7 @@ package exposure
 import "github.com/org/cdkd-action/engine/plan"
 
 // stateReaders is the principal that can read what state has in plain text.
-const stateReaders = "readers of the state bucket"
+const stateReaders = "anyone who can read state"
 
 // disclosedSecrets returns a rule for each reader that puts a secret of c's resource into state in plain text.
 func disclosedSecrets(c *plan.Change) (out []Rule) {
@@ -12,11 +12,13 @@ func disclosedSecrets(c *plan.Change) (out []Rule) {
 		if d.Attribute == "" {
 			secret = "a secret"
 		}
-		if d.Output != "" {
+		if _, generated := plan.GeneratedOutput(d.Output); generated {
+			reader = "another stack"
+		} else if d.Output != "" {
 			reader = "output " + d.Output
 		}
-		what := "read " + secret + " in plain text (needed by " + reader + ")"
-		out = append(out, Rule{Change: c, Kind: Permission, Added: true, Who: stateReaders, What: what, On: "${" + c.LogicalID + "}"})
+		r := Rule{Change: c, Kind: Permission, Added: true, Who: stateReaders, On: "${" + c.LogicalID + "}"}
+		out = append(out, r.with(Secret, secret+" in plain text (needed by "+reader+")"))
 	}
 	return out
 }

@@ -15,6 +15,7 @@ const (
 	AllExcept Form = "all except "                   // the operand lists the actions of NotAction
 	Policy    Form = "all permissions of "           // the operand is a managed policy, group or role
 	Boundary  Form = "actions outside the boundary " // the operand is a managed policy
+	Secret    Form = "read access to "               // the operand describes a secret response
 	Inbound   Form = "in "                           // the operand is a protocol with ports, or AllTraffic
 	Outbound  Form = "out "                          // like Inbound, but Who is the destination
 )

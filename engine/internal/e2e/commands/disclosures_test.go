@@ -29,9 +29,9 @@ func TestPlanListsEachReaderThatPutsASecretResponseIntoState(t *testing.T) {
 	const (
 		getID     = `{"Fn::GetAtt": ["Fetch", "Client.ClientId"]}`
 		getCopy   = `{"Fn::GetAtt": ["Copy", "Value"]}`
-		byOutput  = "read the secret Client.ClientSecret in plain text (needed by output Out)"
-		byReader  = "read the secret Client.ClientSecret in plain text (needed by ${Reader})"
-		ofTheCopy = "read the secret Value in plain text (needed by output Out)"
+		byOutput  = "read access to the secret Client.ClientSecret in plain text (needed by output Out)"
+		byReader  = "read access to the secret Client.ClientSecret in plain text (needed by ${Reader})"
+		ofTheCopy = "read access to the secret Value in plain text (needed by output Out)"
 	)
 	type release struct {
 		secret         int

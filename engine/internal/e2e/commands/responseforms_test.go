@@ -100,6 +100,7 @@ func TestOutputAddedAfterEncryptionIsDeliveredOnlyByASuccessfulDeploy(t *testing
 			s.declareWithOutput(output, enginetest.ThenQueue(fetching("Fetch", 1, `"Release": "2"`), edited)...)
 			s.FailAndRollBack()
 			s.wantNotStored(firstSecret)
+			s.wantMention(s.Output.String(), "in plain text, because output Out reads it")
 
 			s.declareWithOutput(output, fetching("Fetch", 1), reader)
 			wantOutput := func(outcome result.Outcome, want string) {

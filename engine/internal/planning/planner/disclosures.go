@@ -20,7 +20,7 @@ import (
 
 // planDisclosures sets [plan.Facts.Disclosures], and chooses the attributes that the deploy decrypts. A reader
 // that an earlier release left with the encrypted form keeps it until that reader changes.
-func (p *Plan) planDisclosures() {
+func (p *Plan) planDisclosures(dryRun bool) {
 	for _, read := range p.Scope.PlaintextReads() {
 		if !p.mayBeSecretResponse(read.LogicalID, read.Attribute) {
 			p.decrypts = append(p.decrypts, read) // it may still turn out to repeat a response
@@ -32,6 +32,9 @@ func (p *Plan) planDisclosures() {
 			continue
 		}
 		p.decrypts = append(p.decrypts, read)
+		if staterow.HasEncrypted(stored) && !dryRun { // a deploy does not print its access changes
+			p.warnings = run.AppendUnique(p.warnings, disclosureWarning(read))
+		}
 		isNew := action == plan.Create || !p.isExposed(stored)
 		if source := p.Plan.Change(read.LogicalID); isNew && action != plan.NoChange {
 			disclosure := plan.Disclosure{Attribute: read.Attribute, Output: read.Output, Resource: read.Resource}
@@ -45,6 +48,15 @@ func (p *Plan) planDisclosures() {
 			p.hideOutput(o.Name, p.compared.Outputs.Value(o.Name))
 		}
 	}
+}
+
+func disclosureWarning(read template.PlaintextRead) string {
+	reader := read.Resource
+	if isOutput(read) {
+		reader = "output " + read.Output
+	}
+	attribute := strings.TrimSuffix(read.LogicalID+"."+read.Attribute, ".")
+	return "state will have the secret " + attribute + " in plain text, because " + reader + " reads it"
 }
 
 func isOutput(read template.PlaintextRead) bool { return read.Output != "" }

@@ -42,7 +42,7 @@ func (s *Set) distinctiveSecrets() (texts []string) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for text := range s.known {
-		if isDistinctive(text) {
+		if IsDistinctive(text) {
 			texts = append(append(texts, text), encoded(text)...)
 		}
 	}
@@ -50,7 +50,8 @@ func (s *Set) distinctiveSecrets() (texts []string) {
 	return texts
 }
 
-func isDistinctive(text string) bool {
+// IsDistinctive reports whether text is unlikely to occur in other text by chance.
+func IsDistinctive(text string) bool {
 	return len(text) >= 16 || (len(text) >= 8 && strings.ContainsAny(text, "0123456789"))
 }
 

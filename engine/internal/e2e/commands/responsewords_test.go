@@ -172,3 +172,39 @@ func TestScrubDeletesALeftResponseWithAnEarlierSecret(t *testing.T) {
 	s.scrub(false)
 	s.wantNotStored(firstSecret)
 }
+
+func TestScrubDeletesVersionsOfASecretThatOutputsNoLongerShare(t *testing.T) {
+	for name, destroys := range map[string]bool{"the reference is removed": false, "the stacks are destroyed": true} {
+		t.Run(name, func(t *testing.T) {
+			s := startFetching(t)
+			enginetest.WriteApp(t, s.Dir, map[string]string{
+				"Slow": fetching("Fetch", 1) + `}, "Outputs": {"Out": {"Value": ` + getSecret + `}`,
+				"Web":  storing("Reader", `{"Fn::GetStackOutput": {"StackName": "Slow", "OutputName": "Out"}}`),
+			})
+			opt := enginetest.DeployAll(t, s.Dir)
+			opt.StackConcurrency = 1
+			enginetest.WantOutcomes(t, s.Sandbox, opt, result.Success, result.Success)
+			scrub := func(dryRun bool) (clean bool) {
+				done := enginetest.Must(s.Process().Engine.Scrub(t.Context(), engine.ScrubOptions{Selection: opt.Selection, DryRun: dryRun}))
+				if done[0].Err != nil || done[1].Err != nil {
+					t.Fatalf("scrub: %+v", done)
+				}
+				return done[0].Clean() && done[1].Clean()
+			}
+			if !scrub(true) {
+				t.Error("scrub reports a secret that the app needs")
+			}
+			if destroys {
+				enginetest.Must(s.Process().Engine.Destroy(t.Context(), engine.DestroyOptions{Selection: opt.Selection, ResourceTimeout: opt.ResourceTimeout, StackConcurrency: 1}))
+			} else {
+				enginetest.WriteApp(t, s.Dir, map[string]string{"Slow": fetching("Fetch", 1), "Web": storing("Reader", `"text"`)})
+				enginetest.WantOutcomes(t, s.Sandbox, opt, result.Success, result.Success)
+			}
+			scrub(false)
+			s.wantNotStored(firstSecret)
+			if !scrub(true) {
+				t.Error("a second scrub found a secret")
+			}
+		})
+	}
+}

@@ -143,6 +143,7 @@ func Resources(ctx context.Context, env *run.Env, stack, region string) (*state.
 	if err == nil && r == nil {
 		err = run.StackNotFound(stack, store)
 	}
+	cloud.NoteExposed(env.Config.Secrets, r)
 	return r, err
 }
 

@@ -4,12 +4,13 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // A PlaintextRead is a use of an attribute that would not work as well with a secret:
 //
-//   - An output is public, and a nested stack may have such a use itself.
+//   - An output is public, and so is what the CDK writes for another region. A nested stack may have such a use itself.
 //   - A plan cannot apply Fn::Base64 or Fn::Split to a secret, and a rollback could not restore the result.
 //   - A dynamic reference cannot have a secret in its name.
 type PlaintextRead struct {
@@ -53,7 +54,7 @@ func plaintextReads(outputs []*Output, resources []*Resource, taken func(conditi
 		add([]any{o.Value, o.ExportName}, PlaintextRead{Output: o.Name})
 	}
 	for _, r := range resources {
-		if r.Type == stackname.NestedType {
+		if r.Type == stackname.NestedType || r.Type == catalog.CrossRegionWriter {
 			add(r.properties(), PlaintextRead{Resource: r.LogicalID})
 			continue
 		}

@@ -1,15 +1,20 @@
 package commands_test
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/analysis/exposure"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 // diff plans as the role for pull requests, which must not need the key.
@@ -145,5 +150,52 @@ func TestReportsHideAResponseThatStateHasInPlainText(t *testing.T) {
 			declare("Second")
 			wantHidden(s.diff())
 		})
+	}
+}
+
+func TestReportsOfLaterRunsHideADisclosedCopy(t *testing.T) {
+	for name, output := range map[string]string{"a parameter": `{"Fn::GetAtt": ["Copy", "Value"]}`, "a handler's echo": `{"Fn::GetAtt": ["Echo", "Header"]}`} {
+		t.Run(name, func(t *testing.T) {
+			s := startFetching(t, fetching("Fetch", 1))
+			s.Handle("handler", func(ctx context.Context, event map[string]any) (any, error) {
+				given, echoes := event["ResourceProperties"].(map[string]any)["Given"].(string)
+				if !echoes {
+					return respondWithSecret(ctx, event)
+				}
+				return nil, sandbox.Respond(ctx, event, map[string]any{"Data": map[string]any{"Header": "Basic-" + given}})
+			})
+			s.deploy(result.Success)
+			resources := []string{fetching("Fetch", 1), storing("Copy", getSecret), handled("Echo", `"Given": `+getSecret)}
+			s.declareWithOutput(output, resources...)
+			s.wantMention(fmt.Sprint(s.deploy(result.Success).Warnings), "in plain text, because output Out reads it")
+			if found := s.scrub(false); !found.Clean() {
+				t.Errorf("scrub found %+v", found)
+			}
+			unchanged := &result.Run{Command: "deploy", Outcome: result.NoChange, Stacks: []*result.Stack{s.deploy(result.NoChange)}}
+			s.Declare(resources...)
+			for _, run := range []*result.Run{unchanged, s.diff()} {
+				if text := report.Markdown(run) + enginetest.Must(report.JSON(run)); strings.Contains(text, firstSecret) {
+					t.Errorf("a report shows the secret:\n%s", text)
+				}
+			}
+		})
+	}
+}
+
+// The CDK passes a value to another region through Parameter Store, without an output.
+func TestReferenceFromAnotherRegionIsListedAndHidden(t *testing.T) {
+	const name = "/cdk/exports/Edge/SlowuseastFnGetAttFetchClientClientSecret936FDDC2"
+	custom := func(id, typ, properties string) string {
+		return strings.Replace(handled(id, properties), "Custom::AWS", typ, 1)
+	}
+	s := startFetching(t, fetching("Fetch", 1))
+	s.deploy(result.Success)
+	s.Declare(fetching("Fetch", 1), custom("Writer", "Custom::CrossRegionExportWriter", `"WriterProps": {"region": "eu-west-1", "exports": {"`+name+`": `+getSecret+`}}`))
+	s.wantMention(report.Markdown(s.diff()), "Client.ClientSecret in plain text")
+
+	enginetest.Must(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new(name), Value: new(secondSecret), Type: "String"}))
+	s.Declare(custom("Reader", "Custom::CrossRegionExportReader", `"ReaderProps": {"region": "us-east-1", "prefix": "Edge", "imports": {"`+name+`": "{{resolve:ssm:`+name+`}}"}}`))
+	if comment := report.Markdown(s.diff()); strings.Contains(comment, secondSecret) || !strings.Contains(comment, "ReaderProps") {
+		t.Errorf("want the reader's properties without the secret:\n%s", comment)
 	}
 }

@@ -100,7 +100,6 @@ func TestOutputAddedAfterEncryptionIsDeliveredOnlyByASuccessfulDeploy(t *testing
 			s.declareWithOutput(output, enginetest.ThenQueue(fetching("Fetch", 1, `"Release": "2"`), edited)...)
 			s.FailAndRollBack()
 			s.wantNotStored(firstSecret)
-			s.wantMention(s.Output.String(), "in plain text, because output Out reads it")
 
 			s.declareWithOutput(output, fetching("Fetch", 1), reader)
 			wantOutput := func(outcome result.Outcome, want string) {
@@ -110,6 +109,7 @@ func TestOutputAddedAfterEncryptionIsDeliveredOnlyByASuccessfulDeploy(t *testing
 				}
 			}
 			wantOutput(result.Success, firstSecret)
+			s.wantMention(s.Output.String(), "in plain text, because output Out reads it")
 			s.wantNoRequest("Invoke", "PutParameter")
 			wantOutput(result.NoChange, firstSecret)
 

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/stack/cloud"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cfn/template"
 	"github.com/org/cdkd-action/internal/stackname"
@@ -20,21 +21,18 @@ import (
 
 // planDisclosures sets [plan.Facts.Disclosures], and chooses the attributes that the deploy decrypts. A reader
 // that an earlier release left with the encrypted form keeps it until that reader changes.
-func (p *Plan) planDisclosures(dryRun bool) {
+func (p *Plan) planDisclosures() {
 	for _, read := range p.Scope.PlaintextReads() {
 		if !p.mayBeSecretResponse(read.LogicalID, read.Attribute) {
 			p.decrypts = append(p.decrypts, read) // it may still turn out to repeat a response
 			continue
 		}
-		stored, action := p.comparedAttribute(read.LogicalID, read.Attribute), p.actionOfReader(read)
+		stored, action := attributeOf(p.compared.Row(read.LogicalID), read.Attribute), p.actionOfReader(read)
 		p.hideParts(read, stored)
 		if action == plan.NoChange && staterow.HasEncrypted(stored) {
 			continue
 		}
 		p.decrypts = append(p.decrypts, read)
-		if staterow.HasEncrypted(stored) && !dryRun { // a deploy does not print its access changes
-			p.warnings = run.AppendUnique(p.warnings, disclosureWarning(read))
-		}
 		isNew := action == plan.Create || !p.isExposed(stored)
 		if source := p.Plan.Change(read.LogicalID); isNew && action != plan.NoChange {
 			disclosure := plan.Disclosure{Attribute: read.Attribute, Output: read.Output, Resource: read.Resource}
@@ -42,6 +40,9 @@ func (p *Plan) planDisclosures(dryRun bool) {
 		}
 	}
 	p.evaluator.decrypt(slices.DeleteFunc(slices.Clone(p.decrypts), isOutput))
+	for _, r := range p.input.Desired {
+		cloud.NoteExposedImports(p.stack.Run.Env.Config.Secrets, r.Type, r.Properties)
+	}
 	for _, o := range p.input.Outputs {
 		p.hideOutput(o.Name, o.Value)
 		if p.compared != nil {
@@ -56,7 +57,7 @@ func disclosureWarning(read template.PlaintextRead) string {
 		reader = "output " + read.Output
 	}
 	attribute := strings.TrimSuffix(read.LogicalID+"."+read.Attribute, ".")
-	return "state will have the secret " + attribute + " in plain text, because " + reader + " reads it"
+	return "state has the secret " + attribute + " in plain text, because " + reader + " reads it"
 }
 
 func isOutput(read template.PlaintextRead) bool { return read.Output != "" }
@@ -71,9 +72,8 @@ func (p *Plan) actionOfReader(read template.PlaintextRead) plan.Action {
 	return plan.NoChange
 }
 
-// comparedAttribute returns an attribute as state has it, or nil. It returns all attributes if name is "".
-func (p *Plan) comparedAttribute(logicalID, name string) any {
-	row := p.compared.Row(logicalID)
+// attributeOf returns a stored attribute, or nil. It returns all attributes if name is "". row may be nil.
+func attributeOf(row *state.Resource, name string) any {
 	if row == nil {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (p *Plan) isExposed(stored any) bool {
 // mayBeSecretResponse reports whether an attribute is a secret response, or repeats a property that reads one. A
 // field that the handler has not returned yet is judged by its name.
 func (p *Plan) mayBeSecretResponse(logicalID, attribute string) bool {
-	r, stored := p.Scope.Resource(logicalID), p.comparedAttribute(logicalID, attribute)
+	r, stored := p.Scope.Resource(logicalID), attributeOf(p.stack.Inventory.Row(logicalID), attribute)
 	switch {
 	case r == nil:
 		return false
@@ -114,7 +114,7 @@ func (p *Plan) readsSecretResponse(expression any) bool {
 // readsEncrypted reports whether an expression reads an attribute that state has encrypted.
 func (p *Plan) readsEncrypted(expression any) bool {
 	return slices.ContainsFunc(p.Scope.Reads(expression), func(ref template.Reference) bool {
-		return ref.GetAtt && staterow.HasEncrypted(p.comparedAttribute(ref.LogicalID, ref.Attribute))
+		return ref.GetAtt && staterow.HasEncrypted(attributeOf(p.compared.Row(ref.LogicalID), ref.Attribute))
 	})
 }
 
@@ -136,24 +136,11 @@ func (p *Plan) hideParts(read template.PlaintextRead, stored any) {
 func (p *Plan) hideOutput(name string, v any) {
 	text, _ := v.(string)
 	readsSecret := func(read template.PlaintextRead) bool {
-		return read.Output == name && p.isSecretResponse(read.LogicalID, read.Attribute)
+		return read.Output == name && p.mayBeSecretResponse(read.LogicalID, read.Attribute)
 	}
 	if text != "" && !staterow.HasSecret(text) && slices.ContainsFunc(p.Scope.PlaintextReads(), readsSecret) {
 		p.stack.Run.Env.Config.Secrets.AddExposed(text)
 	}
-}
-
-// isSecretResponse is like [Plan.mayBeSecretResponse], but judges a field by the latest response.
-func (p *Plan) isSecretResponse(logicalID, attribute string) bool {
-	r, row := p.Scope.Resource(logicalID), p.stack.Inventory.Row(logicalID)
-	if r == nil || row == nil {
-		return false
-	}
-	current, _ := Dotted(row.Attributes, attribute)
-	if restype.IsCustom(r.Type) || r.Type == stackname.NestedType {
-		return staterow.HasEncrypted(current) || p.isExposed(current)
-	}
-	return p.mayBeSecretResponse(logicalID, attribute)
 }
 
 // decrypt makes the evaluator return the attributes of reads in plain text, once the deploy applies its plan.
@@ -169,15 +156,11 @@ func (ev *Evaluator) decrypted(ctx context.Context, logicalID, name string, stor
 		return stored, nil
 	}
 	ev.mu.Lock()
-	reads := ev.decrypts
+	wanted := slices.ContainsFunc(ev.decrypts, func(read template.PlaintextRead) bool { return read.Covers(logicalID, name) })
 	ev.mu.Unlock()
-	attributes, err := ev.cloud.Disclose(ctx, value.NewObject(name, stored), covering(reads, logicalID))
-	return attributes.Value(name), err
-}
-
-// covering returns a test of whether one of reads covers an attribute of a resource.
-func covering(reads []template.PlaintextRead, logicalID string) func(attribute string) bool {
-	return func(attribute string) bool {
-		return slices.ContainsFunc(reads, func(read template.PlaintextRead) bool { return read.Covers(logicalID, attribute) })
+	if !wanted {
+		return stored, nil
 	}
+	attributes, err := ev.cloud.DecryptAll(ctx, value.NewObject(name, stored))
+	return attributes.Value(name), err
 }

@@ -51,6 +51,14 @@ func Survey(ctx context.Context, env *run.Env) ([]state.Surveyed, error) {
 	return all, err
 }
 
+func listsOnlyResponses(ctx context.Context, store *state.Store, t state.Trace) bool {
+	if !t.OnlyPending() {
+		return false
+	}
+	pending, err := store.Stack(t.Stack, t.Region).ReadPending(ctx)
+	return pending == nil && err == nil
+}
+
 // reportIncompleteStacks reports stacks that have files in the state bucket but no state file, and
 // stacks that are being migrated.
 func reportIncompleteStacks(ctx context.Context, env *run.Env, store *state.Store, traces []state.Trace) {
@@ -62,7 +70,9 @@ func reportIncompleteStacks(ctx context.Context, env *run.Env, store *state.Stor
 			}
 			continue
 		}
-		if t.OnlyPending() && !checkpoint.ReadUnfinished(ctx, store.Stack(t.Stack, t.Region), state.Presence{Listed: true, Pending: true}) {
+		if listsOnlyResponses(ctx, store, t) {
+			env.Observe(run.Event{Kind: run.Notice, Stack: t.Stack, Region: t.Region, Text: "the stack is gone, but a custom resource's response remains in the state bucket " +
+				"and may contain a secret; delete it: " + advice.Code(advice.Command("state destroy", t.Stack, "--stack-region", t.Region))})
 			continue
 		}
 		env.Observe(run.Event{Kind: run.Notice, Stack: t.Stack, Region: t.Region, Text: fmt.Sprintf(

@@ -55,13 +55,14 @@ func TestLaterRunDeletesASecretResponseThatARunCouldNot(t *testing.T) {
 	fetch := fetching("Fetch", 1)
 	deploy := func(want result.Outcome) func(fetchingStack) { return func(s fetchingStack) { s.deploy(want) } }
 	destroy := func(s fetchingStack) { s.Want(s.Process().Destroy(), result.Success) }
+	orphan := func(s fetchingStack) {
+		enginetest.Must(s.Process().Engine.StateOrphan(s.T.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}}))
+	}
 	leftByDeploy := func(s fetchingStack) { s.duringFailedDeletes(func() { s.deploy(result.Success) }) }
 	for name, c := range map[string]struct{ leave, later func(fetchingStack) }{
-		"deploy, then deploy":  {leftByDeploy, deploy(result.NoChange)},
-		"deploy, then destroy": {leftByDeploy, destroy},
-		"deploy, then state orphan": {leftByDeploy, func(s fetchingStack) {
-			enginetest.Must(s.Process().Engine.StateOrphan(s.T.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}}))
-		}},
+		"deploy, then deploy":       {leftByDeploy, deploy(result.NoChange)},
+		"deploy, then destroy":      {leftByDeploy, destroy},
+		"deploy, then state orphan": {leftByDeploy, orphan},
 		"two deploys, then deploy": {func(s fetchingStack) {
 			leftByDeploy(s)
 			s.Declare(fetching("Fetch", 2))
@@ -89,7 +90,13 @@ func TestLaterRunDeletesASecretResponseThatARunCouldNot(t *testing.T) {
 		"destroy, then destroy": {func(s fetchingStack) {
 			s.deploy(result.Success)
 			s.duringFailedDeletes(func() { destroy(s) })
+			enginetest.Must(s.Process().Engine.StateList(s.T.Context()))
+			s.wantMention(s.Output.String(), "delete it: `cdkd-action state destroy Slow --stack-region us-east-1`")
 		}, destroy},
+		"pending create, then state orphan": {func(s fetchingStack) {
+			defer s.failKeyReads(400, "InvalidRequest")()
+			s.deploy(result.Failed)
+		}, orphan},
 		"nested stack, then deploy": {func(s fetchingStack) {
 			s.declareNested(fetch)
 			leftByDeploy(s)

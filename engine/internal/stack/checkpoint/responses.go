@@ -98,6 +98,18 @@ func (p *Pending) discardResponses(ctx context.Context, ops []*Operation) {
 	}
 }
 
+// deleteResponses deletes the listed responses and those of ops. It does both at once, because a cancelled run
+// cannot wait for two deletes that get no answer.
+func (p *Pending) deleteResponses(ctx context.Context, ops []*Operation) {
+	for _, key := range p.stored().Responses {
+		p.attempted.add(key)
+	}
+	var wg routine.Group
+	defer wg.Wait()
+	wg.Go(func() { p.discardResponses(ctx, ops) })
+	p.finishListedResponses(ctx)
+}
+
 // deleteListed tries to delete the listed responses, and returns the errors by key.
 func (p *Pending) deleteListed(ctx context.Context, keys []string) map[string]error {
 	ctx, cancel := context.WithTimeout(ctx, responseDeleteTimeout)
@@ -139,7 +151,7 @@ func (p *Pending) tryListedResponses(ctx context.Context) {
 // finishListedResponses deletes the listed responses, and reports those that remain. They stay listed for a
 // later run, except after a denial, which would keep the file for ever.
 func (p *Pending) finishListedResponses(ctx context.Context) {
-	keys := p.stored().Responses
+	keys := slices.DeleteFunc(slices.Clone(p.stored().Responses), p.warned.has) // a run gives up on a response once
 	failed := p.deleteListed(ctx, keys)
 	var kept []string
 	for _, key := range slices.Sorted(maps.Keys(failed)) {
@@ -198,13 +210,19 @@ func (p *Pending) closeWithResponses(ctx context.Context) error {
 	return nil
 }
 
-// deleteBeforeForgetting deletes the listed responses of a stack whose pending file is about to be removed.
+// deleteBeforeForgetting deletes the responses of a stack whose pending file is about to be removed.
 func (p *Pending) deleteBeforeForgetting(ctx context.Context) {
 	file, err := p.objects.OpenPending(ctx, true)
 	if err != nil { // an unreadable file is removed all the same
 		return
 	}
-	failed := p.deleteListed(ctx, file.Current().Responses)
+	keys := slices.Clone(file.Current().Responses)
+	for _, op := range file.Current().Operations {
+		if op.ResponseKey != "" {
+			keys = append(keys, op.ResponseKey)
+		}
+	}
+	failed := p.deleteListed(ctx, keys)
 	for _, key := range slices.Sorted(maps.Keys(failed)) {
 		p.warnOfResponse(key, failed[key], deleteManually)
 	}

@@ -49,7 +49,10 @@ func (r *Repairer) guardDestinations(ctx context.Context, req *provider.Request,
 
 // spareOlderObjects keeps an Update that undoes a release from emptying a destination that had objects.
 func (r *Repairer) spareOlderObjects(req *provider.Request) {
-	if change := retargetingOf(req); change.empties && !r.isExpendable(change.from) {
+	change := retargetingOf(req)
+	// A deploy may still fail after this Update, and its parent then keeps the bucket.
+	byParent := r.rollingBack() && r.parentDeletesStore(change.from)
+	if change.empties && !r.isExpendable(change.from) && !byParent {
 		r.keepDestination(req, change.from, "which may have older objects")
 	}
 }

@@ -89,27 +89,18 @@ func (k *Stack) Remains(ctx context.Context) (r Remains, err error) {
 	return r, err
 }
 
-// Delete removes a stack's state and related objects, and stops at the first failure. read is the
-// state file's expected ETag, or Absent if there was none.
+// DeleteWith removes a stack's state and the related objects that [Stack.Remains] has found, and stops at the
+// first failure. read is the state file's expected ETag, or Absent if there was none.
 //
 // The create-token ledger is deleted first, so that a later stack of the same name cannot use it to
 // adopt resources. Then come the deployment record, state file, old-format state file, parameters,
 // rollback journal and pending operations. A journal that cannot be parsed is kept, because the
 // resources that it lists may still exist.
-func (k *Stack) Delete(ctx context.Context, read ETag) error {
-	r, err := k.Remains(ctx)
-	if err != nil {
-		return k.wrapDeleteError(err)
-	}
-	return k.DeleteWith(ctx, read, r)
-}
-
-// DeleteWith is like Delete for a caller that has already called Remains.
 func (k *Stack) DeleteWith(ctx context.Context, read ETag, r Remains) error {
 	return k.wrapDeleteError(k.delete(ctx, read, r, false))
 }
 
-// Forget is like Delete, but also removes a journal that cannot be parsed. It is for orphaning a
+// Forget is like DeleteWith, but also removes a journal that cannot be parsed. It is for orphaning a
 // stack.
 func (k *Stack) Forget(ctx context.Context, read ETag) error {
 	r, err := k.Remains(ctx)

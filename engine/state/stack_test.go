@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -363,4 +364,13 @@ func TestAccessDeniedErrorsNameThePermission(t *testing.T) {
 			t.Errorf("%q does not name the region", err)
 		}
 	}
+}
+
+// Delete removes a stack with all that it has in the bucket.
+func (k *Stack) Delete(ctx context.Context, read ETag) error {
+	r, err := k.Remains(ctx)
+	if err != nil {
+		return k.wrapDeleteError(err)
+	}
+	return k.DeleteWith(ctx, read, r)
 }

@@ -16,9 +16,48 @@ import (
 type refusedStores struct {
 	locations         []plan.Location
 	deleted, retained []string // names
+	elements          []deletionElement
 }
 
-func (s *refusedStores) add(l plan.Location, name string, action plan.Action) {
+// A deletionElement is an element of the mapping file's list that consents to deletions.
+type deletionElement struct {
+	account, region string // "" for all
+	locations       []plan.Location
+}
+
+// list puts a store into the element for its stack. In an app that declares environments, that names the account
+// and region, because an entry is rejected wherever the app still has the resource.
+func (s *refusedStores) list(in *scope, l plan.Location) {
+	var account, region string
+	if in.stack.Environment != "" {
+		account, region = in.account(), in.plan.Region
+	}
+	i := slices.IndexFunc(s.elements, func(e deletionElement) bool { return e.account == account && e.region == region })
+	if i < 0 {
+		i, s.elements = len(s.elements), append(s.elements, deletionElement{account: account, region: region})
+	}
+	if !slices.Contains(s.elements[i].locations, l) {
+		s.elements[i].locations = append(s.elements[i].locations, l)
+	}
+}
+
+func (e deletionElement) json() string {
+	var members, entries []string
+	if e.account != "" {
+		members = append(members, `"account": `+value.JSON(e.account))
+	}
+	if e.region != "" {
+		members = append(members, `"region": `+value.JSON(e.region))
+	}
+	for _, l := range e.locations {
+		entries = append(entries, value.JSON(l.String()))
+	}
+	return "{" + strings.Join(append(members, `"delete": [`+strings.Join(entries, ", ")+`]`), ", ") + "}"
+}
+
+func (s *refusedStores) add(in *scope, l plan.Location, action plan.Action) {
+	s.list(in, l)
+	name := in.at(l)
 	if !slices.Contains(s.locations, l) {
 		s.locations = append(s.locations, l)
 	}
@@ -29,11 +68,11 @@ func (s *refusedStores) add(l plan.Location, name string, action plan.Action) {
 	}
 }
 
-func (a *renameAdvice) addRefusedStore(l plan.Location, name string, action plan.Action) {
+func (a *renameAdvice) addRefusedStore(in *scope, l plan.Location, action plan.Action) {
 	if mayHaveMoved(a.run, l) {
-		a.renamed.add(l, name, action)
+		a.renamed.add(in, l, action)
 	} else {
-		a.removed.add(l, name, action)
+		a.removed.add(in, l, action)
 	}
 }
 
@@ -103,10 +142,10 @@ func (a *renameAdvice) givesUpExports(in *scope) bool {
 
 // consent describes the edit that lets a deploy give up some data stores.
 func (a *renameAdvice) consent(goal string, stores refusedStores, hasEntries bool) string {
-	var entries []string
-	for _, l := range stores.locations {
-		entries = append(entries, value.JSON(l.String()))
+	var elements []string
+	for _, e := range stores.elements {
+		elements = append(elements, e.json())
 	}
-	where, json := a.edit(`{"delete": [`+strings.Join(entries, ", ")+`]}`, hasEntries)
+	where, json := a.edit(strings.Join(elements, ",\n"), hasEntries)
 	return wrap(goal+", "+where+":", a.width) + a.block("json", json)
 }

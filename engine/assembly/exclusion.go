@@ -31,11 +31,14 @@ func (a *Assembly) checkExclusions(patterns []string, selected []*Stack) error {
 	e := &ExclusionError{}
 	for _, pattern := range patterns {
 		glob, negated := strings.CutPrefix(pattern, "!")
-		// A lone * matches every name, so it can only mean the stacks outside Stages.
-		if !negated || glob == "*" {
+		if !negated {
 			continue
 		}
 		for _, s := range selected {
+			// A lone * matches every name, so it can only mean the stacks outside Stages.
+			if glob == Prefix(s.Environment)+"*" {
+				continue
+			}
 			if missing := a.intendedGlob(glob, s); missing != "" {
 				e.Exclusions = appendUnique(e.Exclusions, pattern)
 				e.Stacks = appendUnique(e.Stacks, s.DisplayName)
@@ -57,7 +60,7 @@ func (a *Assembly) intendedGlob(glob string, s *Stack) string {
 		return glob + "*"
 	case stage != "":
 		return stage + "/**"
-	case matchGlob(glob, s.Name) && !a.namesStack(glob), strings.Contains(glob, "/") && matchGlob(oneLevel(glob), oneLevel(s.DisplayName)):
+	case matchGlob(glob, Prefix(s.Environment)+s.Name) && !a.namesStack(glob), strings.Contains(glob, "/") && matchGlob(oneLevel(glob), oneLevel(s.DisplayName)):
 		return s.DisplayName
 	}
 	return ""

@@ -21,7 +21,7 @@ func (a *Assembly) matchAll(patterns []string) ([]*Stack, error) {
 			unmatched = append(unmatched, fmt.Sprintf("%q (separate names with commas or newlines)", glob))
 		case len(found) == 0 && negated && slices.ContainsFunc(a.Stacks, func(s *Stack) bool { return a.matchedStage(glob, s) != "" }):
 			unmatched = append(unmatched, fmt.Sprintf("%s (to exclude the Stage, use '!%[1]s/**')", glob))
-		case len(found) == 0 && slices.ContainsFunc(a.Stacks, func(s *Stack) bool { return matchGlob(glob, s.Name) }):
+		case len(found) == 0 && slices.ContainsFunc(a.Stacks, func(s *Stack) bool { return matchGlob(glob, Prefix(s.Environment)+s.Name) }):
 			unmatched = append(unmatched, glob+" (patterns match construct paths such as Stage/**, not stack names)")
 		case len(found) == 0:
 			unmatched = append(unmatched, glob)

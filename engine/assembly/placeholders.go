@@ -19,7 +19,7 @@ func (a *Assembly) MissingFor(stacks []*Stack) []Missing {
 }
 
 // MissingInStages returns the missing lookups that the Stages of the given stacks made. The CDK lists
-// a lookup in the manifests of all Stages that contain it. A stack outside any Stage has all of them.
+// a lookup in the manifests of all Stages that contain it. A stack outside any Stage has all those of its environment.
 func (a *Assembly) MissingInStages(stacks []*Stack) []Missing {
 	return a.missingWhere(func(m Missing) bool { return a.inStageOf(m, stacks) })
 }

@@ -36,8 +36,19 @@ type Reference struct {
 // References returns the references between the assembly's stacks. It ignores export and stack
 // names that are computed by intrinsic functions. If several stacks export the same name, the
 // producer is the stack in the consumer's account and region or, failing that, the first in the
-// assembly. References of the kind NameRead come last.
+// assembly. References of the kind NameRead come last. The stacks of one [Environment] refer to no
+// other's, so that a selection means the same whichever environments were synthesized.
 func (a *Assembly) References() (all []Reference) {
+	if len(a.Environments) == 0 {
+		return a.references()
+	}
+	for _, e := range a.Environments {
+		all = append(all, a.Within(e.Name).references()...)
+	}
+	return all
+}
+
+func (a *Assembly) references() (all []Reference) {
 	byID, exporters := map[string]*Stack{}, map[string][]*Stack{}
 	for _, s := range a.Stacks {
 		byID[s.ID] = s

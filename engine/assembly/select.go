@@ -22,6 +22,8 @@ type Selection struct {
 	One bool
 	// Exclusively omits the dependencies of the selected stacks.
 	Exclusively bool
+	// Environment, if set, limits the selection to the stacks of that environment.
+	Environment string
 }
 
 // A SelectionError explains why a selection is invalid, and lists the available stacks.
@@ -40,7 +42,7 @@ func (e *SelectionError) Error() string {
 // Select returns the selected stacks in assembly order, with their dependencies unless
 // sel.Exclusively is set.
 func (a *Assembly) Select(sel Selection) ([]*Stack, error) {
-	stacks, err := a.requested(sel)
+	stacks, err := a.Within(sel.Environment).requested(sel)
 	if err != nil {
 		return nil, err
 	}
@@ -64,12 +66,14 @@ func (a *Assembly) Select(sel Selection) ([]*Stack, error) {
 
 // requested returns the selected stacks without their dependencies.
 func (a *Assembly) requested(sel Selection) ([]*Stack, error) {
-	candidates := a.where(func(s *Stack) bool { return s.Dir == a.Dir })
+	candidates := a.where(func(s *Stack) bool { return !a.InStage(s) })
 	switch {
 	case len(a.Stacks) == 0:
 		return nil, a.selectionError("nothing to select")
 	case len(sel.Patterns) > 0 && !sel.All:
 		return a.matchAll(sel.Patterns)
+	case slices.ContainsFunc(a.Stacks, func(s *Stack) bool { return s.Environment != a.Stacks[0].Environment }):
+		return nil, a.selectionError("the app has several environments: select stacks with a pattern such as '" + a.Stacks[0].Environment + "/**'")
 	case len(candidates) == 0:
 		return nil, a.selectionError("every stack is in a Stage: select stacks with a pattern such as 'Stage/**', or '**' for all")
 	case sel.All, len(candidates) == 1:

@@ -21,7 +21,7 @@ func (a *Assembly) AssetsOf(s *Stack) *AssetManifest {
 	m := s.Assets
 	for _, other := range a.Stacks {
 		from := other.Assets
-		if from == nil || from == s.Assets {
+		if from == nil || from == s.Assets || other.Environment != s.Environment {
 			continue
 		}
 		otherDirectory := m != nil && m.Dir != from.Dir

@@ -66,7 +66,7 @@ func (f *pathFinder) declared(ref state.Ref, logicalID string) string {
 // app has since given the stack another path.
 func (f *pathFinder) of(ref state.Ref, logicalID, stored string) string {
 	if top := f.topStack(ref); top != nil {
-		return cmp.Or(f.declared(ref, logicalID), plan.PathBelow(top.DisplayName, stored))
+		return cmp.Or(f.declared(ref, logicalID), plan.PathBelow(top.Path(), stored))
 	}
 	return stored
 }

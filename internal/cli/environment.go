@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/guide"
@@ -159,7 +160,8 @@ func outputNamed(run *result.Run, name string) string {
 	dot := strings.LastIndex(name, ".")
 	stack, output := name[:max(dot, 0)], name[dot+1:]
 	for _, st := range run.Stacks {
-		if doublestar.MatchUnvalidated(stack, st.Name) || doublestar.MatchUnvalidated(stack, st.DisplayName) {
+		names := []string{st.Name, st.DisplayName, strings.TrimPrefix(st.DisplayName, assembly.Prefix(st.Environment))}
+		if slices.ContainsFunc(names, func(name string) bool { return doublestar.MatchUnvalidated(stack, name) }) {
 			if text, ok := value.Text(st.Outputs.Value(output)); ok {
 				return text
 			}

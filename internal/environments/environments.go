@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/userfile"
 )
 
@@ -46,8 +47,11 @@ func Parse(body []byte) ([]Environment, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := json.Unmarshal(text, new(json.RawMessage)); err != nil {
+		return nil, fmt.Errorf("not JSON: %w", err)
+	}
 	var list []json.RawMessage
-	err = decodeObject(text, func(name string, member json.RawMessage) error {
+	err = value.EachMember(text, func(name string, member json.RawMessage) error {
 		if name != "environments" {
 			return fmt.Errorf("unknown member %q; the only one is \"environments\"", name)
 		}
@@ -61,7 +65,7 @@ func Parse(body []byte) ([]Environment, error) {
 	}
 	all := make([]Environment, len(list))
 	for i, entry := range list {
-		if err := decodeObject(entry, all[i].decodeMember); err != nil {
+		if err := value.EachMember(entry, all[i].decodeMember); err != nil {
 			return nil, fmt.Errorf("environment %d: %w", i+1, err)
 		}
 	}
@@ -102,37 +106,6 @@ func (e *Environment) decodeMember(name string, member json.RawMessage) (err err
 	return err
 }
 
-// decodeObject visits an object's members. Decoding into a struct would ignore letter case and repeated names.
-func decodeObject(text []byte, visit func(name string, member json.RawMessage) error) error {
-	if err := json.Unmarshal(text, new(json.RawMessage)); err != nil {
-		return fmt.Errorf("not JSON: %w", err)
-	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	if start, _ := decoder.Token(); start != json.Delim('{') {
-		return errors.New("expected an object")
-	}
-	seen := map[string]bool{}
-	for decoder.More() {
-		token, err := decoder.Token()
-		if err != nil {
-			return err
-		}
-		name := fmt.Sprint(token)
-		if seen[name] {
-			return fmt.Errorf("%q appears twice", name)
-		}
-		seen[name] = true
-		var member json.RawMessage
-		if err := decoder.Decode(&member); err != nil {
-			return err
-		}
-		if err := visit(name, member); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func decodeString(name string, member json.RawMessage) (string, error) {
 	var text *string
 	if json.Unmarshal(member, &text) != nil || text == nil {
@@ -143,7 +116,7 @@ func decodeString(name string, member json.RawMessage) (string, error) {
 
 func decodeStrings(name string, member json.RawMessage) (map[string]string, error) {
 	values := map[string]string{}
-	err := decodeObject(member, func(key string, member json.RawMessage) (err error) {
+	err := value.EachMember(member, func(key string, member json.RawMessage) (err error) {
 		values[key], err = decodeString(key, member)
 		return err
 	})

@@ -187,7 +187,7 @@ func (c *comparison) noteStatus(s *stack) {
 	case deployed.Status == "IMPORT_ROLLBACK_FAILED": // cdk rollback and ContinueUpdateRollback apply only to updates
 		needsRepair("find the cause in the stack's events, and ask AWS Support how to finish the import's rollback")
 	case deployed.Status == "UPDATE_ROLLBACK_FAILED":
-		needsRepair("fix the cause in the stack's events, and continue the rollback with `cdk rollback " + s.DisplayName + "`")
+		needsRepair("fix the cause in the stack's events, and continue the rollback with `cdk rollback " + s.Path() + "`")
 	default:
 		s.warn("the CloudFormation stack is %s, so its resources may not match the template that was compared", deployed.Status)
 	}

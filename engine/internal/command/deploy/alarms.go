@@ -187,7 +187,7 @@ func (d *deployer) rollBackEarlierRuns(ctx context.Context) {
 	}
 	// The rollback needs its own run ID, because the deploy's event history is already closed.
 	r := run.New(s.env, s.session.run.Store, state.NewRunID(time.Now()), s.session.run.Options)
-	again := newStack(newSession(r), &app.Target{Name: s.target.Name, Region: s.target.Region, DisplayName: s.target.DisplayName}, nil)
+	again := newStack(newSession(r), &app.Target{Name: s.target.Name, Region: s.target.Region, DisplayName: s.target.DisplayName, Environment: s.target.Environment}, nil)
 	if err := again.rollback.Command(ctx, rollback.Options{LockWait: r.Options.LockWait}); err != nil {
 		again.report.Skipped("", "", "", "the changes of earlier runs were not rolled back: "+err.Error(), cmp.Or(run.Remedy(err), s.report.NeedsLock("run `"+s.report.RollbackCommand()+"`")))
 	}

@@ -69,7 +69,7 @@ func (e *ReferencesError) Remedy() string {
 func OrphanPaths(ctx context.Context, env *run.Env, opt OrphanPathOptions) (*OrphanedPaths, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
-	opt.Selection.Selection = assembly.Selection{Patterns: []string{"**"}}
+	opt.Selection.Selection = assembly.Selection{Patterns: []string{"**"}, Environment: opt.Environment}
 	sel, err := app.Select(env, app.InAnyRegion(app.WithLookupsInAnyAccount(opt.Selection)), nil) // only one stack needs a region
 	if err != nil {
 		return nil, err
@@ -172,6 +172,7 @@ func constructs(targets []*app.Target, paths []string) (*app.Target, []string, e
 				pathless = append(pathless, r.LogicalID+" of "+t.Name)
 				continue
 			}
+			path = assembly.Prefix(t.Environment) + path
 			all = append(all, path)
 			for _, p := range paths {
 				if p = strings.Trim(p, "/"); path == p || strings.HasPrefix(path, p+"/") {
@@ -180,7 +181,7 @@ func constructs(targets []*app.Target, paths []string) (*app.Target, []string, e
 				}
 			}
 			if n := t.Nested[r.LogicalID]; n != nil {
-				look(&app.Target{Name: stackname.Child(t.Name, r.LogicalID), Region: t.Region, Account: t.Account, Template: n.Template, Nested: n.Nested})
+				look(&app.Target{Name: stackname.Child(t.Name, r.LogicalID), Region: t.Region, Account: t.Account, Environment: t.Environment, Template: n.Template, Nested: n.Nested})
 			}
 		}
 		if f.ids != nil {

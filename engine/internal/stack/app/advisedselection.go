@@ -13,6 +13,9 @@ func (t *Target) AdvisedSelection(router provider.RouterOptions) []string {
 	alone := &Stacks{targets: []*Target{t}}
 	runsAlone := !t.otherParameters && alone.checkEntries(t.Replacements) == nil && alone.CheckViaCloudControl(router.ViaCloudControl) == nil
 	namesakes := slices.DeleteFunc(slices.Clone(t.AppStacks), func(name string) bool { return name != t.Name })
+	if runsAlone && t.Environment != "" {
+		return []string{t.DisplayName}
+	}
 	if runsAlone && len(namesakes) < 2 {
 		return []string{t.Name}
 	}
@@ -22,6 +25,8 @@ func (t *Target) AdvisedSelection(router provider.RouterOptions) []string {
 // RunSelection returns the arguments with which the run selected the top-level stack t and its other stacks.
 func (t *Target) RunSelection() []string {
 	switch {
+	case t.selection.All && t.Environment != "":
+		return []string{t.Environment + "/**"}
 	case t.selection.All:
 		return []string{"--all"}
 	case len(t.selection.Patterns) > 0:

@@ -52,5 +52,5 @@ func (t *Target) storedPath(row *state.Resource) string {
 	case t.Template == nil: // there is no app
 		return row.ConstructPath
 	}
-	return plan.PathBelow(t.DisplayName, row.ConstructPath)
+	return plan.PathBelow(t.Path(), row.ConstructPath)
 }

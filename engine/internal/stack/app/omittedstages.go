@@ -35,10 +35,11 @@ func checkOmittedStages(a *assembly.Assembly, s Selection, selected []*assembly.
 	if named || s.One {
 		return nil
 	}
+	a = a.Within(s.Environment)
 	var stages []string
 	omitted := 0
 	for _, stack := range a.Stacks {
-		if stack.Dir != a.Dir && !slices.Contains(selected, stack) {
+		if a.InStage(stack) && !slices.Contains(selected, stack) {
 			stages = run.AppendUnique(stages, stageOf(stack))
 			omitted++
 		}
@@ -51,9 +52,9 @@ func checkOmittedStages(a *assembly.Assembly, s Selection, selected []*assembly.
 		choices = append(choices, quoted(outside...)+" for the stacks outside Stages")
 	}
 	if s.destroying {
-		choices = append(choices, "a pattern such as "+quoted("Stage/**")+" for the stacks of one Stage")
+		choices = append(choices, "a pattern such as "+quoted(assembly.Prefix(s.Environment)+"Stage/**")+" for the stacks of one Stage")
 	} else {
-		choices = append(choices, quoted("**")+" for every stack")
+		choices = append(choices, quoted(assembly.Prefix(s.Environment)+"**")+" for every stack")
 	}
 	return &run.InputError{
 		What: fmt.Sprintf("the selection leaves out %s in %s %s", amount.Of(omitted, "stack"), amount.Form(len(stages), "Stage", "Stages"), strings.Join(stages, ", ")),
@@ -66,12 +67,12 @@ func checkOmittedStages(a *assembly.Assembly, s Selection, selected []*assembly.
 // that is declared inside another construct, so such a stack is named.
 func patternsOutsideStages(a *assembly.Assembly) (patterns []string) {
 	for _, stack := range a.Stacks {
-		switch {
-		case stack.Dir != a.Dir:
-		case strings.Contains(stack.DisplayName, "/"):
+		switch star := assembly.Prefix(stack.Environment) + "*"; {
+		case a.InStage(stack):
+		case strings.Contains(stack.Path(), "/"):
 			patterns = append(patterns, stack.DisplayName)
-		case !slices.Contains(patterns, "*"):
-			patterns = slices.Insert(patterns, 0, "*")
+		case !slices.Contains(patterns, star):
+			patterns = slices.Insert(patterns, 0, star)
 		}
 	}
 	return patterns

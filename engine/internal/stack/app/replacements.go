@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/model/move"
 	"github.com/org/cdkd-action/engine/internal/model/restype"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
@@ -178,7 +179,7 @@ func (t *Target) entriesFor(logicalID string) []string {
 	if t.Parent != nil {
 		path := plan.ConstructOf(t.Parent.ConstructPath(t.ParentLogicalID))
 		if strings.Contains(path, "/") {
-			entries = append(entries, path+":"+logicalID)
+			entries = append(entries, path+":"+logicalID, assembly.Prefix(t.Environment)+path+":"+logicalID)
 		}
 		return entries
 	}
@@ -186,6 +187,9 @@ func (t *Target) entriesFor(logicalID string) []string {
 	// be another stack's name.
 	if strings.Contains(t.DisplayName, "/") {
 		entries = append(entries, t.DisplayName+":"+logicalID)
+	}
+	if t.Environment != "" && strings.Contains(t.Path(), "/") {
+		entries = append(entries, t.Path()+":"+logicalID)
 	}
 	return append(entries, logicalID)
 }

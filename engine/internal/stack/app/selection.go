@@ -274,6 +274,9 @@ func reportMessages(env *run.Env, stacks []*assembly.Stack, selection Selection)
 func warnOfOtherRegion(env *run.Env, targets []*Target) {
 	var regions []string
 	for _, t := range targets {
+		if t.Environment != "" { // its region may differ from the job's on purpose
+			return
+		}
 		regions = run.AppendUnique(regions, t.Region)
 	}
 	if env.HasRegion() && !slices.Contains(regions, env.Region()) {

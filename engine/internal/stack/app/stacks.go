@@ -172,7 +172,7 @@ func RequireAccount(targets []*Target, account string, others []run.Account) err
 	var mismatches []string
 	for _, t := range targets {
 		if t.InOtherAccount(account) {
-			mismatches = append(mismatches, fmt.Sprintf("%s is for account %s", t.Name, t.Account))
+			mismatches = append(mismatches, fmt.Sprintf("%s is for account %s", assembly.Prefix(t.Environment)+t.Name, t.Account))
 		}
 	}
 	if mismatches == nil {

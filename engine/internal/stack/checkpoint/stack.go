@@ -89,7 +89,7 @@ func New(r *run.Run, t *app.Target, parent *Stack) *Stack {
 	if parent != nil {
 		parentReport = parent.Report
 	}
-	s.Report = run.NewReporter(r, run.StackName{Name: t.Name, Region: t.Region, DisplayName: t.DisplayName, LogicalID: t.ParentLogicalID}, parentReport)
+	s.Report = run.NewReporter(r, run.StackName{Name: t.Name, Region: t.Region, DisplayName: t.DisplayName, Environment: t.Environment, LogicalID: t.ParentLogicalID}, parentReport)
 	s.site = site{r.Env, r.ID, s.Objects, s.Report}
 	s.SetReading(Reading{})
 	s.phase.halted, s.phase.halt = context.WithCancel(context.Background())

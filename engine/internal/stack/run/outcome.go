@@ -19,8 +19,8 @@ func (e *Env) Page(err error) guide.Page { return e.catalog.Page(err) }
 func (e *Env) PageURL(err error) string { return e.Page(err).URL(e.Config.Version) }
 
 // NewResult returns an empty result for a stack in this account.
-func (e *Env) NewResult(name, region, displayName string) *result.Stack {
-	return &result.Stack{Name: name, Region: region, Account: e.label, DisplayName: displayName}
+func (e *Env) NewResult(s StackName) *result.Stack {
+	return &result.Stack{Name: s.Name, Region: s.Region, Account: e.label, DisplayName: s.DisplayName, Environment: s.Environment}
 }
 
 // FailStack records the error that ended work on a stack.

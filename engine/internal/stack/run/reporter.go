@@ -14,6 +14,7 @@ import (
 // A StackName identifies the stack of a Reporter.
 type StackName struct {
 	Name, Region, DisplayName string
+	Environment               string
 	LogicalID                 string // in the parent stack; "" for a top-level stack
 }
 
@@ -53,7 +54,7 @@ func NewReporter(r *Run, stack StackName, parent *Reporter) *Reporter {
 }
 
 func (r *Reporter) emptyResult() *result.Stack {
-	return r.env.NewResult(r.stack.Name, r.stack.Region, r.stack.DisplayName)
+	return r.env.NewResult(r.stack)
 }
 
 // Top returns the Reporter of the top-level stack.

@@ -50,6 +50,7 @@ func (s *Server) pull(w http.ResponseWriter, r *http.Request, _ token) {
 	pull := examplePull()
 	pull["number"], pull["state"] = number, state
 	s.history.describe(key, pull)
+	s.timelineOf(key).describe(pull)
 	// Add the fields that GitHub returns for a single pull request but not in a list.
 	for _, name := range []string{"additions", "changed_files", "comments", "commits", "deletions", "review_comments"} {
 		pull[name] = 1

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 )
 
 // A Run is a finished workflow run.
@@ -14,12 +15,15 @@ type Run struct {
 	From, Branch, Commit string // the repository, branch and commit of its head
 	Artifacts            []string
 	Expired              bool // its artifacts have expired
+
+	created time.Time
 }
 
 // AddRun adds a workflow run, which becomes the newest.
 func (s *Server) AddRun(run Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	run.created = s.tick()
 	s.runs = slices.Insert(s.runs, 0, run)
 }
 
@@ -43,14 +47,31 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request, _ token) {
 		refuse(w, http.StatusNotFound, "Not Found")
 		return
 	}
-	run, body := s.runs[i], example("workflow-run")
+	reply(w, http.StatusOK, s.runs[i].json())
+}
+
+// listRuns lists the runs that match the filters, newest first.
+func (s *Server) listRuns(w http.ResponseWriter, r *http.Request, _ token) {
+	matches := func(filter, value string) bool { return r.FormValue(filter) == "" || r.FormValue(filter) == value }
+	var found []map[string]any
+	for _, run := range s.runs {
+		if matches("head_sha", run.Commit) && matches("branch", run.Branch) && matches("event", run.Event) {
+			found = append(found, run.json())
+		}
+	}
+	reply(w, http.StatusOK, map[string]any{"total_count": len(found), "workflow_runs": paged(s, w, r, found)})
+}
+
+func (run Run) json() map[string]any {
+	body := example("workflow-run")
 	head, _ := body["head_repository"].(map[string]any)
 	if head == nil {
 		head = map[string]any{}
 	}
 	body["id"], body["path"], body["event"] = run.ID, run.Path, run.Event
 	body["head_repository"], head["full_name"], body["head_branch"], body["head_sha"] = head, run.From, run.Branch, run.Commit
-	reply(w, http.StatusOK, body)
+	body["created_at"] = run.created
+	return body
 }
 
 // example returns an example from GitHub's OpenAPI document, or an empty object if responses are not

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 // A Server is one fake GitHub instance.
@@ -40,6 +41,9 @@ type Server struct {
 	requests []string
 	outage   int    // the status of every answer, or 0
 	mentions string // limits the outage to requests with this text in their body
+
+	timelines map[pullKey]*timeline
+	elapsed   time.Duration // see [Server.tick]
 }
 
 type token struct {
@@ -73,6 +77,7 @@ func NewVersion(version string) *Server {
 		panic(err) // the test setup is broken
 	}
 	s := &Server{tokens: map[string]token{}, pulls: map[string][]int{}, states: map[pullKey]string{}, history: newHistory(), contract: c}
+	s.timelines = map[pullKey]*timeline{}
 	mux := http.NewServeMux()
 	const repo = "/api/v3/repos/{owner}/{repo}"
 	mux.HandleFunc("GET /api/v3/user", s.authorized(s.user))
@@ -93,6 +98,8 @@ func NewVersion(version string) *Server {
 	mux.HandleFunc("POST "+repo+"/deployments/{id}/statuses", s.authorized(s.deployStatus, "deployments"))
 	mux.HandleFunc("GET "+repo+"/deployments/{id}/statuses", s.authorized(s.deployStatuses, "deployments"))
 	mux.HandleFunc("GET "+repo+"/actions/artifacts", s.authorized(s.artifacts, "actions"))
+	mux.HandleFunc("GET "+repo+"/issues/{number}/events", s.authorized(s.issueEvents, "issues", "pull-requests"))
+	mux.HandleFunc("GET "+repo+"/actions/runs", s.authorized(s.listRuns, "actions"))
 	mux.HandleFunc("GET "+repo+"/actions/runs/{id}", s.authorized(s.run, "actions"))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { refuse(w, http.StatusNotFound, "Not Found") })
 	minimize := s.authorized(s.minimize, "issues", "pull-requests")

@@ -73,6 +73,8 @@ type Request struct {
 
 	// Token is the idempotency token for create calls that accept one.
 	Token string
+	// PlanOnly means that the command only plans. Its role may lack the reads that return secrets.
+	PlanOnly bool
 	// Rollback means that the operation reverts an update or a create.
 	Rollback bool
 	// Stays, if set, is called with a description of each change that a rollback cannot revert,

@@ -61,7 +61,7 @@ var searches = map[string]search{
 	"AWS::KMS::Alias":                           {keyAliasNamed, "kms:ListAliases"},
 	"AWS::Lambda::Alias":                        {functionAliasNamed, "lambda:GetAlias"},
 	mappingType:                                 {mappingOfSource, "lambda:ListEventSourceMappings"},
-	"AWS::Lambda::Function":                     {byHolder, "lambda:ListTags"},
+	"AWS::Lambda::Function":                     {byHolder, ""},
 	"AWS::Logs::LogStream":                      {byFind, "logs:DescribeLogStreams"},
 	"AWS::Neptune::DBSubnetGroup":               {databaseSubnetsNamed, "rds:DescribeDBSubnetGroups"},
 	"AWS::RDS::DBSubnetGroup":                   {databaseSubnetsNamed, "rds:DescribeDBSubnetGroups"},

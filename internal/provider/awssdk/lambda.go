@@ -155,20 +155,8 @@ func function() provider.Resource {
 			_, err := lambdaClient(r.Session).DeleteFunction(ctx, &lambda.DeleteFunctionInput{FunctionName: &r.PhysicalID})
 			return err
 		},
-		Gone: lambdaGone,
-		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
-			out, err := lambdaClient(r.Session).GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: aws.String(text(r.Properties, "FunctionName"))})
-			if provider.HasCode(err, lambdaGone...) {
-				return nil, nil
-			} else if err != nil {
-				return nil, err
-			}
-			h := &provider.Holder{PhysicalID: *out.Configuration.FunctionName}
-			if out.TagsError == nil {
-				h.Tags = nonNilTags(out.Tags)
-			}
-			return h, nil
-		},
+		Gone:   lambdaGone,
+		Holder: functionHolder,
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID
 			if name == "" {
@@ -177,6 +165,29 @@ func function() provider.Resource {
 			return value.NewObject("Arn", arn(r, "lambda", "function:"+name))
 		},
 	}
+}
+
+// functionHolder finds a function by name. A plan reads only its tags, because GetFunction also returns
+// its variables and code. A deploy uses GetFunction, which does not share a quota with creates and updates.
+func functionHolder(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+	name := text(r.Properties, "FunctionName")
+	if r.PlanOnly {
+		name = name[strings.LastIndex(name, ":")+1:] // the property may be an ARN
+		out, err := lambdaClient(r.Session).ListTags(ctx, &lambda.ListTagsInput{Resource: aws.String(arn(r, "lambda", "function:"+name))})
+		if err != nil {
+			return nil, ignoreNotFound(err, lambdaGone)
+		}
+		return &provider.Holder{PhysicalID: name, Tags: nonNilTags(out.Tags)}, nil
+	}
+	out, err := lambdaClient(r.Session).GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: &name})
+	if err != nil {
+		return nil, ignoreNotFound(err, lambdaGone)
+	}
+	h := &provider.Holder{PhysicalID: *out.Configuration.FunctionName}
+	if out.TagsError == nil {
+		h.Tags = nonNilTags(out.Tags)
+	}
+	return h, nil
 }
 
 // verifyFunction waits for a new function to leave the Pending state, and reports whether it did. A

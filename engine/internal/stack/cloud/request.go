@@ -22,6 +22,7 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 		LogicalID:    logicalID,
 		Type:         typ,
 		Wait:         c.stack.Run.Options.Wait,
+		PlanOnly:     c.stack.Run.Options.PlanOnly,
 		StallTimeout: c.stallTimeout(typ),
 		ShowLog:      c.logViewer(logicalID, typ),
 		ShowLines:    c.lineViewer(logicalID, typ),

@@ -13,6 +13,7 @@ import (
 // noted, each has the meaning of the deploy option of the same name.
 type Options struct {
 	DryRun                  bool
+	PlanOnly                bool // the command ends with the plan, so its role may be unable to read secrets
 	Quiet                   bool // emit no events
 	NoRollback              bool
 	SkipAssets              bool

@@ -79,6 +79,7 @@ func TestPlansAndDriftNeedNothingThatThePlanRoleDenies(t *testing.T) {
 		// The actions whose responses have log events, or samples of them. GetLogObject has no IAM action of its
 		// own name, and needs a pointer that only these return.
 		{Actions: strings.Fields("logs:FilterLogEvents logs:GetLogEvents logs:GetLogRecord logs:GetQueryResults logs:ListAnomalies logs:StartLiveTail logs:StartQuery")},
+		{Actions: strings.Fields("states:DescribeExecution states:GetExecutionHistory")},
 	}
 	if diff := cmp.Diff(want, denials); diff != "" {
 		t.Fatalf("(-want +got):\n%s", diff)

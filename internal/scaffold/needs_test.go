@@ -216,7 +216,7 @@ func TestTrustPoliciesOfTwelveStagesFitTheQuota(t *testing.T) {
 		} `yaml:"Resources"`
 	}
 	check(t, yaml.Unmarshal([]byte(text), &template))
-	for _, role := range []string{"PlanRole", "DeployRole"} {
+	for _, role := range []string{"PlanRole", "DriftRole", "DeployRole"} {
 		policy, err := json.Marshal(template.Resources[role].Properties["AssumeRolePolicyDocument"])
 		if t.Logf("%s: %d characters", role, len(policy)); err != nil || len(policy) > 2048 || len(policy) < 500 {
 			t.Errorf("%s: %v\n%s", role, err, policy)

@@ -88,6 +88,9 @@ func resources(c strict.Call, account string) (arns []string) {
 		return arns
 	case c.Action == "AssumeRole":
 		return []string{c.Body.Value("RoleArn")}
+	// https://docs.aws.amazon.com/apigateway/latest/developerguide/arn-format-reference.html
+	case c.Service == "apigateway":
+		return []string{"arn:aws:apigateway:" + c.Region + "::" + strings.TrimPrefix(c.HTTP.URL.Path, "/v2")}
 	case c.Service == "s3":
 		return []string{"arn:aws:s3:::" + c.Resource}
 	case strings.HasPrefix(c.Resource, "arn:"):

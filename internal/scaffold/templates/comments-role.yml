@@ -4,6 +4,7 @@ Description: Role that reads CloudFormation's templates for the pull requests of
 
 Parameters:
 [[Include repository-parameters.yml]]
+[[Include conditions.yml]]
 [[Include provider.yml]]
 
   # Subjects are case-sensitive and listed in both of GitHub's formats: newer

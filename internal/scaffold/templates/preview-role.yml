@@ -13,6 +13,7 @@ Parameters:
 [[If logging]]    Type: String
 [[If logging]]    AllowedValues: ["true", "false"]
 [[If logging]]    Default: "false"
+[[Include conditions.yml]]
 [[Include provider.yml]]
 
   # Subjects are case-sensitive and listed in both of GitHub's formats: newer

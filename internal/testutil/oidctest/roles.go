@@ -1,7 +1,6 @@
 package oidctest
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -56,8 +55,7 @@ func (r Roles) matches(s statement, account string, claims Claims) bool {
 				if operator == "StringEqualsIgnoreCase" {
 					return strings.EqualFold(claim, want)
 				}
-				like := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), `\*`, ".*") + "$")
-				return (operator == "StringEquals" && claim == want) || (operator == "StringLike" && like.MatchString(claim))
+				return (operator == "StringEquals" && claim == want) || (operator == "StringLike" && isLike(claim, []string{want}))
 			}) {
 				return false
 			}

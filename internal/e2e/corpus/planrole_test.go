@@ -1,0 +1,111 @@
+package corpus
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/retry"
+	"github.com/org/cdkd-action/internal/scaffold"
+	"github.com/org/cdkd-action/internal/testutil/oidctest"
+	"github.com/org/cdkd-action/internal/testutil/tier"
+)
+
+// planRole runs init, and returns what its plan role allows. The sandbox evaluates neither denials
+// nor conditions, so package scaffold tests those.
+func planRole(t *testing.T) []*value.Object {
+	dir := t.TempDir()
+	git := exec.CommandContext(t.Context(), "sh", "-c", "git init --initial-branch main && git remote add origin https://github.com/acme/shop && echo {} > package.json")
+	git.Dir = dir
+	out, err := git.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	err = scaffold.Write(t.Context(), scaffold.Options{Dir: dir, App: "node app.js", Region: "us-east-1", StateBucket: bucket}, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var statements []any
+	for _, p := range oidctest.ReadPermissions(t, filepath.Join(dir, ".github/cdkd-roles.yml"), "PlanRole", nil) {
+		if p.Effect == "Allow" && len(p.StringLike) == 0 {
+			statements = append(statements, value.NewObject("Action", value.FromStrings(p.Actions), "Resource", value.FromStrings(p.Resources)))
+		}
+	}
+	return []*value.Object{value.NewObject("Statement", statements)}
+}
+
+// withheldLookup matches the denials of the lookups that return secrets.
+var withheldLookup = regexp.MustCompile(`cloudfront:ListDistributions|codebuild:BatchGetProjects|elasticloadbalancing:DescribeRules|firehose:DescribeDeliveryStream|scheduler:GetSchedule `)
+
+// comparePlans checks that the plan role is denied nothing, and gets the plan that an administrator gets.
+func (l *lab) comparePlans(t *testing.T, ctx context.Context, when string, role aws.Config, deploy engine.DeployOptions) {
+	t.Helper()
+	digests := func(caller aws.Config) map[string]string {
+		run, err := engineAs(t, l.s, caller, nil).Diff(ctx, engine.DiffOptions{Selection: deploy.Selection, Parameters: deploy.Parameters})
+		if err != nil {
+			t.Fatalf("%s: %v", when, err)
+		}
+		all := map[string]string{}
+		for _, s := range run.Stacks {
+			all[s.Name+" "+s.Region] = s.Plan.Digest()
+		}
+		return all
+	}
+	l.s.ClearLog()
+	if diff := cmp.Diff(digests(l.s.Config()), digests(role)); diff != "" {
+		t.Errorf("%s: the digests differ (-administrator +plan role):\n%s", when, diff)
+	}
+	if denials := slices.DeleteFunc(l.s.Denials(), withheldLookup.MatchString); len(denials) > 0 {
+		t.Errorf("%s:\n%s", when, strings.Join(denials, "\n"))
+	}
+}
+
+func planWithRole(t *testing.T, apps []entry) {
+	tier.Require(t, tier.Full)
+	l, documents := startLab(t), planRole(t)
+	only := regexp.MustCompile(os.Getenv("CDKD_CORPUS_ONLY"))
+	for _, e := range apps {
+		if skipReason(e) != "" || !only.MatchString(e.Name) {
+			continue
+		}
+		t.Run(e.Name, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(retry.Faster(t.Context(), 100), 6*time.Minute)
+			defer cancel()
+			_, deploy, _ := l.setUp(t, ctx, e)
+			role := l.s.RoleConfig(documents)
+			l.comparePlans(t, ctx, "first plan", role, deploy)
+			run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)
+			if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
+				t.Fatalf("deploy: %s", fault)
+			}
+			tagAll(t, deploy.Selection.Assembly)
+			l.comparePlans(t, ctx, "update", role, deploy)
+		})
+	}
+}
+
+func TestPlanRoleOfInitPlansExampleApps(t *testing.T) { planWithRole(t, bundledApps(t)) }
+
+// Deploying every app again would double the time of the corpus tests.
+func TestPlanRoleOfInitPlansCorpusApps(t *testing.T) {
+	var sample []entry
+	for i, e := range entries(t) {
+		if i%8 == 0 || os.Getenv("CDKD_CORPUS_ONLY") != "" {
+			sample = append(sample, e)
+		}
+	}
+	planWithRole(t, sample)
+}

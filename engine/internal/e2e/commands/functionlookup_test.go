@@ -2,7 +2,7 @@ package commands_test
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/org/cdkd-action/engine"
@@ -31,9 +31,9 @@ func TestPlanFindsATakenFunctionNameWithoutReadingVariables(t *testing.T) {
 	config := enginetest.ConfigOn(t, s.Sandbox)
 	config.Prefix = "other"
 	s.Declare(role, function("First", "taken"), function("Second", "free"))
-	run, err := engine.New(config).Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection})
-	if err == nil || !strings.Contains(err.Error(), "First") || strings.Contains(err.Error(), "Second") {
-		t.Errorf("got %v, %+v; want a refusal of First only", err, run.Stacks[0])
+	run := enginetest.Must(engine.New(config).Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection}))
+	if st := run.Stacks[0]; !slices.Equal(st.Refusals, []string{"Slow.First"}) || len(st.Unchecked) > 0 {
+		t.Errorf("refused %v, not checked %v; want a refusal of First only", st.Refusals, st.Unchecked)
 	}
 	if sent := enginetest.NamesOf(s.Log(), "GetFunction"); len(sent) > 0 {
 		t.Errorf("the plan read the functions %v", sent)

@@ -208,3 +208,29 @@ func TestScrubDeletesVersionsOfASecretThatOutputsNoLongerShare(t *testing.T) {
 		})
 	}
 }
+
+func TestScrubKeepsVersionsThatHaveOnlyAMemberOfAJSONSecret(t *testing.T) {
+	const host = "orders-1234.eu-west-1.rds.amazonaws.com"
+	s := startFetching(t)
+	s.Handle("handler", func(ctx context.Context, event map[string]any) (any, error) {
+		return nil, sandbox.Respond(ctx, event, map[string]any{"Data": map[string]any{"SecretString": `{"host":"` + host + `","password":"` + firstSecret + `"}`}})
+	})
+	for _, v := range []string{host, "text"} {
+		enginetest.WriteApp(t, s.Dir, map[string]string{"Slow": handled("Fetch"), "Web": storing("Host", `"`+v+`"`)})
+		enginetest.Must(s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(t, s.Dir)))
+	}
+	for _, found := range enginetest.Must(s.Process().Engine.Scrub(t.Context(), engine.ScrubOptions{Selection: s.selection(), DryRun: true})) {
+		if found.Err != nil || !found.Clean() {
+			t.Errorf("scrub found %+v", found)
+		}
+	}
+}
+
+func TestScrubAcceptsACircularTemplate(t *testing.T) {
+	s := startFetching(t, storing("A", `"1"`), storing("B", `"2"`))
+	s.deploy(result.Success)
+	s.declareWithOutput(`{"Fn::GetAtt": ["A", "Value"]}`, storing("A", `{"Fn::GetAtt": ["B", "Value"]}`), storing("B", `{"Fn::GetAtt": ["A", "Value"]}`))
+	if found := s.scrub(true); !found.Clean() {
+		t.Errorf("scrub found %+v", found)
+	}
+}

@@ -40,7 +40,7 @@ func Effects(p *plan.Plan) (all []Effect) {
 		}
 		all = append(all, gains(was, is)...)
 		all = append(all, certain...)
-		all = append(all, separate(c, nil, disclosedSecrets(c))...)
+		all = append(all, separate(c, nil, disclosedSecrets(p, c))...)
 		all = append(all, losses(was, is, &remaining)...)
 	}
 	return slices.DeleteFunc(all, func(e Effect) bool { return e.Who == accountEndpointPrefix+p.Account || e.isPlaceholder() })

@@ -109,7 +109,7 @@ func Of(p *plan.Plan) []Rule {
 		case c.Action != plan.NoChange && c.Desired != nil:
 			out = append(out, slices.Concat(difference(c), indirectRules(p, c))...)
 		}
-		out = append(out, disclosedSecrets(c)...)
+		out = append(out, disclosedSecrets(p, c)...)
 	}
 	out = slices.DeleteFunc(out, func(r Rule) bool { return r.Who == accountEndpointPrefix+p.Account })
 	slices.SortStableFunc(out, func(a, b Rule) int { return cmp.Compare(rank(a), rank(b)) })

@@ -184,14 +184,14 @@ func TestReportsOfLaterRunsHideADisclosedCopy(t *testing.T) {
 
 // The CDK passes a value to another region through Parameter Store, without an output.
 func TestReferenceFromAnotherRegionIsListedAndHidden(t *testing.T) {
-	const name = "/cdk/exports/Edge/SlowuseastFnGetAttFetchClientClientSecret936FDDC2"
+	const name = "/cdk/exports/PublicEdge/SlowuseastFnGetAttFetchClientClientSecret936FDDC2"
 	custom := func(id, typ, properties string) string {
 		return strings.Replace(handled(id, properties), "Custom::AWS", typ, 1)
 	}
 	s := startFetching(t, fetching("Fetch", 1))
 	s.deploy(result.Success)
 	s.Declare(fetching("Fetch", 1), custom("Writer", "Custom::CrossRegionExportWriter", `"WriterProps": {"region": "eu-west-1", "exports": {"`+name+`": `+getSecret+`}}`))
-	s.wantMention(report.Markdown(s.diff()), "Client.ClientSecret in plain text")
+	s.wantMention(report.Markdown(s.diff()), "Client.ClientSecret in plain text (needed by another region)")
 
 	enginetest.Must(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new(name), Value: new(secondSecret), Type: "String"}))
 	s.Declare(custom("Reader", "Custom::CrossRegionExportReader", `"ReaderProps": {"region": "us-east-1", "prefix": "Edge", "imports": {"`+name+`": "{{resolve:ssm:`+name+`}}"}}`))

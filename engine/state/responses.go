@@ -20,7 +20,11 @@ const answersFolder = "custom-resource-responses"
 func isResponse(key string) bool { return strings.HasPrefix(key, answersFolder+"/") }
 
 // DeleteResponse permanently deletes a handler's response, with all of its versions.
+// It ignores any other key, which only a damaged pending file can have.
 func (k *Stack) DeleteResponse(ctx context.Context, key string) error {
+	if !isResponse(key) {
+		return nil
+	}
 	s := k.store
 	out, err := s.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.bucket, Key: &key})
 	if err != nil {

@@ -2,7 +2,6 @@ package commands_test
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/org/cdkd-action/engine"
@@ -32,7 +31,7 @@ func TestPlanFindsATakenFunctionNameWithoutReadingVariables(t *testing.T) {
 	config.Prefix = "other"
 	s.Declare(role, function("First", "taken"), function("Second", "free"))
 	run := enginetest.Must(engine.New(config).Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection}))
-	if st := run.Stacks[0]; !slices.Equal(st.Refusals, []string{"Slow.First"}) || len(st.Unchecked) > 0 {
+	if st := run.Stacks[0]; fmt.Sprint(st.Refusals) != "[Slow.First]" || len(st.Unchecked) > 0 {
 		t.Errorf("refused %v, not checked %v; want a refusal of First only", st.Refusals, st.Unchecked)
 	}
 	if sent := enginetest.NamesOf(s.Log(), "GetFunction"); len(sent) > 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/retry"
@@ -108,4 +109,46 @@ func TestPlanRoleOfInitPlansCorpusApps(t *testing.T) {
 		}
 	}
 	planWithRole(t, sample)
+}
+
+// A plan reads a retained resource in full when the app declares it again, and reads an attribute
+// that state lacks.
+func TestPlanRoleOfInitPlansATakeBackAndNewReferences(t *testing.T) {
+	tier.Require(t, tier.Full)
+	const (
+		role = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",
+"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}},
+"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}}`
+		retained = `,
+"Bucket": {"Type": "AWS::S3::Bucket", "DeletionPolicy": "Retain", "Properties": {"BucketName": "uploads"}},
+"Logs": {"Type": "AWS::Logs::LogGroup", "DeletionPolicy": "Retain", "Properties": {"LogGroupName": "audit"}},
+"Queue": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain", "Properties": {"QueueName": "orders"}},
+"Table": {"Type": "AWS::DynamoDB::Table", "DeletionPolicy": "Retain", "Properties": {"TableName": "orders", "BillingMode": "PAY_PER_REQUEST",
+"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}},
+"Setting": {"Type": "AWS::SSM::Parameter", "DeletionPolicy": "Retain", "Properties": {"Name": "setting", "Type": "String", "Value": "v"}}`
+		added = `,
+"Fn": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "named", "Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "nodejs22.x",
+"Handler": "index.h", "Code": {"ZipFile": "0"}, "Description": "{{resolve:ssm:setting}}",
+"Environment": {"Variables": {"GROUP": {"Fn::GetAtt": ["Vpc", "DefaultSecurityGroup"]}, "ROLE": {"Fn::GetAtt": ["Role", "RoleId"]}}}}}`
+	)
+	l, dir, ctx := startLab(t), t.TempDir(), retry.Faster(t.Context(), 100)
+	l.clean(t, ctx)
+	write := func(name, text string) {
+		err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("manifest.json", `{"version": "48.0.0", "artifacts": {"Shop": {"type": "aws:cloudformation:stack",
+"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "Shop.json"}}}}`)
+	deploy := engine.DeployOptions{Selection: engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}, ResourceTimeout: time.Minute}
+	for _, resources := range []string{role + retained, role} {
+		write("Shop.json", `{"Resources": {`+resources+`}}`)
+		run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)
+		if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
+			t.Fatalf("deploy: %s", fault)
+		}
+	}
+	write("Shop.json", `{"Resources": {`+role+retained+added+`}}`)
+	l.comparePlans(t, ctx, "take-back", l.s.RoleConfig(planRole(t)), deploy)
 }

@@ -59,7 +59,7 @@ func (b *policyBuilder) addMigration(t *app.Target) error {
 func (b *policyBuilder) addHandover(t *app.Target, typ string, actions []string) {
 	switch catalog.Of(typ).Handover {
 	case 0, catalog.Irreplaceable, catalog.ImportRejected:
-		actions = readActions(actions)
+		actions = ReadActions(actions)
 	case catalog.CopyFirst:
 		b.policy.Allow("PolicyCopies", []string{"iam:CreatePolicy", "iam:DeletePolicy", "iam:GetPolicyVersion"},
 			fmt.Sprintf("arn:%s:iam::%s:policy/%s*", b.place(t).Partition, b.account, awssdk.PolicyCopyPrefix))

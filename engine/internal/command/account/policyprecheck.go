@@ -26,7 +26,7 @@ func (b *policyBuilder) addPrechecks(r *template.Resource, provisionedBy string)
 		// that owns it.
 		actions = append(actions, "cloudformation:DescribeStackResources")
 	}
-	b.optional.Allow("", readActions(actions), permission.Anything)
+	b.optional.Allow("", ReadActions(actions), permission.Anything)
 	// The IAM policy for deploys already allows Cloud Control reads, so only the IAM policy for
 	// plans needs them added.
 	return cloudControl && b.opt.For == permission.Plan

@@ -39,8 +39,8 @@ func readsConfiguration(action string) bool {
 	return readVerb.MatchString(action) && !slices.ContainsFunc(dataReads, covers) && !slices.ContainsFunc(misnamedWrites, covers)
 }
 
-// readActions returns the actions that only read configuration.
-func readActions(actions []string) []string {
+// ReadActions returns the actions that only read configuration.
+func ReadActions(actions []string) []string {
 	return slices.DeleteFunc(slices.Clone(actions), func(a string) bool { return !readsConfiguration(a) })
 }
 
@@ -90,7 +90,7 @@ func (b *policyBuilder) withhold(typ string, actions []string) []string {
 			b.withheld[typ] = run.AppendUnique(b.withheld[typ], action)
 		}
 	}
-	return readActions(actions)
+	return ReadActions(actions)
 }
 
 // addWithheld handles the actions that are too sensitive to allow on "*" in a read-only policy,

@@ -38,7 +38,7 @@ func (b *policyBuilder) addReferences(t *app.Target) {
 	var all permission.Policy
 	all.References(t.Template)
 	for _, s := range all.Statements() {
-		b.policy.Allow("", readActions(s.Actions), s.Resources...)
+		b.policy.Allow("", ReadActions(s.Actions), s.Resources...)
 	}
 	b.addParameterReads(t)
 }

@@ -1,4 +1,4 @@
-package account
+package unit
 
 import (
 	"flag"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/org/cdkd-action/engine/internal/command/account"
 	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/provider"
 	"github.com/org/cdkd-action/internal/provider/awssdk"
@@ -25,8 +26,8 @@ import (
 var update = flag.Bool("update", false, "write the actions of init's plan role")
 
 const (
-	root            = "../../../../"
-	planActionsFile = root + "internal/scaffold/templates/plan-actions.yml"
+	repositoryRoot  = "../../../"
+	planActionsFile = repositoryRoot + "internal/scaffold/templates/plan-actions.yml"
 )
 
 // returnsSecrets lists, with the secret, the reads that the role lacks. A plan reports what needs
@@ -92,7 +93,7 @@ var actionName = regexp.MustCompile(`["\s]([a-z][a-z\d-]+:[A-Z][A-Za-z\d]+)`)
 
 // actionsNamedIn returns the IAM actions in the source files that match pattern.
 func actionsNamedIn(t *testing.T, pattern string) (actions []string) {
-	files, _ := filepath.Glob(root + pattern)
+	files, _ := filepath.Glob(repositoryRoot + pattern)
 	for _, file := range files {
 		source, err := os.ReadFile(file)
 		if err != nil {
@@ -109,7 +110,7 @@ func actionsNamedIn(t *testing.T, pattern string) (actions []string) {
 }
 
 func harmless(actions []string) []string {
-	reads := slices.DeleteFunc(readActions(actions), func(action string) bool { return returnsSecrets[action] != "" })
+	reads := slices.DeleteFunc(account.ReadActions(actions), func(action string) bool { return returnsSecrets[action] != "" })
 	slices.Sort(reads)
 	return slices.Compact(reads)
 }

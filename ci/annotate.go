@@ -33,7 +33,7 @@ func (s *Surface) AnnotateErrors(run *result.Run) {
 		}
 	}
 	fail(report.Title(run), run.Message, run.Remedy, Annotation{Page: run.Page})
-	for _, st := range run.Stacks {
+	for _, st := range counted(run).Stacks {
 		fail(st.Name+" in "+st.Place(), st.Message, renameFirst(run, st), Annotation{Page: st.Page})
 		for _, f := range st.RootFailures() {
 			path := cmp.Or(f.Path, st.Plan.DisplayPath(f.LogicalID))

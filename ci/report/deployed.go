@@ -11,13 +11,14 @@ import (
 )
 
 // NewResultSection renders the outcome of a deploy and any errors, for posting on the pull requests
-// whose changes it deployed. It omits the plan and the outputs, which are in the job summary.
-func NewResultSection(run *result.Run) Section {
+// whose changes it deployed. It omits the plan and the outputs, which are in the job summary. The
+// headline names the environment, unless that is "".
+func NewResultSection(run *result.Run, environment string) Section {
 	o := outlineOf(run, markdownStyle)
 	p := &page{run: o.run}
-	heading := o.headline
+	heading := inEnvironment(environment, o.headline)
 	if laterCommitDeployed(run) {
-		heading = "Included in the deploy of a later commit"
+		heading = inEnvironment(environment, "Included in the deploy of a later commit")
 		p.line("### " + heading)
 		p.line("That deploy started first and reports its own result. This run changed nothing.")
 	} else {
@@ -34,6 +35,15 @@ func NewResultSection(run *result.Run) Section {
 	p.see(pagesOf(run))
 	p.nextSteps(o)
 	return Section{Title: heading, Outcome: run.Outcome, Changed: run.Changed(), Stacks: len(run.Stacks), Body: p.b.String()}
+}
+
+// inEnvironment puts the name of an environment or Stage before a headline that lacks it.
+func inEnvironment(name, headline string) string {
+	startsStackName := strings.Contains(headline, "`"+name+"-")
+	if name == "" || startsStackName || strings.Contains(headline, code(name)) {
+		return headline
+	}
+	return code(name) + ": " + headline
 }
 
 // laterCommitDeployed reports whether a run was refused only because a later commit was deployed first.

@@ -161,7 +161,7 @@ func TestIncompleteRollbackCountsWhatItLeft(t *testing.T) {
 			{Stack: "Shop", LogicalID: "Client", Reason: "not rolled back: busy", Remedy: advice.Then("wait", next)},
 			{Stack: "Shop", LogicalID: "Key", Reason: "not rolled back: unknown value", Remedy: "deploy the intended version"},
 		}})
-	for _, got := range []string{Text(run), Markdown(run), NewResultSection(run).Body} {
+	for _, got := range []string{Text(run), Markdown(run), NewResultSection(run, "").Body} {
 		wantParts(t, got, "is partly deployed: 2 resources were not rolled back.", "deploy the intended version")
 		if strings.Count(got, next) != 1 || !strings.HasSuffix(got, " resolve what stopped the rollback, then "+next+"\n") {
 			t.Errorf("want the command once, at the end of:\n%s", got)

@@ -369,7 +369,7 @@ Next: check the properties
 	if got := Text(run); got != want {
 		t.Errorf("got%s\nwant%s", got, want)
 	}
-	for _, got := range []string{Markdown(run), NewResultSection(run).Body} {
+	for _, got := range []string{Markdown(run), NewResultSection(run, "").Body} {
 		if !strings.Contains(got, "`Data` stays deployed: 19 updated.") || !strings.Contains(got, "What this deploy set</summary>\n\n```diff\n+ MessageRetentionPeriod: 60\n") {
 			t.Errorf("want the same facts in:\n%s", got)
 		}

@@ -74,6 +74,7 @@ func (o *outline) body() string {
 	p.verdict(o)
 	p.refusals(o)
 	p.problems(o)
+	p.gaps(o)
 	if len(o.refusals) > 0 { // the advice is their remedy
 		p.renames(o, renames)
 		renames = ""

@@ -41,6 +41,9 @@ func ParsePart(text string) (Part, bool) {
 // Job identifies the job that wrote a section, across runs.
 func (s Section) Job() string {
 	targets := slices.SortedFunc(slices.Values(s.Targets), Target.compare)
+	if s.Check {
+		targets = nil
+	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q", s.Leg, targets)))
 }
 
@@ -104,9 +107,12 @@ func Join(parts []Part) (Section, bool) {
 
 // Supersedes reports whether s makes old, a section from another workflow run of the same job,
 // obsolete. That is the case if old has no stack with a known account, or if the two have a stack
-// in common, and old is for another commit or did not succeed.
+// in common, and old is for another commit or did not succeed. A check of the whole app also replaces
+// every plan of another commit.
 func (s Section) Supersedes(old Section) bool {
 	switch {
+	case s.Check && old.Head != s.Head:
+		return true
 	case old.Leg != s.Leg || old.Run == s.Run:
 		return false
 	// The earlier job failed before it reached a stack, or had no AWS credentials, so any later

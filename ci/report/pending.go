@@ -23,7 +23,7 @@ func ownPart(run *result.Run) *result.Run {
 		return run
 	}
 	own := *run
-	own.Stacks, own.Own = run.Own.Stacks, nil
+	own.Stacks, own.PossibleMoves, own.Own = run.Own.Stacks, run.Own.PossibleMoves, nil
 	return &own
 }
 
@@ -34,6 +34,7 @@ func runOf(stacks ...*result.Stack) *result.Run { return &result.Run{Command: "d
 func mergedPart(run *result.Run) *result.Run {
 	merged := runOf()
 	merged.ShowValues, merged.Version = run.ShowValues, run.Version
+	merged.PossibleMoves, merged.Mapping, merged.NoEarlierStacks = run.Pending.PossibleMoves, run.Mapping, run.NoEarlierStacks
 	for _, s := range run.Stacks {
 		if i := slices.IndexFunc(run.Pending.Stacks, sameStack(s)); i >= 0 {
 			merged.Add(run.Pending.Stacks[i])
@@ -69,10 +70,22 @@ func (o *outline) pendingNote() string {
 	if n := len(LikelyFailures(o.run.Pending)); n > 0 {
 		risks = append(risks, amount.Of(n, "likely failure"))
 	}
+	if n := refusedCount(o.run.Pending); n > 0 {
+		risks = append(risks, amount.Of(n, "refused change"))
+	}
 	if risks != nil {
-		note += ", with " + o.strong(strings.Join(risks, " and "))
+		note += ", with " + o.strong(plainStyle.series(risks))
 	}
 	return note + "."
+}
+
+func refusedCount(run *result.Run) (n int) {
+	for _, s := range run.Stacks {
+		for p := range plan.All(s.Plan) {
+			n += len(slices.DeleteFunc(p.AllChanges(), func(c *plan.Change) bool { return c.Refused == "" }))
+		}
+	}
+	return n
 }
 
 // mergedSentence introduces the changes that are already merged.
@@ -94,6 +107,7 @@ func (p *page) pending(own *outline) {
 	part := &page{run: o.run}
 	part.line("#### " + mergedTitle)
 	part.line(mergedSentence(o.run))
+	part.refusals(o)
 	part.risks(o)
 	part.destructive(o)
 	part.block(o.access.markdown())
@@ -116,6 +130,7 @@ func (t *layout) pending() {
 	if t.Terminal {
 		merged.plans()
 	}
+	merged.paragraph(merged.refused())
 	merged.paragraph(merged.access.text())
 	merged.paragraph(merged.likelyProblems())
 	merged.paragraph(merged.results())
@@ -127,6 +142,18 @@ func (t *layout) pending() {
 		}
 		t.b.WriteString(line)
 	}
+}
+
+// mergedAppendix has the properties of the merged resources that a check's deploy would create.
+func mergedAppendix(run *result.Run) string {
+	if run.Check == nil || run.Pending == nil {
+		return ""
+	}
+	appendix := outlineOf(mergedPart(ownPart(run)), markdownStyle).appendix(true)
+	if appendix == "" {
+		return ""
+	}
+	return "\n**" + mergedTitle + ":**\n" + appendix
 }
 
 // mergedIn returns the logical IDs of a plan's changes that are already merged.

@@ -31,6 +31,8 @@ func onlyResumes(s *result.Stack) bool {
 	return s.Plan != nil && !s.Plan.Changed() && len(s.Pending) > 0
 }
 
+func changesPlan(s *result.Stack) bool { return s.Plan != nil && s.Plan.Changed() }
+
 // undone counts the pending changes that a pull request takes back.
 func undone(run *result.Run) (n int) {
 	for _, s := range run.Stacks {
@@ -46,7 +48,7 @@ func (st style) planTitle(run *result.Run) string {
 	switch templates := fromTemplates(run); {
 	case run.Inconclusive != "" && len(run.Stacks) == 0:
 		return "Nothing was compared"
-	case text == "" && slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return s.Incomplete }):
+	case text == "" && run.Gaps() != nil, text == "" && slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return s.Incomplete }):
 		return "The changes in " + subject + " could not all be checked"
 	case undone(run) > 0 && !run.Changed():
 		some := stacksWhere(run, func(s *result.Stack) bool { return s.Undone > 0 })
@@ -65,6 +67,8 @@ func (st style) planTitle(run *result.Run) string {
 		return planLead + "resume pending operations in " + subject
 	case run.Command == "rollback":
 		return "A rollback would change no resources in " + subject
+	case run.Check != nil && run.Changed() && !slices.ContainsFunc(run.Stacks, changesPlan):
+		return planLead + "no resources change in " + subject
 	case run.Changed():
 		return planLead + "only outputs change in " + subject
 	}

@@ -147,6 +147,9 @@ func (o *outline) harm(d danger) string {
 		text, property := loss.Explain(c, reason)
 		parts = append(parts, o.prose(text)+o.values(d, property))
 	}
+	if c.Facts.Consented {
+		parts = append(parts, "the mapping file's "+o.quote("delete")+" list accepts this")
+	}
 	return strings.Join(parts, "; ")
 }
 

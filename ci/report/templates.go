@@ -10,6 +10,9 @@ import (
 
 // fromTemplates reports whether a run compared two sets of templates instead of reading state.
 func fromTemplates(run *result.Run) bool {
+	if run.Check != nil && run.Check.WithState { // the report says which parts compare templates
+		return false
+	}
 	return slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return s.Plan != nil && s.Plan.FromTemplates })
 }
 

@@ -71,6 +71,7 @@ func (opt TextOptions) Text(run *result.Run) string {
 	if t.renameLeads() {
 		t.paragraph(renameAdviceText(t.source))
 	}
+	t.paragraph(t.gaps())
 	t.paragraph(t.errors() + links)
 	t.paragraph(t.verdict())
 	if planned(run) { // no progress precedes it

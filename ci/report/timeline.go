@@ -22,7 +22,7 @@ const (
 // resources that a failure blocked.
 func StepSummary(run *result.Run) string {
 	o := outlineOf(ownPart(run), markdownStyle)
-	return o.body() + diagrams(run) + o.appendix(true) + o.footer()
+	return o.body() + diagrams(run) + o.appendix(true) + mergedAppendix(run) + o.footer()
 }
 
 func diagrams(run *result.Run) string {

@@ -108,6 +108,9 @@ func (o *outline) sumUpPlan() {
 	if run.Inconclusive != "" {
 		o.notes = append(o.notes, sentence(o.prose(run.Inconclusive))+".")
 	}
+	if note := o.incompleteNote(); note != "" {
+		o.notes = append(o.notes, note)
+	}
 	if run.Unseparated != "" {
 		o.notes = append(o.notes, "Changes that are already merged count too, because "+o.prose(run.Unseparated)+".")
 	}

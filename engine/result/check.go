@@ -2,6 +2,8 @@ package result
 
 // A Check holds what the check of a pull request finds besides plans.
 type Check struct {
+	// WithState is false if the run only compared the app with the base branch, as it does for a fork.
+	WithState bool
 	// Gaps are the errors that kept stacks from being planned against state. [Run.Own] compares those
 	// stacks with the base branch instead.
 	Gaps []Gap

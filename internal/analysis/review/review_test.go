@@ -92,3 +92,30 @@ func TestPlanMadeFromTemplatesAloneCannotBeApproved(t *testing.T) {
 		t.Errorf("got %+v; want no plans", plans)
 	}
 }
+
+func TestReviewFindsAStackByItsRealAccount(t *testing.T) {
+	planned := func(label, account string) []Plan {
+		r := run(queue("2"))
+		r.Stacks[0].Account, r.Stacks[0].Plan.Account = label, account
+		return of(t, r, "acme/shop#7")
+	}
+	older := func(plans []Plan) []Plan {
+		plans[0].AccountID = ""
+		return plans
+	}
+	for _, tt := range []struct {
+		name     string
+		reviewed []Plan
+		accepted bool
+	}{
+		{"planned with a second role", planned("222222222222", "222222222222"), true},
+		{"planned for another caller", planned("", "111111111111"), false},
+		{"an older comment of the same caller", older(planned("", "222222222222")), true},
+		{"an older comment of a second role", older(planned("222222222222", "222222222222")), true},
+		{"an older comment for another account", older(planned("111111111111", "111111111111")), false},
+	} {
+		if got := Difference(tt.reviewed, planned("", "222222222222")); (got == nil) != tt.accepted {
+			t.Errorf("%s: got differences %q, want none: %t", tt.name, got, tt.accepted)
+		}
+	}
+}

@@ -29,6 +29,9 @@ type Options struct {
 	// that this assembly has too; see [result.Run.Pending]. Reports hide the deployed text that neither
 	// assembly has, even if this one cannot be read.
 	Base string
+	// CompareWorkflows separates nothing if the pull request edits the workflow that synthesized both
+	// assemblies.
+	CompareWorkflows bool
 }
 
 // Diff plans the selected stacks against CloudFormation. The result is never nil.
@@ -56,6 +59,7 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 		if base, err := assembly.ReadAsWritten(opt.Base); err != nil {
 			res.Unseparated = "the base assembly could not be read: " + env.Mask(err.Error())
 		} else {
+			pinRegions(env, base, stacks.Targets())
 			c.merged = newBaseAssembly(base, opt.Selection.Selection, env.Region())
 			c.standIn, deployed.merged = c.merged, c.merged
 		}
@@ -71,7 +75,16 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 	if opt.Base != "" {
 		markPublished(res, publishedText(c, merged))
 	}
-	if merged != nil {
+	switch {
+	case merged == nil:
+	case opt.CompareWorkflows && compareWorkflows(opt.Assembly, opt.Base) == editedWorkflow:
+		res.Unseparated = editsWorkflow
+		for _, s := range c.stacks {
+			if c.merged.find(s.Target) != nil {
+				noteUnknownOrigin(res, s.result)
+			}
+		}
+	default:
 		err = separatePending(ctx, res, deployed, c, merged)
 	}
 	c.locate(res)

@@ -3,6 +3,7 @@ package appdiff
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -120,6 +121,9 @@ func separatePlan(p, merged *plan.Plan, newDefaults bool) (own, pending *plan.Pl
 	own.Changes, own.Children, pending.Changes, pending.Children = nil, nil, nil, nil
 	// What a changed transform or loop generates is unknown, so it cannot be shown to be the same.
 	pending.Undecided = nil
+	if !p.FromTemplates {
+		separateStateWork(p, merged, own, pending)
+	}
 
 	isPending := pendingChanges(p, merged)
 	for _, c := range p.Changes {
@@ -141,12 +145,8 @@ func separatePlan(p, merged *plan.Plan, newDefaults bool) (own, pending *plan.Pl
 	})
 	own.EmptyStores, pending.EmptyStores = divide(p.EmptyStores, func(l plan.Location) bool { return slices.Contains(merged.EmptyStores, l) })
 	for _, child := range p.Children {
-		mergedChild := &plan.Plan{}
-		if i := slices.IndexFunc(merged.Children, func(m *plan.Plan) bool { return m.Stack == child.Stack }); i >= 0 {
-			mergedChild = merged.Children[i]
-		}
 		_, id, _ := stackname.Parent(child.Stack)
-		ownChild, pendingChild := separatePlan(child, mergedChild, newDefaults)
+		ownChild, pendingChild := separatePlan(child, childOf(merged, child.Stack), newDefaults)
 		own.AddChild(id, ownChild)
 		pending.AddChild(id, pendingChild)
 	}
@@ -200,6 +200,8 @@ func isPartOf(c, merged *plan.Change) bool {
 	samePolicies := c.DeletionPolicy == merged.DeletionPolicy && c.UpdateReplacePolicy == merged.UpdateReplacePolicy
 	switch {
 	case c.Type != merged.Type, !sameAction && !milder, facts.Effects != mergedFacts.Effects, c.Action != plan.Update && !samePolicies:
+		return false
+	case c.Refused != merged.Refused, !reflect.DeepEqual(c.Behind, merged.Behind): // such as by an edit of the mapping file or a parameter
 		return false
 	case mergedFacts.Reassigned && !facts.Reassigned: // the selection has lost its successor
 		return false

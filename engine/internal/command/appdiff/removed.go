@@ -35,7 +35,11 @@ func (c *comparison) findRemoved(ctx context.Context) {
 		case r.selected:
 			s.result.Plan = &plan.Plan{Stack: s.Name, Region: s.Region, Account: s.base.account, FromTemplates: true, AgainstCloudFormation: c.againstDeployed()}
 			s.result.Changed = true
-			s.warn("the stack %s is no longer in the app; a deploy does not delete it, so it stays deployed with its data", s.Name)
+			name := s.Name
+			if s.Environment != "" { // other environments may have a stack of that name
+				name = s.DisplayName + " in " + s.result.Place()
+			}
+			s.warn("the stack %s is no longer in the app; a deploy does not delete it, so it stays deployed with its data", name)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func TestBackfillThatOutlastsTheLimitOnlyWarns(t *testing.T) {
 	if len(done.Warnings) != 1 || !strings.Contains(done.Warnings[0], "index byDate is still backfilling") || len(done.Unawaited) != 1 {
 		t.Errorf("got %q and %v, want a warning and a status command", done.Warnings, done.Unawaited)
 	}
-	if comment := report.NewResultSection(l.lastRun).Body; !strings.Contains(comment, "Functions that query it are deployed anyway") {
+	if comment := report.NewResultSection(l.lastRun, "").Body; !strings.Contains(comment, "Functions that query it are deployed anyway") {
 		t.Errorf("the comment lacks the warning:\n%s", comment)
 	}
 

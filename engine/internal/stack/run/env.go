@@ -47,6 +47,7 @@ type Env struct {
 	others       map[string]*Env // by account id
 	locks        *heldLocks
 	publishSlots chan struct{}
+	muted        atomic.Bool // see [Env.Mute]
 
 	account      func(context.Context) (string, error)
 	knownAccount atomic.Pointer[string]

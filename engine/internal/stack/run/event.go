@@ -86,7 +86,8 @@ type Event struct {
 
 // Observe masks an event's text and passes the event to the observer.
 func (e *Env) Observe(ev Event) {
-	if e.Config.Observe == nil {
+	muted := e.Root().muted.Load() && ev.Kind != Detail
+	if e.Config.Observe == nil || muted {
 		return
 	}
 	if ev.Time.IsZero() {
@@ -99,6 +100,12 @@ func (e *Env) Observe(ev Event) {
 		ev.Text = e.Printable(ev.Region, ev.Text)
 	}
 	e.Config.Observe(ev)
+}
+
+// Mute drops the events of every account, apart from details, until the returned function is called.
+func (e *Env) Mute() (unmute func()) {
+	e.Root().muted.Store(true)
+	return func() { e.Root().muted.Store(false) }
 }
 
 // WarnStack emits a warning about a stack that has no Reporter.

@@ -1,0 +1,95 @@
+package appdiff
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/stack/app"
+	"github.com/org/cdkd-action/engine/internal/stack/run"
+)
+
+// This file finds where the base branch's stacks are, if an app declares environments. A stack without an
+// account or region matches a stack anywhere, which would hide that the pull request gives it another.
+
+func hasEnvironments(base *assembly.Assembly, targets []*app.Target) bool {
+	return len(base.Environments) > 0 || slices.ContainsFunc(targets, func(t *app.Target) bool { return t.Environment != "" })
+}
+
+// pinRegions puts the base assembly's stacks that name no region into the configured one.
+func pinRegions(env *run.Env, base *assembly.Assembly, targets []*app.Target) {
+	if !env.HasRegion() || !hasEnvironments(base, targets) {
+		return
+	}
+	for _, s := range base.Stacks {
+		s.Region = cmp.Or(s.Region, env.Region())
+	}
+}
+
+// locateBase gives each stack of the base assembly the account that has it, if the app now names accounts.
+// If the pull request adds the first environments, it also drops the stacks that leave the app before their
+// first deploy.
+func (k *check) locateBase(ctx context.Context) {
+	if len(k.head.Environments) == 0 {
+		return
+	}
+	adopts := len(k.base.Environments) == 0
+	k.base.Stacks = slices.DeleteFunc(k.base.Stacks, func(b *assembly.Stack) bool {
+		region := cmp.Or(b.Region, k.env.Region())
+		namesakes := slices.DeleteFunc(slices.Clone(k.head.Stacks), func(s *assembly.Stack) bool {
+			return s.Name != b.Name || cmp.Or(s.Region, k.env.Region()) != region
+		})
+		stays := slices.ContainsFunc(namesakes, func(s *assembly.Stack) bool { return s.AccountID == b.AccountID })
+		if stays || (!adopts && b.AccountID != "") {
+			return false
+		}
+		accounts, known := k.accountsWith(ctx, b, region)
+		if known && len(accounts) == 1 {
+			b.AccountID = accounts[0]
+		}
+		mayStay := b.AccountID == "" && len(namesakes) > 0
+		undeployed := known && len(accounts) == 0
+		return adopts && undeployed && !mayStay
+	})
+}
+
+// accountsWith returns the run's accounts in which state or CloudFormation has a stack. known is false if
+// the run cannot look in all the accounts that matter.
+func (k *check) accountsWith(ctx context.Context, s *assembly.Stack, region string) (accounts []string, known bool) {
+	for _, env := range k.env.All() {
+		if s.AccountID != "" && s.AccountID != env.AccountID() {
+			continue
+		}
+		deployed, err := isDeployed(ctx, env, s.Name, region)
+		if err != nil {
+			return nil, false
+		}
+		if deployed {
+			accounts = append(accounts, env.AccountID())
+		}
+		known = true
+	}
+	return accounts, known
+}
+
+func isDeployed(ctx context.Context, env *run.Env, name, region string) (bool, error) {
+	store, err := env.Store(ctx)
+	if err != nil {
+		return false, err
+	}
+	regions, err := store.Regions(ctx, name)
+	if err != nil || slices.Contains(regions, region) {
+		return true, err
+	}
+	status, err := env.CloudFormationStatus(ctx, name, region)
+	return status != "", err
+}
+
+// relocates reports whether s is new, and is the removed stack old in another account or region. Its name
+// may follow its environment.
+func (s *stack) relocates(old *stack) bool {
+	declared := s.Environment != "" || old.Environment != ""
+	sameStack := s.Name == old.Name || (declared && s.Path() == old.Path())
+	return s.isNew() && sameStack
+}

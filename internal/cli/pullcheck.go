@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/github"
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/guide"
+	"github.com/org/cdkd-action/internal/userfile"
+)
+
+// checksPullRequest reports whether the run is the one check of a pull request whose app this program deploys.
+func (s *step) checksPullRequest() bool {
+	return s.runs(ci.Diff) && s.in.OnlyNewChanges && !s.againstCloudFormation()
+}
+
+// checksFork reports whether that pull request is from a fork. A private repository can give forks a token
+// that could assume a role and comment, so the check does not rely on failures.
+func (s *step) checksFork() bool {
+	if !s.checksPullRequest() {
+		return false
+	}
+	pr, _, _ := github.PullRequestFromEnv(s.surface.Getenv) // the comment reports an unreadable event
+	return pr.Fork
+}
+
+// checkedPullRequest plans a pull request against state and its base branch. An error becomes the
+// result, so that it replaces the verdict of an earlier commit in the comment.
+func (s *step) checkedPullRequest(ctx context.Context) (*result.Run, error) {
+	run, err := s.planPullRequest(ctx)
+	if err == nil {
+		return run, nil
+	}
+	run = &result.Run{Command: "diff", Check: &result.Check{}, Message: s.secrets.Mask(err.Error()), Remedy: s.remedy(err), Page: page(err)}
+	run.Outcome, run.Reason = engine.Classify(err)
+	return run, nil
+}
+
+func (s *step) planPullRequest(ctx context.Context) (*result.Run, error) {
+	opt := engine.PullRequestOptions{Jobs: s.in.StackGroups, WithoutState: s.comparesWithBase(ctx)}
+	opt.Parameters, opt.GiveUpExports = s.in.Parameters, s.in.ExportsInUse == ci.ExportsWarn
+	opt.Consent = !s.checksFork() // no comment would show a fork's entry to the reviewers
+	opt.Fails = func(run *result.Run) bool { return s.in.FailOn.Findings(run) != nil }
+	var err error
+	opt.Selection, err = s.selection(ctx)
+	if err != nil && s.checksFork() { // a fork lacks the secrets that the app may need
+		return &result.Run{Command: "diff", Outcome: result.NoChange, Inconclusive: "the app was not synthesized"}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if opt.Moves, err = s.moves(); err != nil {
+		return nil, err
+	}
+	diff := s.diffOptions()
+	if diff.Router, err = s.routerOptions(); err != nil {
+		return nil, err
+	}
+	var missing string
+	if opt.Base, missing, err = s.baseAssembly(); err != nil {
+		return nil, err
+	}
+	opt.BaseMoves = baseMoves(opt.Base)
+	if opt.WithoutState {
+		s.noteTemplatesOnly()
+	}
+	run, _ := s.engine.CheckPullRequest(ctx, opt, diff)
+	if run.Inconclusive != "" {
+		run.Inconclusive = cmp.Or(missing, run.Inconclusive)
+	}
+	return run, nil
+}
+
+// baseMoves reads the copy of the mapping file that the synth action adds to an assembly. Without a
+// readable one, the base branch is planned without entries, so that the pull request's count as its own.
+func baseMoves(dir string) engine.Moves {
+	body, err := userfile.Read(filepath.Join(dir, report.MappingFile))
+	if dir == "" || err != nil {
+		return engine.Moves{}
+	}
+	moves, _ := engine.ParseMoves(body)
+	return moves
+}
+
+// readLabel looks for the label of accept-label, if that could let the diff pass.
+func (s *step) readLabel(ctx context.Context, run *result.Run) {
+	if s.in.AcceptLabel == "" || run.Outcome.ExitCode() != 0 || !s.in.FailOn.Rejects(run) {
+		return
+	}
+	ctx, cancel := s.window.Interruptible(ctx)
+	defer cancel()
+	state, err := github.ReadLabel(ctx, s.surface.Getenv, s.commentOptions(), s.in.AcceptLabel)
+	run.Label = result.Label{Name: s.in.AcceptLabel, State: state}
+	if err != nil {
+		s.noteOmission(ci.Annotation{
+			Title: "accept-label", Page: guide.GitHub.URL(version),
+			Message: "the label " + s.in.AcceptLabel + " was not checked; the job needs the permissions actions: read and pull-requests: read (" + err.Error() + ")",
+		})
+	}
+}

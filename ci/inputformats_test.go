@@ -30,6 +30,16 @@ func TestListInputsAcceptCommasLinesAndJSON(t *testing.T) {
 	}
 }
 
+func TestCheckKeepsTheLinesOfStacksApart(t *testing.T) {
+	want := defaults(Diff, func(in *Inputs) {
+		in.OnlyNewChanges, in.BaseApp = true, "base"
+		in.Stacks, in.StackGroups = []string{"A", "B", "{Dev,Prod}/C"}, [][]string{{"A", "B"}, {"{Dev,Prod}/C"}}
+	})
+	for _, text := range []string{"A, B # first\r\n\r\n{Dev,Prod}/C", "[\n\"A, B\",\n\"{Dev,Prod}/C\"\n]"} {
+		wantInputs(t, want, []string{"INPUT_COMMAND=diff", "INPUT_ONLY-NEW-CHANGES=true", "INPUT_BASE-APP=base", "INPUT_STACKS=" + text}, ActionCommand)
+	}
+}
+
 func TestInputsLoseTheirByteOrderMark(t *testing.T) {
 	context := func(in *Inputs) { in.Context = []string{"env=prod", "owner=shop"} }
 	for variable, change := range map[string]func(*Inputs){

@@ -39,7 +39,7 @@ func NewResultSection(run *result.Run, environment string) Section {
 
 // inEnvironment puts the name of an environment or Stage before a headline that lacks it.
 func inEnvironment(name, headline string) string {
-	startsStackName := strings.Contains(headline, "`"+name+"-")
+	startsStackName := strings.Contains(headline, "`"+name+"-") || strings.Contains(headline, "`"+name+"/")
 	if name == "" || startsStackName || strings.Contains(headline, code(name)) {
 		return headline
 	}

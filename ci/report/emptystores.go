@@ -31,7 +31,7 @@ func (a *renameAdvice) emptyStores() []string {
 			return strings.TrimLeft(strings.TrimPrefix(l.String(), l.TopStack()), ".~")
 		}
 		if stores := slices.DeleteFunc(slices.Clone(s.Plan.EmptyStores), detected); len(stores) > 0 {
-			lines = append(lines, wrap("Stack "+a.quote(s.Name+a.run.Apart(s))+" is new, so these data stores start empty: "+a.locations(stores, name)+".", a.width))
+			lines = append(lines, wrap("Stack "+a.quote(stackLabel(a.run, s))+" is new, so these data stores start empty: "+a.locations(stores, name)+".", a.width))
 		}
 	}
 	if lines == nil || fromTemplates(a.run) { // cdk deploy reads no mapping file

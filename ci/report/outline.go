@@ -116,7 +116,7 @@ func (o *outline) subject(in *scope, c *plan.Change) string {
 func (o *outline) place(in *scope, c *plan.Change) string {
 	apart := o.run.Apart(in.stack)
 	alone := len(o.run.Stacks) == 1 && in.plan == in.stack.Plan
-	inName := apart == "" && in.name(c.LogicalID) != c.LogicalID
+	inName := apartBesidePath(o.run, in.stack) == "" && in.name(c.LogicalID) != c.LogicalID
 	if alone || inName {
 		return ""
 	}

@@ -20,7 +20,7 @@ func changedStacksText(run *result.Run, all string, name func(string) string) st
 	case len(changed) == 0 || len(changed) == len(run.Stacks):
 		return all
 	case len(changed) == 1:
-		return name(changed[0].Name + run.Apart(changed[0]))
+		return name(stackLabel(run, changed[0]))
 	}
 	return fmt.Sprintf("%d of %s", len(changed), all)
 }

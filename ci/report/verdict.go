@@ -321,7 +321,7 @@ func (o *outline) stacks(match func(*result.Stack) bool) []*result.Stack {
 func (o *outline) stackNames(stacks []*result.Stack) string {
 	var names []string
 	for _, s := range stacks {
-		names = append(names, o.quote(s.Name+o.run.Apart(s)))
+		names = append(names, o.quote(stackLabel(o.run, s)))
 	}
 	return abridged(names)
 }

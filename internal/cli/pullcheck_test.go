@@ -62,7 +62,7 @@ func TestCheckLabelCoversOneCommit(t *testing.T) {
 				w.inputs["against"] = mode
 				w.cloudFormationHas("base/cdk.out")
 			}
-			w.want(false, checkFailed+" because of `fail-on: data-loss`.*prod/Api/Log.*"+howToAccept)
+			w.want(false, "1 to update in `prod/Api`", checkFailed+" because of `fail-on: data-loss`.*prod/Api/Log.*"+howToAccept)
 			w.label()
 			w.want(true, checkPassed+" because the label `accept-data-loss` accepts this commit.*prod/Api/Log")
 			w.push()

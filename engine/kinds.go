@@ -101,6 +101,7 @@ var kinds = []kind{
 	{guide.DeletionRefused, "", run.Is[*planner.DeletionError]},
 	{guide.DeletionRefused, "", run.Is[*planner.ExchangeError]},
 	{guide.ReplacementRefused, "", run.Is[*planner.ReplacementError]},
+	{guide.PreviewLogging, result.ReasonTemplate, run.Is[*planner.PreviewLoggingError]},
 	{guide.UpdateNotSupported, "", run.Is[*provider.UnsupportedUpdateError]},
 	{guide.MaskedValue, "", run.Is[*run.MaskedError]},
 	{guide.Reference, result.ReasonTemplate, run.Is[*reference.Error]},

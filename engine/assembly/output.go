@@ -12,9 +12,12 @@ import (
 // action unpacks it.
 const originFile = "cdkd-action-origin.txt"
 
+// previewFile marks the assembly that the synth action made for a preview.
+const previewFile = "cdkd-action-preview.txt"
+
 // fixedFiles are the files that are read by name. A synthesis need not overwrite them. Every other file is
 // read only if the manifest leads to it. synth/synthesize.sh and assembly/unpack.sh remove the same files.
-var fixedFiles = []string{ManifestFile, validationFile, originFile}
+var fixedFiles = []string{ManifestFile, validationFile, originFile, previewFile}
 
 // Discard prepares dir for a synthesis, so that no part of an earlier assembly passes for its output.
 // Assets stay, because the CDK reuses them.
@@ -26,6 +29,11 @@ func Discard(dir string) error {
 		}
 	}
 	return nil
+}
+
+func isPreview(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, previewFile))
+	return err == nil
 }
 
 var originCommit = regexp.MustCompile(` at commit (\S+)\s*$`)

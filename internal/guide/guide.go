@@ -117,6 +117,7 @@ const (
 	ResourceFailed        Page = "resource-failed"
 	FailedEarlier         Page = "failed-earlier"
 	DeletionRefused       Page = "deletion-refused"
+	PreviewLogging        Page = "preview-logging"
 	ReplacementRefused    Page = "replacement-refused"
 	UpdateNotSupported    Page = "update-not-supported"
 	FinalSnapshot         Page = "final-snapshot"

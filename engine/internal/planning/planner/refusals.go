@@ -36,6 +36,8 @@ func (p *Plan) findRefusals() {
 			p.refuse(c, err)
 		} else if err := p.readsEmptyAttribute(c); err != nil {
 			p.refuse(c, err)
+		} else if takesOverLogging(p.target, c) {
+			p.refuse(c, &PreviewLoggingError{LogicalID: c.LogicalID})
 		} else if c.Action == plan.Update {
 			p.checkUpdate(c, row)
 		} else if c.Restores != "" {

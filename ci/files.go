@@ -54,7 +54,7 @@ func (s *Surface) SetSummary(markdown string) error {
 	if path == "" {
 		return nil
 	}
-	text := report.Fit(s.scrub(markdown), maxSummaryBytes, "The rest is in the log.")
+	text := report.Fit(s.scrubReport(markdown), maxSummaryBytes, "The rest is in the log.")
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		return fmt.Errorf("write the step summary: %w", err)
 	}

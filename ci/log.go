@@ -19,7 +19,7 @@ func (s *Surface) Log() io.WriteCloser {
 	return &logWriter{lineWriter{write: func(line string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.log(s.scrub(line))
+		s.log(s.scrubReport(line))
 	}}}
 }
 

@@ -15,6 +15,8 @@ var outputSection = []Input{
 	{Name: "show-values", Field: func(in *Inputs) any { return &in.ShowValues }, Commands: slices.Concat(onApp, []Name{Drift, Rollback}),
 		Description: "Show the values at these property paths, although they may be sensitive.",
 		Details:     "An example is `Worker11F36D0F:Environment.Variables.LOG_LEVEL`. In place of the logical ID, you can write a construct path, a resource type, `Outputs` or `*`. In the property path, `*` matches any one name. For a container's variable, write the path as `ContainerDefinitions.Environment.LOG_LEVEL`. Known secrets and values that look like credentials stay hidden."},
+	{Name: "public-variables", Field: func(in *Inputs) any { return &in.PublicVariables }, Commands: slices.Concat(onApp, []Name{Drift, Rollback}),
+		Description: "Show the values of these environment variables, although their names suggest secrets."},
 	{Name: "show-nested", Field: func(in *Inputs) any { return &in.ShowNested }, Default: "false", Commands: []Name{StateShow},
 		Description: "Include nested stacks."},
 	{Name: "show-dependencies", short: "d", Field: func(in *Inputs) any { return &in.ShowDependencies }, Default: "false", Commands: []Name{List},

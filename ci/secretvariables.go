@@ -13,23 +13,25 @@ import (
 
 var notInLogicalID = regexp.MustCompile(`[^A-Za-z0-9]`)
 
-// SetPublicVariables names the variables that are not secrets, whatever [secret.IsSecretVariable] says.
-func (s *Surface) SetPublicVariables(public []string) {
-	secrets := &secret.Set{}
-	for _, variable := range s.environ {
+// HideSecretVariables hides the values of the secrets among variables ("name=value") in later reports. It skips
+// the names in public.
+func (s *Surface) HideSecretVariables(variables, public []string) {
+	for _, variable := range variables {
 		name, v, _ := strings.Cut(variable, "=")
 		if !secret.IsSecretVariable(name, v) || slices.Contains(public, name) {
 			continue
 		}
-		secrets.AddDerived(v)
+		s.secretVariables.AddDerived(v)
 		// The CDK builds some logical IDs from values, such as a subscription's from its URL.
 		if inID := notInLogicalID.ReplaceAllString(v, ""); secret.IsSecretVariable(name, inID) {
-			secrets.AddDerived(inID)
+			s.secretVariables.AddDerived(inID)
 		}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.secretVariables = secrets
+}
+
+// HideJobSecrets is like [Surface.HideSecretVariables] for the job's variables and the context input.
+func (s *Surface) HideJobSecrets(in *Inputs) {
+	s.HideSecretVariables(slices.Concat(s.environ, in.Context), in.PublicVariables)
 }
 
 // scrubReport is like scrub, but also hides the values of secret variables.

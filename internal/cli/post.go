@@ -42,6 +42,7 @@ func isPost(program string) bool { return filepath.Base(program) == postName }
 // container, releases locks that are provably abandoned, and reports pending operations. After a step
 // that finished, it only ends the GitHub deployment. It never fails the job.
 func (s *step) post(ctx context.Context, in *ci.Inputs) error {
+	s.surface.HideJobSecrets(in)
 	log := s.surface.Log()
 	defer log.Close()
 	s.in, s.log = in, newLog(log, in.Verbose)

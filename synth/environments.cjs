@@ -12,6 +12,9 @@ const OUTPUT = path.resolve('cdk.out');
 
 function checkContext({ name, context }, inputs) {
   for (const [key, value] of context) {
+    if (/[\r\n]/.test(value)) {
+      throw new Failure(`The context value ${key} of the environment ${name} has a line break, at which the cdk CLI would cut it. Pass it in variables instead.`);
+    }
     if (inputs.some((input) => input.startsWith(`${key}=`) && input !== `${key}=${value}`)) {
       throw new Failure(`The context input contradicts the value of ${key} for the environment ${name} in ${FILE}. Remove ${key} from the input.`);
     }

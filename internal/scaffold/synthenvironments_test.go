@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -152,6 +153,67 @@ func TestAnEnvironmentThatCannotBeSynthesizedStopsTheUpload(t *testing.T) {
 				t.Errorf("got %v", result.Err)
 			}
 		})
+	}
+}
+
+func TestAContextValueThatTheCDKWouldCutIsRefused(t *testing.T) {
+	const file = `{"environments": [{"name": "dev", "context": {"NOTES": "a\nb"}}]}`
+	r := withApp(t, `echo "$NOTES" >cdk.out/seen`, environments.File, file)
+	wantText(t, fmt.Sprint(r.try(synthJob("install: false"), "push").Err), "Pass it in variables instead", true)
+	writeFiles(t, r.source, environments.File, strings.Replace(file, "context", "variables", 1))
+	r.run(synthJob("install: false"), "push")
+	wantFiles(t, r.uploaded(), map[string]string{"dev/seen": "a\nb\n"})
+}
+
+// withCDK is like withApp for the real CDK, which has no credentials.
+func withCDK(t *testing.T, app string, files ...string) *runner {
+	modules := os.Getenv("CDK_MODULES")
+	if modules == "" {
+		t.Skip("needs CDK_MODULES: the node_modules directory of examples/shop")
+	}
+	r := withApp(t, "", append(files, "cdk.json", `{"app": "node app.js", "notices": false}`, "app.js", "const cdk = require('aws-cdk-lib');"+app)...)
+	r.stub("npx", fmt.Sprintf(`shift 2; exec env -i PATH="$PATH" HOME=%q NODE_PATH=%q CDK_DEFAULT_ACCOUNT="$CDK_DEFAULT_ACCOUNT" AWS_REGION="$AWS_REGION" \
+		AWS_EC2_METADATA_DISABLED=true CDK_DISABLE_CLI_TELEMETRY=true CDK_DISABLE_VERSION_CHECK=true node %[2]q/aws-cdk/bin/cdk "$@"`, r.Home, modules))
+	return r
+}
+
+// An asset's hash is in the template, so any file of dev's synthesis would change prod's.
+func TestAnEnvironmentGetsTheTemplateOfAPlainSynthesis(t *testing.T) {
+	r := withCDK(t, `
+		const app = new cdk.App();
+		const stack = new cdk.Stack(app, 'Shop', { env: { region: process.env.CDK_DEFAULT_REGION } });
+		const code = new cdk.aws_s3_assets.Asset(stack, 'Code', { path: '.', exclude: ['cdk.out', '.git', 'cdkd-environments.json'] });
+		new cdk.CfnWaitConditionHandle(stack, 'Handle');
+		new cdk.CfnOutput(stack, 'Key', { value: [app.node.tryGetContext('env'), stack.region, code.s3ObjectKey].join(' ') });`)
+	const build = `install: false, build: 'touch "built-$AWS_REGION"'`
+	r.run(synthJob(build+", context: env=prod"), "push")
+	plain := r.uploaded()["Shop.template.json"]
+	wantText(t, plain, "prod eu-west-1 ", true)
+
+	writeFiles(t, r.source, environments.File, devAndProd)
+	r.run(synthJob(build), "push")
+	files := r.uploaded()
+	wantText(t, files["dev/Shop.template.json"], "dev us-east-1 ", true)
+	wantFiles(t, files, map[string]string{"prod/Shop.template.json": plain})
+}
+
+func TestTheAdviceRemovesTheLoggingRoleFromAPreview(t *testing.T) {
+	advice := captures(regexp.MustCompile("(?m)^(new .*)"), readText(t, "../../docs/errors/preview-logging.md"))[0]
+	r := withCDK(t, `
+		const apigateway = cdk.aws_apigateway, preview = new cdk.Stage(new cdk.App(), 'Preview-1');
+		new apigateway.RestApi(new cdk.Stack(preview, 'Before'), 'Api', { cloudWatchRole: true }).root.addMethod('GET');
+		new apigateway.RestApi(new cdk.Stack(preview, 'Default'), 'Api').root.addMethod('GET');
+		(function () { return `+advice+` }).call(new cdk.Stack(preview, 'After')).root.addMethod('GET');`)
+	r.run(synthJob("install: false, preview: Preview-1"), "pull_request")
+	templates := 0
+	for name, text := range r.uploaded() {
+		if strings.HasSuffix(name, ".template.json") {
+			templates++
+			wantText(t, text, "AWS::ApiGateway::Account", strings.Contains(name, "Before"))
+		}
+	}
+	if templates != 3 {
+		t.Errorf("found %d templates", templates)
 	}
 }
 

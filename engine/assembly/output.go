@@ -16,7 +16,7 @@ const originFile = "cdkd-action-origin.txt"
 const previewFile = "cdkd-action-preview.txt"
 
 // fixedFiles are the files that are read by name. A synthesis need not overwrite them. Every other file is
-// read only if the manifest leads to it. synth/synthesize.sh and assembly/unpack.sh remove the same files.
+// read only if the manifest leads to it. synth/synthesize.sh and assembly/unpack.sh remove them too.
 var fixedFiles = []string{ManifestFile, validationFile, originFile, previewFile}
 
 // Discard prepares dir for a synthesis, so that no part of an earlier assembly passes for its output.

@@ -31,7 +31,8 @@ func Discard(dir string) error {
 	return nil
 }
 
-func isPreview(dir string) bool {
+// IsPreview reports whether the synth action made the assembly in dir for a preview.
+func IsPreview(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, previewFile))
 	return err == nil
 }

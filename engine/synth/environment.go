@@ -61,6 +61,9 @@ func Environment(environ []string, opt EnvironmentOptions) []string {
 // environment returns the environment of the app and its build command.
 func (s *synthesis) environment() []string {
 	env := Environment(s.Environ, s.Environment)
+	for name, v := range s.Variables {
+		env = append(without(env, name), name+"="+v)
+	}
 	for i, v := range env {
 		if strings.HasPrefix(v, "PATH=") {
 			env[i] = strings.Join(append([]string{v}, projectPrograms(s.Dir)...), string(filepath.ListSeparator))

@@ -1,6 +1,7 @@
 package synth
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -123,8 +124,8 @@ func (s *synthesis) withCDKVariables(env []string, contextVariable string) []str
 	if s.Region != "" {
 		set = append(set, "CDK_DEFAULT_REGION="+s.Region)
 	}
-	if s.account != "" {
-		set = append(set, "CDK_DEFAULT_ACCOUNT="+s.account)
+	if account := cmp.Or(s.DefaultAccount, s.account); account != "" {
+		set = append(set, "CDK_DEFAULT_ACCOUNT="+account)
 	}
 	if !s.Validate {
 		set = append(set, "CDK_VALIDATION=false")

@@ -16,6 +16,10 @@ type Inputs struct {
 	// Repeated has further flags for each command that repeats or continues the run. A flag that
 	// takes no separate value has an empty one.
 	Repeated map[string][][2]string
+	// StackArgument, if set, returns the argument that selects a named stack, such as prod/Api for Api.
+	// It gets Account, and the region of the command or else StackRegion. Either may be "".
+	StackArgument        func(name, account, region string) string
+	Account, StackRegion string
 	// ReaderLacksAssembly means that --app names an assembly of which the reader has only an earlier version.
 	ReaderLacksAssembly bool
 }
@@ -105,7 +109,7 @@ func (in Inputs) AddFlags(command string) (completed string, withheld []string) 
 	if len(words) < 2 {
 		return command, nil
 	}
-	command = strings.Join(words, " ")
+	command = strings.Join(in.withStackArguments(words), " ")
 	for _, flag := range in.flagsFor(words) {
 		if flag[1] == "" {
 			command += Words(flag[0])
@@ -144,7 +148,7 @@ func (in Inputs) Complete(text string) string {
 	var b strings.Builder
 	for _, part := range Split(text) {
 		if part.Kind == Prose || !knownProgram.MatchString(part.Text) {
-			b.WriteString(part.String())
+			b.WriteString(in.withStackInput(part).String())
 			continue
 		}
 		b.WriteString(in.completePart(part))

@@ -25,7 +25,8 @@ func (s *step) appFlags() (flags [][2]string) {
 	if s.surface.InStep() && strings.Contains(app, " ") {
 		app = secret.Masked // a command line may contain a secret, and GitHub does not mask comments
 	}
-	add("--app", app, true)
+	// The file gives a synthesis its environment's settings, and the cdk CLI's output would be refused.
+	add("--app", app, s.environments.chosen == nil || !s.readerLacksAssembly())
 	add("--working-directory", in.WorkingDirectory, in.WorkingDirectory != ".")
 	add("--context", secret.Masked, len(in.Context) > 0)
 	add("--parameters", secret.Masked, len(in.Parameters) > 0)
@@ -52,9 +53,9 @@ func (s *step) readerLacksAssembly() bool {
 
 // omitsRole reports whether advice leaves out a workflow's role, which a person cannot assume. With
 // several accounts the role stays, because nothing else selects the account, except that the role
-// of a drift check may be read-only.
+// of a drift check may be read-only, and that an environment's prefix checks the account.
 func (s *step) omitsRole() bool {
-	selectsAccount := len(s.in.RoleARNs) > 1 && s.in.Command != ci.Drift
+	selectsAccount := len(s.in.RoleARNs) > 1 && s.in.Command != ci.Drift && s.environments.chosen == nil
 	return s.surface.InStep() && !selectsAccount
 }
 
@@ -79,7 +80,11 @@ func (s *step) adviceInputs(account string) advice.Inputs {
 	if s.in.StatePrefix != state.DefaultPrefix {
 		flags = append(flags, [2]string{"--state-prefix", s.in.StatePrefix})
 	}
-	return advice.Inputs{Flags: flags, Repeated: s.repeatedFlags(), Mask: s.secrets.MaskName, ReaderLacksAssembly: s.readerLacksAssembly()}
+	in := advice.Inputs{Flags: flags, Repeated: s.repeatedFlags(), Mask: s.secrets.MaskName, ReaderLacksAssembly: s.readerLacksAssembly()}
+	if s.environments.chosen != nil && s.engine != nil {
+		in.StackArgument, in.Account = s.stackArgument, cmp.Or(account, s.engine.KnownAccount())
+	}
+	return in
 }
 
 // remedy returns the advice for an error that belongs to no stack.
@@ -89,7 +94,7 @@ func (s *step) remedy(err error) string {
 	}
 	in := s.adviceInputs("")
 	if len(s.in.RoleARNs) > 1 { // the account that failed is unknown
-		in.Flags = s.appFlags()
+		in.Flags, in.Account = s.appFlags(), ""
 	}
 	return in.Complete(engine.Remedy(err))
 }

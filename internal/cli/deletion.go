@@ -21,7 +21,7 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 		return nil
 	}
 	return func(preview *result.Run, stores []plan.Location) bool {
-		preview.Mapping = s.mappingAdvice()
+		preview.Mapping = s.mappingAdvice(preview)
 		if !s.in.JSON {
 			s.printRun(preview)
 		}

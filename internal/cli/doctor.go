@@ -27,6 +27,7 @@ func (s *step) doctor(ctx context.Context) error {
 	ctx, cancel := s.window.Interruptible(ctx)
 	defer cancel()
 	found, dir := s.examineApp(ctx)
+	found = append(found, s.examineEnvironments()...)
 	found = append(found, s.engine.Doctor(ctx, dir)...)
 	found = append(found, s.examineGitHub(ctx)...)
 	if err := ctx.Err(); err != nil {
@@ -68,6 +69,19 @@ func (s *step) examineApp(ctx context.Context) (found []result.Finding, dir stri
 	}
 	found = append(found, result.Finding{Subject: subject, Verdict: result.OK, Text: "synthesized by the command " + app.Command + ", which was not run"})
 	return append(found, s.examineNode(ctx, app.Command)...), ""
+}
+
+// examineEnvironments checks the file that declares the app's environments, if there is one.
+func (s *step) examineEnvironments() []result.Finding {
+	const subject = "environments"
+	all, err := s.readEnvironments()
+	switch {
+	case err != nil:
+		return []result.Finding{{Subject: subject, Verdict: result.Fail, Text: err.Error(), Remedy: engine.Remedy(err), Reason: result.ReasonInput}}
+	case all == nil:
+		return nil
+	}
+	return []result.Finding{{Subject: subject, Verdict: result.OK, Text: strings.Join(namesOf(all), ", ")}}
 }
 
 // examineNode checks for Node.js if the app appears to need it.

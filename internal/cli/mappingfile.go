@@ -63,12 +63,12 @@ func (s *step) writeMapping(f mappingFile) error {
 }
 
 // mappingAdvice describes the mapping file, and the command that records this run's possible moves in it.
-func (s *step) mappingAdvice() result.Mapping {
+func (s *step) mappingAdvice(run *result.Run) result.Mapping {
 	if !slices.Contains([]ci.Name{ci.Deploy, ci.Diff, ci.Check, ci.Refactor}, s.in.Command) {
 		return result.Mapping{}
 	}
 	f, _ := s.readMapping() // the command has already read it
-	command, same := s.recordCommand()
+	command, same := s.recordCommand(run)
 	return result.Mapping{
 		File: s.path(f.name), HasEntries: len(f.document().List("environments")) > 0, Command: command, Withheld: strings.Join(same, ", "),
 		Disposable: slices.Contains(s.in.LoseData, "true"),
@@ -76,8 +76,12 @@ func (s *step) mappingAdvice() result.Mapping {
 }
 
 // recordCommand returns the command that records this run's possible moves. See [step.followUp].
-func (s *step) recordCommand() (command string, same []string) {
-	return s.followUp(ci.Refactor, append(slices.Clone(s.in.Stacks), "--write"))
+func (s *step) recordCommand(run *result.Run) (command string, same []string) {
+	selection, account := slices.Clone(s.in.Stacks), ""
+	if sources := stacksToAdviseOn(run, func(st *result.Stack) bool { return mayMoveFrom(run, st) }); sources != nil {
+		selection, account = s.advisedEnvironments(run, sources)
+	}
+	return s.followUp(ci.Refactor, append(selection, "--write"), account)
 }
 
 func (f mappingFile) document() *value.Object {

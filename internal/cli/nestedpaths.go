@@ -44,7 +44,12 @@ func nestedStacksByName(app *assembly.Assembly) map[string][]appStack {
 				name, _ := plan.Unhashed(id)
 				path = shown + "/" + name
 			}
-			for _, name := range []string{path, child.name, stackname.ToSlash(child.name)} {
+			prefix := assembly.Prefix(parent.top.Environment)
+			names := []string{prefix + path, prefix + child.name, prefix + stackname.ToSlash(child.name)}
+			if prefix != "" { // the form in advised commands
+				names = append(names, parent.top.ID+strings.TrimPrefix(child.name, parent.top.Name))
+			}
+			for _, name := range names {
 				if !slices.Contains(all[name], child) {
 					all[name] = append(all[name], child)
 				}
@@ -53,7 +58,7 @@ func nestedStacksByName(app *assembly.Assembly) map[string][]appStack {
 		}
 	}
 	for _, top := range app.Stacks {
-		visit(appStack{top, top.Name}, top.DisplayName, &assembly.Nested{Template: top.Template, Nested: top.Nested})
+		visit(appStack{top, top.Name}, top.Path(), &assembly.Nested{Template: top.Template, Nested: top.Nested})
 	}
 	return all
 }

@@ -66,7 +66,7 @@ func (s *step) offerMoves(ctx context.Context) func(*result.Run) (*engine.Moves,
 	}
 	considered := map[string]bool{}
 	return func(preview *result.Run) (*engine.Moves, error) {
-		entries := moveChooser{s, s.mappingAdvice().File, true, considered}.choose(ctx, preview)
+		entries := moveChooser{s, s.mappingAdvice(preview).File, true, considered}.choose(ctx, preview)
 		if entries == nil {
 			return nil, nil
 		}
@@ -136,7 +136,7 @@ func (s *step) writeMoves(ctx context.Context) error {
 		}
 	}
 	s.done(added != nil)
-	diff.Mapping = s.mappingAdvice()
+	diff.Mapping = s.mappingAdvice(diff)
 	return s.show(recordedJSON(diff, added), s.writtenText(diff, added, replaced))
 }
 

@@ -30,12 +30,20 @@ func (s *step) hasPatterns() bool {
 // use one name in several environments. The app is not run if only stack names are given, so that
 // these commands work when the app is broken.
 func (s *step) resolveStackPaths(ctx context.Context) error {
+	inEnvironment := s.environments.only() != "" && s.selectsFromState()
+	// Drift can compare the stacks of several regions, for which it needs the app.
+	namesOneStack := len(s.in.Stacks) == 1 && !strings.ContainsAny(s.in.Stacks[0], wildcards)
 	switch {
+	case s.runs(ci.Drift) && inEnvironment && (namesOneStack || s.environments.byName):
+		if err := s.resolveInEnvironment(ctx); err != nil {
+			return err
+		}
+		return s.resolveDriftPaths(ctx)
 	case s.runs(ci.Drift):
 		return s.resolveDriftPaths(ctx)
 	case s.runs(ci.Import):
 		return s.resolveImportPath(ctx)
-	case !s.hasPatterns():
+	case !s.hasPatterns() && !inEnvironment:
 		return nil
 	}
 	takesOne := false
@@ -48,6 +56,18 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 	default:
 		return nil
 	}
+	resolve := s.resolveInApp
+	if inEnvironment {
+		resolve = s.resolveInEnvironment
+	}
+	err := resolve(ctx)
+	if err == nil && takesOne && len(s.in.Stacks) > 1 {
+		return selectionError("name one of them", "%s takes one stack, but the pattern matches %s", s.in.Command, strings.Join(s.in.Stacks, ", "))
+	}
+	return err
+}
+
+func (s *step) resolveInApp(ctx context.Context) error {
 	dir, err := s.assembly(ctx, false)
 	if err != nil {
 		return s.suggestStackNames(ctx, err, s.in.Stacks)
@@ -60,11 +80,7 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = s.selectByName(ctx, app, nested, others)
-	if err == nil && takesOne && len(s.in.Stacks) > 1 {
-		return selectionError("name one of them", "%s takes one stack, but the pattern matches %s", s.in.Command, strings.Join(s.in.Stacks, ", "))
-	}
-	return err
+	return s.selectByName(ctx, app, nested, others)
 }
 
 func selectionError(next, format string, args ...any) error {

@@ -133,11 +133,11 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 			})
 		}
 		wg.Wait()
-		var refused []string
+		var refused []*app.Target
 		requested := false
 		for n, t := range a.Targets {
 			if errs[n] != nil {
-				refused = append(refused, t.DisplayName)
+				refused = append(refused, t)
 				requested = requested || !t.Dependency
 			}
 		}
@@ -147,12 +147,24 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 		}
 		// Suggest one command for all the stacks, because a stack cannot be imported without the
 		// stacks that read its outputs.
-		command := a.Env.Aim(advice.Code(advice.Command("import", append(refused, "--migrate-from-cloudformation")...)))
+		command := a.Env.Aim(advice.Code(migrationCommands(refused)))
 		if !requested {
 			return &run.RemedyError{Err: err, Next: "to leave dependencies to CloudFormation, pass --exclusively; in a workflow, exclusively: true. To migrate them instead: " + command}
 		}
 		return &run.RemedyError{Err: err, Next: "import them first: " + command + ". Or rename the stacks and their resources" + advice.RenameStackEffect}
 	})
+}
+
+// migrationCommands returns a command line that imports the stacks, with one command for each environment.
+func migrationCommands(targets []*app.Target) string {
+	var commands, stacks []string
+	for i, t := range targets {
+		stacks = append(stacks, t.DisplayName)
+		if i+1 == len(targets) || targets[i+1].Environment != t.Environment {
+			commands, stacks = append(commands, advice.Command("import", append(stacks, "--migrate-from-cloudformation")...)), nil
+		}
+	}
+	return strings.Join(commands, " && ")
 }
 
 // DeclaresNames reports whether a stack or its nested stacks give a resource a fixed name that must

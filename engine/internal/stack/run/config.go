@@ -60,6 +60,9 @@ type Config struct {
 	// RepeatedFlags has further pairs for the suggested commands that repeat or continue the run, by the
 	// command's name. A flag that takes no separate value has an empty one.
 	RepeatedFlags map[string][][2]string
+	// StackArgument, if set, returns the argument by which a suggested command selects a stack, such as
+	// prod/Api for Api. The account and region are "" if unknown.
+	StackArgument func(name, account, region string) string
 	// OmitRoleInAdvice keeps RoleARN out of suggested commands, because their readers cannot assume it.
 	// The commands name the state bucket instead.
 	OmitRoleInAdvice bool

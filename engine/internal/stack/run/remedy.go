@@ -79,6 +79,7 @@ func (e *Env) aimIn(region, text string) string { return e.adviceInputs(region).
 
 func (e *Env) adviceInputs(region string) advice.Inputs {
 	in := advice.Inputs{Flags: slices.Clip(e.Config.AppFlags), Repeated: e.Config.RepeatedFlags, Region: region, Mask: e.Mask}
+	in.StackArgument, in.Account, in.StackRegion = e.Config.StackArgument, e.AccountID(), region
 	bucket := e.Config.Bucket.Input
 	switch {
 	case e.Config.RoleARN == "":
@@ -104,7 +105,7 @@ func (e *Env) Printable(region, text string) string { return e.Mask(e.aimIn(regi
 // suggested commands get no role or state bucket flags, because it is unknown which account failed.
 func (e *Env) RunRemedy(err error) string {
 	if len(e.Config.Others) > 0 {
-		return advice.Inputs{Flags: e.Config.AppFlags, Repeated: e.Config.RepeatedFlags, Mask: e.Mask}.Complete(Remedy(err))
+		return advice.Inputs{Flags: e.Config.AppFlags, Repeated: e.Config.RepeatedFlags, Mask: e.Mask, StackArgument: e.Config.StackArgument}.Complete(Remedy(err))
 	}
 	return e.Aim(Remedy(err))
 }

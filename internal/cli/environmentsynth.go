@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/synth"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/environments"
+)
+
+// synthesizeEnvironments runs the app once for each chosen environment, and returns the assembly that has
+// them all. It has the layout of the synth action's.
+func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options) (*synth.Result, error) {
+	var chosen []environments.Environment
+	for _, e := range s.environments.chosen {
+		resolved, err := e.Resolve(s.surface.Getenv)
+		if err != nil {
+			return nil, inputErrorOf(err)
+		}
+		chosen = append(chosen, resolved)
+	}
+	if err := os.MkdirAll(shared.Output, 0o755); err != nil {
+		return nil, fmt.Errorf("create the output directory: %w", err)
+	}
+	if err := s.claimOutput(shared.Output); err != nil {
+		return nil, err
+	}
+	if err := assembly.Discard(shared.Output); err != nil {
+		return nil, fmt.Errorf("remove the previous assembly: %w", err)
+	}
+	whole := &synth.Result{Dir: shared.Output}
+	var folders []assembly.Environment
+	for _, e := range chosen {
+		s.log.Info().Msg("synthesizing the environment " + e.Name)
+		opt, err := optionsFor(e, shared)
+		if err != nil {
+			return nil, err
+		}
+		opt.Validate = s.validatesTemplates(opt.Overrides)
+		made, err := synth.Synthesize(ctx, opt)
+		if err != nil {
+			return nil, fmt.Errorf("environment %s: %w", e.Name, err)
+		}
+		whole.ContextFile, whole.Saved = made.ContextFile, append(whole.Saved, made.Saved...)
+		if made.Failed != nil {
+			earlier := cmp.Or(whole.Failed, &synth.LookupError{})
+			whole.Failed = &synth.LookupError{Dir: made.Failed.Dir, Answers: slices.Concat(earlier.Answers, made.Failed.Answers)}
+		}
+		folders = append(folders, assembly.Environment{Name: e.Name, AccountID: e.Account, Region: e.Region})
+	}
+	return whole, assembly.WriteEnvironments(shared.Output, folders)
+}
+
+// optionsFor adds the settings of a resolved environment to the options that all share.
+func optionsFor(e environments.Environment, opt synth.Options) (synth.Options, error) {
+	var entries []string
+	for _, key := range slices.Sorted(maps.Keys(e.Context)) {
+		entries = append(entries, key+"="+e.Context[key])
+	}
+	own, err := synth.ParseContext(entries)
+	if err != nil {
+		return opt, err
+	}
+	overrides := value.NewObject()
+	for _, values := range []*value.Object{opt.Overrides, own} {
+		for key, v := range values.All() {
+			overrides.Set(key, v)
+		}
+	}
+	opt.Overrides, opt.Output, opt.Claim = overrides, filepath.Join(opt.Output, e.Name), nil
+	opt.DefaultAccount, opt.Region = e.Account, cmp.Or(e.Region, opt.Region)
+	opt.Variables = map[string]string{}
+	maps.Copy(opt.Variables, e.Variables)
+	if e.Region != "" {
+		opt.Variables["AWS_REGION"], opt.Variables["AWS_DEFAULT_REGION"] = e.Region, e.Region
+	}
+	return opt, nil
+}

@@ -34,9 +34,9 @@ func (t *layout) gaps() string {
 	return b.String()
 }
 
-// incompleteNote says what follows from a gap or a missing base branch, or returns "".
+// incompleteNote says what follows from a gap, or returns "".
 func (o *outline) incompleteNote() string {
-	if o.run.Check == nil || !o.run.Check.Incomplete {
+	if o.run.Gaps() == nil {
 		return ""
 	}
 	const unreviewed = "This does not count as a reviewed plan."
@@ -44,7 +44,7 @@ func (o *outline) incompleteNote() string {
 	for _, g := range o.run.Gaps() {
 		n += len(g.Stacks)
 	}
-	if n == 0 || o.run.Inconclusive != "" {
+	if o.run.Inconclusive != "" {
 		return unreviewed
 	}
 	return sentence(amount.Of(n, "stack")) + amount.Form(n, " is", " are") + " only compared with the base branch. " + unreviewed

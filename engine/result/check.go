@@ -5,12 +5,10 @@ type Check struct {
 	// WithState is false if the run only compared the app with the base branch, as it does for a fork.
 	WithState bool
 	// Gaps are the errors that kept stacks from being planned against state. [Run.Own] compares those
-	// stacks with the base branch instead.
+	// stacks with the base branch instead. No plan of a run with gaps counts as reviewed.
 	Gaps []Gap
 	// Unassigned has the display names of the stacks that the pull request adds and no job deploys.
 	Unassigned []string
-	// Incomplete is set if the plans must not count as reviewed, because of Gaps or a missing base branch.
-	Incomplete bool
 }
 
 // A Gap is an error that the pull request did not cause, such as a role that cannot be assumed.

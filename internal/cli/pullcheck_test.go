@@ -200,7 +200,6 @@ func TestCheckAgainstCloudFormationDistrustsAnEditedWorkflow(t *testing.T) {
 
 func TestCheckLetsTheLabelAcceptAGap(t *testing.T) {
 	for name, breakIt := range map[string]func(*pullWorld){
-		"the base branch is missing": func(w *pullWorld) { w.synth("base/cdk.out", "") },
 		"the first role is refused":  func(w *pullWorld) { w.distrust.Store(roleIn("A")) },
 		"the second role is refused": func(w *pullWorld) { w.distrust.Store(roleIn("B")) },
 		"the bucket is missing":      func(w *pullWorld) { w.inputs["state-bucket"] = "missing" },
@@ -221,6 +220,17 @@ func TestCheckLetsTheLabelAcceptAGap(t *testing.T) {
 				t.Errorf("the deploy passed: %t, want no reviewed plan:\n%s", passed, log)
 			}
 		})
+	}
+}
+
+func TestCheckRecordsAReviewWithoutTheBaseBranch(t *testing.T) {
+	w := newPullWorld(t)
+	w.propose("", twoAccounts)
+	w.want(false, checkFailed+".*"+howToAccept, "base branch was not synthesized", "!does not count as a reviewed plan")
+	w.label()
+	w.want(true, "accepts this commit")
+	if log, passed := w.deployReviewed("prod", "B"); !passed {
+		t.Errorf("the reviewed plan was refused:\n%s", log)
 	}
 }
 

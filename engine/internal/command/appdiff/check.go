@@ -92,12 +92,12 @@ func (k *check) run(ctx context.Context) (err error) {
 
 func (k *check) readBase() {
 	if k.opt.Base == "" {
-		k.res.Inconclusive, k.res.Check.Incomplete = "the base branch was not synthesized", true
+		k.res.Inconclusive = "the base branch was not synthesized"
 		return
 	}
 	base, err := assembly.Read(k.opt.Base)
 	if err != nil {
-		k.res.Inconclusive, k.res.Check.Incomplete = "the base assembly could not be read: "+k.env.Mask(err.Error()), true
+		k.res.Inconclusive = "the base assembly could not be read: " + k.env.Mask(err.Error())
 		return
 	}
 	k.base, k.res.Check.Unassigned = base, k.jobs.unassigned(base)

@@ -133,7 +133,6 @@ func (k *check) isGap(gap result.Gap, merged string) bool {
 
 func (k *check) addGap(gap result.Gap) {
 	found := k.res.Check
-	found.Incomplete = true
 	i := slices.IndexFunc(found.Gaps, func(g result.Gap) bool { return g.Message == gap.Message })
 	if i < 0 {
 		found.Gaps = append(found.Gaps, gap)

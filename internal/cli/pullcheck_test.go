@@ -346,6 +346,30 @@ func TestCheckComparesEnvironments(t *testing.T) {
 	}
 }
 
+func TestCheckDoubtsAFirstAccountThatLacksTheStack(t *testing.T) {
+	w := newPullWorld(t)
+	w.deployed("Api=Orders", "B")
+	propose := func(base, head, account, baseHash string) {
+		w.propose(base, head)
+		w.inputs["role-arn"] = roleIn(account)
+		w.write("cdk.out/cdkd-action-workflow.txt", "same\n")
+		w.write("base/cdk.out/cdkd-action-workflow.txt", baseHash)
+	}
+	const doubted = checkFailed + ".*" + howToAccept
+	propose("prod@:Api=Orders", "prod@B:Api=Orders", "B", "same\n")
+	w.want(true)
+	propose("prod@:Api=Jobs", "prod@A:Api=Jobs", "A", "same\n")
+	w.want(true)
+	propose("Api=Orders", "prod@A:Api=Orders", "A", "") // the first workflows
+	w.want(true)
+	propose("prod@:Api=Orders", "prod@A:Api=Orders", "A", "same\n")
+	w.want(false, doubted, "data stores of prod/Api start empty.*has no role")
+	propose("Api=Orders", "prod@A:Api~Prod=Orders", "A", "same\n")
+	w.want(false, doubted, "has no role")
+	w.label()
+	w.want(true)
+}
+
 func TestCheckFitsAFirstPlanIntoOneComment(t *testing.T) {
 	w := newPullWorld(t)
 	var tables []string

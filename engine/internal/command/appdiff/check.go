@@ -170,7 +170,7 @@ func (k *check) addComparison(ctx context.Context) {
 			whole := k.res.Stacks[slices.IndexFunc(k.res.Stacks, named(between.DisplayName))]
 			own.Stacks[i] = k.withUndeployed(own.Stacks[i], whole, between.result)
 			if k.workflow == editedWorkflow && !between.isNew() {
-				noteUnknownOrigin(k.res, whole)
+				noteUnknownOrigin(k.res, whole, workflowRelocates)
 			}
 		}
 	}

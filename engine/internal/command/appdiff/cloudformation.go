@@ -81,7 +81,7 @@ func Diff(ctx context.Context, env *run.Env, opt Options) (*result.Run, error) {
 		res.Unseparated = editsWorkflow
 		for _, s := range c.stacks {
 			if c.merged.find(s.Target) != nil {
-				noteUnknownOrigin(res, s.result)
+				noteUnknownOrigin(res, s.result, workflowRelocates)
 			}
 		}
 	default:

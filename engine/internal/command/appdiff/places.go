@@ -50,8 +50,27 @@ func (k *check) locateBase(ctx context.Context) {
 		}
 		mayStay := b.AccountID == "" && len(namesakes) > 0
 		undeployed := known && len(accounts) == 0
+		if undeployed && b.AccountID == "" {
+			k.noteUnlocated(b)
+		}
 		return adopts && undeployed && !mayStay
 	})
+}
+
+// noteUnlocated makes the run inconclusive if the app gives an account to a stack of the base branch that
+// none of the run's accounts has, and its data stores start empty there. A base branch with workflows has
+// probably deployed that stack, in an account for which the pull request keeps no role.
+func (k *check) noteUnlocated(b *assembly.Stack) {
+	if workflowHash(k.opt.Base) == "" {
+		return
+	}
+	for _, s := range k.head.Stacks {
+		i := slices.IndexFunc(k.res.Stacks, named(s.DisplayName))
+		sameStack := s.Name == b.Name || s.Path() == b.Path()
+		if i >= 0 && sameStack && s.AccountID != "" {
+			noteUnknownOrigin(k.res, k.res.Stacks[i], "the base branch may have deployed that stack to an account in which this check has no role")
+		}
+	}
 }
 
 // accountsWith returns the run's accounts in which state or CloudFormation has a stack. known is false if

@@ -15,7 +15,10 @@ import (
 // workflowFile is where the synth action puts a hash of its workflow, as the synthesized commit has it.
 const workflowFile = "cdkd-action-workflow.txt"
 
-const editsWorkflow = "this pull request changes the workflow that synthesizes both branches"
+const (
+	editsWorkflow     = "this pull request changes the workflow that synthesizes both branches"
+	workflowRelocates = "the edited workflow may have changed that stack's name, account or region"
+)
 
 // A workflowChange says what a pull request does to the workflow that synthesizes the app.
 type workflowChange int
@@ -26,12 +29,13 @@ const (
 	editedWorkflow
 )
 
+func workflowHash(dir string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, workflowFile)) // other assemblies lack the file
+	return strings.TrimSpace(string(text))
+}
+
 func compareWorkflows(headDir, baseDir string) workflowChange {
-	hash := func(dir string) string {
-		text, _ := os.ReadFile(filepath.Join(dir, workflowFile)) // other assemblies lack the file
-		return strings.TrimSpace(string(text))
-	}
-	switch head, base := hash(headDir), hash(baseDir); {
+	switch head, base := workflowHash(headDir), workflowHash(baseDir); {
 	case head == base:
 		return sameWorkflow
 	case head == "", base == "":
@@ -41,9 +45,9 @@ func compareWorkflows(headDir, baseDir string) workflowChange {
 }
 
 // noteUnknownOrigin makes a run inconclusive if a stack that both assemblies have starts with empty data
-// stores. An edited workflow may have given a deployed stack another name, account or region.
-func noteUnknownOrigin(res *result.Run, s *result.Stack) {
+// stores. doubt says why it may be deployed elsewhere.
+func noteUnknownOrigin(res *result.Run, s *result.Stack, doubt string) {
 	if s.Plan != nil && len(s.Plan.EmptyStores) > 0 {
-		res.Inconclusive = cmp.Or(res.Inconclusive, "the data stores of "+s.DisplayName+" start empty, and the edited workflow may have changed that stack's name, account or region")
+		res.Inconclusive = cmp.Or(res.Inconclusive, "the data stores of "+s.DisplayName+" start empty, and "+doubt)
 	}
 }

@@ -51,8 +51,9 @@ func planRole(t *testing.T) []*value.Object {
 // withheldLookup matches the denials of the lookups that return secrets.
 var withheldLookup = regexp.MustCompile(`cloudfront:ListDistributions|codebuild:BatchGetProjects|elasticloadbalancing:DescribeRules|firehose:DescribeDeliveryStream|scheduler:GetSchedule `)
 
-// comparePlans checks that the plan role is denied nothing, and gets the plan that an administrator gets.
-func (l *lab) comparePlans(t *testing.T, ctx context.Context, when string, role aws.Config, deploy engine.DeployOptions) {
+// comparePlans checks that the plan role is denied no action but those in withheld, and gets the plan that an
+// administrator gets.
+func (l *lab) comparePlans(t *testing.T, ctx context.Context, when string, role aws.Config, deploy engine.DeployOptions, withheld ...string) {
 	t.Helper()
 	digests := func(caller aws.Config) map[string]string {
 		run, err := engineAs(t, l.s, caller, nil).Diff(ctx, engine.DiffOptions{Selection: deploy.Selection, Parameters: deploy.Parameters})
@@ -69,7 +70,10 @@ func (l *lab) comparePlans(t *testing.T, ctx context.Context, when string, role 
 	if diff := cmp.Diff(digests(l.s.Config()), digests(role)); diff != "" {
 		t.Errorf("%s: the digests differ (-administrator +plan role):\n%s", when, diff)
 	}
-	if denials := slices.DeleteFunc(l.s.Denials(), withheldLookup.MatchString); len(denials) > 0 {
+	isExpected := func(denial string) bool {
+		return withheldLookup.MatchString(denial) || slices.ContainsFunc(withheld, func(action string) bool { return strings.Contains(denial, action) })
+	}
+	if denials := slices.DeleteFunc(l.s.Denials(), isExpected); len(denials) > 0 {
 		t.Errorf("%s:\n%s", when, strings.Join(denials, "\n"))
 	}
 }
@@ -131,24 +135,60 @@ func TestPlanRoleOfInitPlansATakeBackAndNewReferences(t *testing.T) {
 "Handler": "index.h", "Code": {"ZipFile": "0"}, "Description": "{{resolve:ssm:setting}}",
 "Environment": {"Variables": {"GROUP": {"Fn::GetAtt": ["Vpc", "DefaultSecurityGroup"]}, "ROLE": {"Fn::GetAtt": ["Role", "RoleId"]}}}}}`
 	)
-	l, dir, ctx := startLab(t), t.TempDir(), retry.Faster(t.Context(), 100)
+	l, ctx := startLab(t), retry.Faster(t.Context(), 100)
 	l.clean(t, ctx)
-	write := func(name, text string) {
+	for _, resources := range []string{role + retained, role} {
+		run, err := newEngine(t, l.s, nil).Deploy(ctx, appOf(t, `{"Resources": {`+resources+`}}`))
+		if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
+			t.Fatalf("deploy: %s", fault)
+		}
+	}
+	l.comparePlans(t, ctx, "take-back", l.s.RoleConfig(planRole(t)), appOf(t, `{"Resources": {`+role+retained+added+`}}`))
+}
+
+// State lacks a client's secret, and the role may not read it.
+func TestPlanRoleOfInitPlansTheReadersOfAClientSecret(t *testing.T) {
+	tier.Require(t, tier.Full)
+	const deployed = `{"Resources": {
+"Client": {"Type": "AWS::Cognito::UserPoolClient", "Properties": {"UserPoolId": "pool", "GenerateSecret": true}},
+"Secret": {"Type": "AWS::SecretsManager::Secret", "Properties": {"Description": "old", "SecretString": {"Fn::GetAtt": ["Client", "ClientSecret"]}}},
+"Setting": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "key=${Client.ClientSecret}"}}}},
+"Outputs": {"Key": {"Value": {"Fn::GetAtt": ["Client", "ClientSecret"]}}}}`
+	l, ctx := startLab(t), retry.Faster(t.Context(), 100)
+	l.clean(t, ctx)
+	deploy := appOf(t, deployed)
+	deploy.Router.ViaCloudControl = []string{"Client"} // the sandbox's Cloud Control knows only what it created
+	run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)
+	if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
+		t.Fatalf("deploy: %s", fault)
+	}
+	// AWS denies the read because its handler calls DescribeUserPoolClient, which the sandbox's does not.
+	withoutRead, err := value.ParseObject([]byte(strings.Replace(value.JSON(planRole(t)[0]), `"cloudformation:GetResource",`, "", 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	role := l.s.RoleConfig([]*value.Object{withoutRead})
+	for name, edit := range map[string][2]string{
+		"no change":         {"", ""},
+		"another property":  {"old", "new"},
+		"other text":        {"key=", "secret="},
+		"a new reader":      {`"Setting"`, `"Other"`},
+		"a replaced client": {`"pool"`, `"other"`},
+	} {
+		l.comparePlans(t, ctx, name, role, appOf(t, strings.Replace(deployed, edit[0], edit[1], 1)), "cloudformation:GetResource")
+	}
+}
+
+// appOf writes the assembly of one stack, and returns the options that deploy it.
+func appOf(t *testing.T, template string) engine.DeployOptions {
+	const manifest = `{"version": "48.0.0", "artifacts": {"Shop": {"type": "aws:cloudformation:stack",
+"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "Shop.json"}}}}`
+	dir := t.TempDir()
+	for name, text := range map[string]string{"manifest.json": manifest, "Shop.json": template} {
 		err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	write("manifest.json", `{"version": "48.0.0", "artifacts": {"Shop": {"type": "aws:cloudformation:stack",
-"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "Shop.json"}}}}`)
-	deploy := engine.DeployOptions{Selection: engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}, ResourceTimeout: time.Minute}
-	for _, resources := range []string{role + retained, role} {
-		write("Shop.json", `{"Resources": {`+resources+`}}`)
-		run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)
-		if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
-			t.Fatalf("deploy: %s", fault)
-		}
-	}
-	write("Shop.json", `{"Resources": {`+role+retained+added+`}}`)
-	l.comparePlans(t, ctx, "take-back", l.s.RoleConfig(planRole(t)), deploy)
+	return engine.DeployOptions{Selection: engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}, ResourceTimeout: time.Minute}
 }

@@ -204,7 +204,7 @@ func (s *step) reportCleanup(kept postState, message, remedy string, left []engi
 	if kept.reported && !news {
 		return nil
 	}
-	s.surface.Print(report.Text(run))
+	s.surface.Print(s.surface.Redact(report.Text(run)))
 	s.check(s.surface.SetSummary(report.StepSummary(run)))
 	s.comment(run)
 	return nil

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -246,7 +245,7 @@ func (s *step) checkOrdinaryAssembly(dir string, hasFile bool) error {
 	_, missing := os.Stat(filepath.Join(parent, environments.File))
 	around, _ := assembly.EnvironmentsIn(parent) // an ordinary directory has no manifest
 	isFolder := slices.ContainsFunc(around, func(e assembly.Environment) bool { return sameFile(e.Dir, dir) })
-	next := "leave out app, so that the command runs the app for its environment; or use the assembly of the synth action or of `cdkd-action synth`"
+	next := "leave out app, so that the command runs the app for its environment; or use the assembly of the synth action, or of this program's synth command"
 	switch {
 	case isFolder:
 		next = "set app to " + parent + ", and select stacks with their environment's prefix"
@@ -366,7 +365,7 @@ func (s *step) admit(e environments.Environment, declared []environments.Environ
 
 // inputErrorOf classifies an error of [environments.Environment.Resolve].
 func inputErrorOf(err error) error {
-	return &engine.InputError{What: err.Error(), Next: cmp.Or(engine.Remedy(err), "correct the variable")}
+	return &engine.InputError{What: err.Error(), Next: "set the variable in your shell, or under env in the job"}
 }
 
 // enterEnvironments rewrites the inputs for the chosen environments. home is that of the entries without a prefix.

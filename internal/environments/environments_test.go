@@ -1,7 +1,6 @@
 package environments
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -62,7 +61,7 @@ func TestOnlyAWholeValueReadsAVariable(t *testing.T) {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 	job["A"] = ""
-	if _, err := e.Resolve(func(name string) string { return job[name] }); !errors.As(err, new(*UnsetError)) {
+	if _, err := e.Resolve(func(name string) string { return job[name] }); err == nil || !strings.Contains(err.Error(), "variable A, which is unset") {
 		t.Errorf("an empty variable gives %v", err)
 	}
 }

@@ -15,18 +15,6 @@ func Reference(value string) (variable string, ok bool) {
 	return match[1], true
 }
 
-// An UnsetError says that an environment reads a variable that is unset or empty.
-type UnsetError struct{ Environment, Variable string }
-
-func (e *UnsetError) Error() string {
-	return fmt.Sprintf("the environment %s in %s reads the variable %s, which is unset or empty", e.Environment, File, e.Variable)
-}
-
-// Remedy returns advice for the user.
-func (e *UnsetError) Remedy() string {
-	return "set " + e.Variable + " in your shell, or under env in the job"
-}
-
 // Resolve returns a copy in which each reference is replaced by its variable's value.
 func (e Environment) Resolve(getenv func(string) string) (Environment, error) {
 	var unset error
@@ -36,7 +24,7 @@ func (e Environment) Resolve(getenv func(string) string) (Environment, error) {
 			return value
 		}
 		if getenv(variable) == "" && unset == nil {
-			unset = &UnsetError{Environment: e.Name, Variable: variable}
+			unset = fmt.Errorf("the environment %s in %s reads the variable %s, which is unset or empty", e.Name, File, variable)
 		}
 		return getenv(variable)
 	}

@@ -161,7 +161,8 @@ func migrationCommands(targets []*app.Target) string {
 	for i, t := range targets {
 		stacks = append(stacks, t.DisplayName)
 		if i+1 == len(targets) || targets[i+1].Environment != t.Environment {
-			commands, stacks = append(commands, advice.Command("import", append(stacks, "--migrate-from-cloudformation")...)), nil
+			command := advice.Command("import", append(stacks, "--migrate-from-cloudformation")...)
+			commands, stacks = append(commands, command), nil
 		}
 	}
 	return strings.Join(commands, " && ")

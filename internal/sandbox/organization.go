@@ -30,7 +30,7 @@ func (o *Organization) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // the client is gone
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
-	if c := identify(r, body); c.Action == "AssumeRole" {
+	if c := identify(r, body); c.Action == "AssumeRole" || c.Action == "AssumeRoleWithWebIdentity" {
 		o.assumeRole(w, c)
 		return
 	}
@@ -49,12 +49,12 @@ func (o *Organization) assumeRole(w http.ResponseWriter, c *call) {
 	parsed, _ := arn.Parse(role) // an invalid ARN matches no account
 	for _, s := range o.Accounts {
 		if s.account == parsed.AccountID && (o.Trusts == nil || o.Trusts(role)) {
-			fmt.Fprintf(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>%s</AccessKeyId>`+
+			fmt.Fprintf(w, `<%[1]sResponse><%[1]sResult><Credentials><AccessKeyId>%[2]s</AccessKeyId>`+
 				`<SecretAccessKey>session-secret</SecretAccessKey><SessionToken>session-token</SessionToken>`+
-				`<Expiration>%s</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`,
-				sessionKey+s.account, time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
+				`<Expiration>%[3]s</Expiration></Credentials></%[1]sResult></%[1]sResponse>`,
+				c.Action, sessionKey+s.account, time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
 			return
 		}
 	}
-	refuse(w, c, http.StatusForbidden, "AccessDenied", "not authorized to perform: sts:AssumeRole on resource: "+role)
+	refuse(w, c, http.StatusForbidden, "AccessDenied", "not authorized to perform: sts:"+c.Action+" on resource: "+role)
 }

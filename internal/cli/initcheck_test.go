@@ -4,28 +4,31 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/internal/testutil/githubtest"
 	"github.com/org/cdkd-action/internal/testutil/jobrunner"
+	"github.com/org/cdkd-action/internal/testutil/oidctest"
 )
 
 // A checkRepository has the workflows of a plain init. A commit's app is a list of resources such as
 // Prod.Orders, each in the stack Shop of a Stage. All but Jobs are tables.
-type checkRepository struct{ *commentsRepository }
+type checkRepository struct {
+	*commentsRepository
+	pulls int
+}
 
 // newCheckRepository runs init for an app, whose assembly it commits by mistake.
-func newCheckRepository(t *testing.T, app, flags string) checkRepository {
-	r := checkRepository{newAppRepository(t)}
+func newCheckRepository(t *testing.T, app, flags string) *checkRepository {
+	r := &checkRepository{commentsRepository: newAppRepository(t)}
 	r.commitStages(app)
 	r.shell("cd infra && cp -R app cdk.out && cdkd-action init --default-branch main --region us-east-1 --account 123456789012 " + flags)
 	return r
 }
 
-func (r checkRepository) commitStages(app string) {
+func (r *checkRepository) commitStages(app string) {
 	r.check(os.RemoveAll(filepath.Join(r.dir, "infra/app")))
 	resources := map[string][]string{}
 	var stages []string
@@ -55,7 +58,7 @@ func (r checkRepository) commitStages(app string) {
 }
 
 // wantVerdict runs both synth jobs and the check for a pull request.
-func (r checkRepository) wantVerdict(p proposal) {
+func (r *checkRepository) wantVerdict(p proposal) {
 	t, temp := r.t, r.t.TempDir()
 	t.Helper()
 	r.commitStages(p.base)
@@ -64,19 +67,21 @@ func (r checkRepository) wantVerdict(p proposal) {
 	workflow, err := githubtest.ReadWorkflow([]byte(diff))
 	r.check(err)
 	const job = "cdk-check-infra"
-	r.hub.Grant("ghs_job", githubtest.Actions, workflow.Granted(job))
-	from := repository
+	granted := workflow.Granted(job)
 	if p.fork {
-		from = "someone/shop"
+		granted = githubtest.Permissions{"actions": "read", "contents": "read", "pull-requests": "read"}
 	}
-	r.check(os.WriteFile(temp+"/event.json", fmt.Appendf(nil, `{"number": %d, "pull_request": {"number": %[1]d,
-		"head": {"sha": "abc123", "repo": {"full_name": %q}}, "base": {"repo": {"full_name": %q}}}}`, pullNumber, from, repository), 0o600))
+	r.hub.Grant("ghs_job", githubtest.Actions, granted)
+	r.pulls++
+	number := 10 + r.pulls
+	from, event := r.open(number, p)
+	r.check(os.WriteFile(temp+"/event.json", event, 0o600))
 	r.check(os.WriteFile(temp+"/summary", nil, 0o600))
-	r.check(os.WriteFile(temp+"/pull.json", []byte(`{"labels": [`+regexp.MustCompile(`[^,]+`).ReplaceAllString(p.labels, `{"name": "$0"}`)+`]}`), 0o600))
+	ref := fmt.Sprintf("refs/pull/%d/merge", number)
 	contexts := map[string]string{
-		"github.event_name": "pull_request", "github.ref": fmt.Sprintf("refs/pull/%d/merge", pullNumber), "github.token": "ghs_job",
-		"github.event.pull_request.url": temp + "/pull.json", "github.event.pull_request.head.repo.full_name": from,
-		"github.event.pull_request.labels.*.name": p.eventLabels,
+		"github.event_name": "pull_request", "github.ref": ref, "github.token": "ghs_job",
+		"github.event.pull_request.head.repo.full_name": from,
+		"github.event.pull_request.labels.*.name":       p.eventLabels,
 
 		"github.actions": "true", "github.repository": repository, "github.sha": merged, "github.run_id": "1",
 		"github.server_url": "https://github.com", "github.api_url": r.hub.URL, "github.graphql_url": r.hub.GraphQL,
@@ -98,13 +103,22 @@ func (r checkRepository) wantVerdict(p proposal) {
 			t.Fatalf("%s: synth (base: %t): got error %v", p.name, base, err)
 		}
 	}
+	if !p.fork {
+		sts := oidctest.Start(t, r.dir, repository, r.aws.URL)
+		runner.Env = append(runner.Env, "AWS_ENDPOINT_URL_STS="+sts,
+			"ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token", "ACTIONS_ID_TOKEN_REQUEST_URL="+sts+"/token?job="+job+"&ref="+ref)
+	}
 	r.aws.ClearLog()
 	result := run(diff, job)
 	if (result.Err != nil) != p.fails || strings.Contains(result.Log, labelAdvice) != p.advisesLabel || !strings.Contains(result.Log, p.logs) {
 		t.Errorf("%s: want a failure: %t, advice on the label: %t, and %q; got error %t in:\n%s", p.name, p.fails, p.advisesLabel, p.logs, result.Err != nil, result.Log)
 	}
-	if requests, comments := len(r.aws.Log()), len(r.hub.Comments(repository, pullNumber)); requests+comments > 0 {
+	requests, comments := len(r.aws.Log()), len(r.hub.Comments(repository, number))
+	if p.fork && requests+comments > 0 {
 		t.Errorf("%s: got %d AWS requests and %d comments, want none", p.name, requests, comments)
+	}
+	if planned := !p.fork && p.head != brokenApp; planned && comments != 1 {
+		t.Errorf("%s: got %d comments, want one", p.name, comments)
 	}
 }
 
@@ -112,14 +126,15 @@ func TestGeneratedCheckFailsOnDataLossUntilItIsAccepted(t *testing.T) {
 	const app, without, label = "Prod.Orders Prod.Jobs", "Prod.Jobs", "bug,Accept-Data-Loss"
 	r := newCheckRepository(t, app, "")
 	for _, p := range []proposal{
-		{name: "deletes a topic", base: app, head: "Prod.Orders", logs: "Jobs"},
+		{name: "deletes a topic", base: app, head: "Prod.Orders"},
 		{name: "deletes a table", base: app, head: without, labels: "bug", fails: true, advisesLabel: true, logs: "Orders"},
 		{name: "rerun with the label", base: app, head: without, labels: label},
 		{name: "rerun after the label was removed", base: app, head: without, eventLabels: "accept-data-loss", fails: true, advisesLabel: true},
+		{name: "pushed after the label", base: app, head: without, labels: label, pushedAfterLabels: true, fails: true, advisesLabel: true},
 		{name: "after a merged loss", base: without, head: without},
 		{name: "harmless fork", base: "Prod.Orders", head: app, fork: true, logs: "Jobs"},
 		{name: "fork deletes a table", base: app, head: without, fork: true, fails: true, advisesLabel: true, logs: "Orders"},
-		{name: "broken base", base: brokenApp, head: app, fails: true, advisesLabel: true, logs: "nothing else to compare with"},
+		{name: "broken base", base: brokenApp, head: app, fails: true, advisesLabel: true, logs: "the base branch was not synthesized"},
 		{name: "broken base, with the label", base: brokenApp, head: app, labels: label},
 		{name: "broken fork", base: app, head: brokenApp, fork: true, fails: true, advisesLabel: true, logs: "If the app did not synthesize"},
 		{name: "broken fork, with the label", base: app, head: brokenApp, fork: true, labels: label},
@@ -145,14 +160,14 @@ func TestGeneratedCheckFailsOnAStageThatNoJobDeploys(t *testing.T) {
 	const app, larger = "Dev.Orders", "Dev.Orders Prod.Orders"
 	r := newCheckRepository(t, app+" Laptop.Orders", "--stacks Dev")
 	r.wantVerdict(proposal{name: "a Stage exists only where init ran", base: app, head: app})
-	r.wantVerdict(proposal{name: "a Stage that init left out", base: app, head: app + " Laptop.Orders"})
-	r.wantVerdict(proposal{name: "a new Stage", base: app, head: larger, labels: "accept-data-loss", fails: true, logs: "allowed-stacks does not select Prod/Shop"})
+	r.wantVerdict(proposal{name: "a Stage exists only on the runner", base: app + " Runner.Orders", head: app + " Runner.Orders"})
+	r.wantVerdict(proposal{name: "a new Stage", base: app, head: larger, fails: true, advisesLabel: true, logs: "add the line !Prod/Shop"})
 
 	const file = ".github/workflows/cdkd-diff-infra.yml"
-	r.write(file, strings.Replace(r.shell("cat "+file), `allowed-stacks: "`, `allowed-stacks: "Prod/**, `, 1))
-	r.wantVerdict(proposal{name: "added to allowed-stacks", base: app, head: larger})
+	r.write(file, strings.Replace(r.shell("cat "+file), " Dev/**\n", " Dev/**\n            !Prod/Shop\n", 1))
+	r.wantVerdict(proposal{name: "left out on purpose", base: app, head: larger})
 
-	r.shell("rm -r .github infra/cdk.out && cd infra && cp -R app cdk.out && cdkd-action init --default-branch main --region us-east-1")
+	r.shell("rm -r .github infra/cdk.out && cd infra && cp -R app cdk.out && cdkd-action init --default-branch main --region us-east-1 --account 123456789012")
 	r.wantVerdict(proposal{name: "generated again", base: app, head: larger, logs: "Prod-Shop"})
 }
 

@@ -38,7 +38,7 @@ func newAppRepository(t *testing.T) *commentsRepository {
 	t.Parallel()
 	r := &commentsRepository{workflowWorld: newWorkflowWorld(t)}
 	r.dir, r.bin = t.TempDir(), t.TempDir()
-	for program, script := range map[string]string{"npm": "", "gh": jobrunner.GitHubCLI, "npx": "test ! -f app/broken && cp -R app/. cdk.out"} {
+	for program, script := range map[string]string{"npm": "", "npx": "test ! -f app/broken && cp -R app/. cdk.out"} {
 		r.check(os.WriteFile(filepath.Join(r.bin, program), []byte("#!/bin/sh\n"+script), 0o755))
 	}
 	r.write("infra/cdk.json", `{"app": "node app.js"}`)
@@ -108,8 +108,27 @@ type proposal struct {
 	logs                     string
 	quiet                    bool // posts no comment
 	fork, merged             bool
+	pushedAfterLabels        bool
 	fails, advisesLabel      bool
 	shows                    []string // in the comment, or in the job summary of a fork
+}
+
+// open opens a pull request with its labels, and returns its head's repository and the event of its latest push.
+func (r *commentsRepository) open(number int, p proposal) (from string, event []byte) {
+	from, head := repository, fmt.Sprintf("abc%d", number)
+	if p.fork {
+		from = "someone/shop"
+	}
+	r.hub.Propose(repository, number, from, head)
+	for label := range strings.FieldsFuncSeq(p.labels, func(c rune) bool { return c == ',' }) {
+		r.hub.Label(repository, number, label)
+	}
+	if p.pushedAfterLabels {
+		head += "f"
+		r.hub.Propose(repository, number, from, head)
+	}
+	return from, fmt.Appendf(nil, `{"action": "synchronize", "number": %d, "pull_request": {"number": %[1]d,
+		"head": {"sha": %q, "repo": {"full_name": %q}}, "base": {"repo": {"full_name": %q}}}}`, number, head, from, repository)
 }
 
 // propose runs the workflow's jobs for a pull request.
@@ -120,20 +139,18 @@ func (r *commentsRepository) propose(number int, p proposal) {
 	workflow, err := githubtest.ReadWorkflow([]byte(r.workflow))
 	r.check(err)
 	const job = "cdk-plan-infra"
-	from, granted, temp := repository, workflow.Granted(job), t.TempDir()
+	granted, temp := workflow.Granted(job), t.TempDir()
 	if p.fork {
-		from, granted = "someone/shop", githubtest.Permissions{"pull-requests": "read"}
+		granted = githubtest.Permissions{"actions": "read", "pull-requests": "read"}
 	}
-	r.hub.Open(repository, number, "abc123")
 	r.hub.Grant("ghs_job", githubtest.Actions, granted)
-	r.check(os.WriteFile(temp+"/event.json", fmt.Appendf(nil, `{"number": %d, "pull_request": {"number": %[1]d,
-		"head": {"sha": "abc123", "repo": {"full_name": %q}}, "base": {"repo": {"full_name": %q}}}}`, number, from, repository), 0o600))
+	_, event := r.open(number, p)
+	r.check(os.WriteFile(temp+"/event.json", event, 0o600))
 	r.check(os.WriteFile(temp+"/summary", nil, 0o600))
-	r.check(os.WriteFile(temp+"/pull.json", []byte(`{"labels": [`+regexp.MustCompile(`[^,]+`).ReplaceAllString(p.labels, `{"name": "$0"}`)+`]}`), 0o600))
 	ref := fmt.Sprintf("refs/pull/%d/merge", number)
 	contexts := map[string]string{
 		"github.event_name": "pull_request", "github.ref": ref, "github.event.pull_request.labels.*.name": p.eventLabels,
-		"github.event.pull_request.url": temp + "/pull.json", "github.token": "ghs_job",
+		"github.token":                     "ghs_job",
 		"github.event.pull_request.merged": fmt.Sprint(p.merged),
 		"github.actions":                   "true", "github.repository": repository, "github.sha": merged, "github.run_id": fmt.Sprint(number),
 		"github.server_url": "https://github.com", "github.api_url": r.hub.URL, "github.graphql_url": r.hub.GraphQL,
@@ -192,6 +209,7 @@ func TestCommentsWorkflowFailsOnlyForAPullRequestsOwnRisks(t *testing.T) {
 		{name: "harmless, beside a pending deletion", base: "Orders", head: "Orders Jobs", shows: []string{"Jobs", "Archive"}},
 		{name: "deletes a table", base: "Orders Archive", head: "Archive", labels: "bug", fails: true, advisesLabel: true, shows: []string{"Orders"}},
 		{name: "with the label", base: "Orders Archive", head: "Archive", labels: "bug,accept-data-loss", shows: []string{"Orders"}},
+		{name: "pushed after the label", base: "Orders Archive", head: "Archive", labels: "accept-data-loss", pushedAfterLabels: true, fails: true, advisesLabel: true},
 		{name: "labeled after the merge", base: "Orders", head: "Orders Jobs", labels: "released", merged: true, quiet: true},
 		{name: "only a pending deletion", base: "Orders", head: "Orders", quiet: true},
 		{name: "rerun after the label was removed", base: "Orders Archive", head: "Archive", eventLabels: "accept-data-loss", fails: true, advisesLabel: true},

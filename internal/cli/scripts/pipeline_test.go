@@ -50,6 +50,25 @@ func push(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
+// writeBase writes the assembly of main to base/cdk.out. Before the first push, its stacks are empty.
+func writeBase(ts *testscript.TestScript) {
+	dir, template := ts.MkAbs("base/cdk.out"), `{"Resources": {}}`
+	if ts.Getenv("MAIN") != "" {
+		template = ts.ReadFile(ts.Getenv("MAIN") + ".json")
+	}
+	ts.Check(os.RemoveAll(dir))
+	ts.Check(os.CopyFS(dir, os.DirFS(ts.MkAbs("cdk.out"))))
+	writeTemplates(ts, dir, template)
+}
+
+func writeTemplates(ts *testscript.TestScript, dir, template string) {
+	files, err := filepath.Glob(filepath.Join(dir, "*/template.json"))
+	ts.Check(err)
+	for _, file := range files {
+		ts.Check(os.WriteFile(file, []byte(template), 0o600))
+	}
+}
+
 // job ID COMMIT [INPUT=VALUE…] runs the Action's step of a workflow job that init generated. The
 // step has the job's permissions and OIDC token, and no other credentials.
 //
@@ -61,17 +80,17 @@ func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 	if kind == "manual" {
 		id = kind
 	}
-	if id == "verify-commit" {
+	switch id {
+	case "verify-commit":
 		kind = "manual"
+	case "cdk-check":
+		kind, environment = "diff", ""
+		writeBase(ts)
 	}
 	text := []byte(ts.ReadFile(".github/workflows/cdkd-" + kind + ".yml"))
 	workflow, err := githubtest.ReadWorkflow(text)
 	ts.Check(err)
-	templates, err := filepath.Glob(ts.MkAbs("cdk.out/*/template.json"))
-	ts.Check(err)
-	for _, file := range templates {
-		ts.Check(os.WriteFile(file, []byte(ts.ReadFile(commit+".json")), 0o600))
-	}
+	writeTemplates(ts, ts.MkAbs("cdk.out"), ts.ReadFile(commit+".json"))
 
 	onGitHub(ts, false, []string{map[string]string{"diff": "pull_request", "deploy": "push", "manual": "workflow_dispatch", "drift": "schedule"}[kind]})
 	inputs := map[string]string{"ref": "refs/heads/main", "environment": environment}

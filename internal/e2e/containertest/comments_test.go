@@ -10,7 +10,6 @@ import (
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/sandbox"
-	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
@@ -28,7 +27,6 @@ func TestCommentsWorkflowRunsUnderAct(t *testing.T) {
 // branch has removed the table Archive, which is still deployed. released is an earlier release's workflow, or "".
 func testComments(t *testing.T, released string) {
 	w := newWorkflows(t)
-	w.write(t, "bin/gh", "#!/bin/sh\n"+jobrunner.GitHubCLI)
 	table := func(name string) string {
 		return fmt.Sprintf(`%q: {"Type": "AWS::DynamoDB::Table", "Metadata": {"aws:cdk:path": "Shop/%[1]s"}, "Properties": {"BillingMode": "PAY_PER_REQUEST",
 			"KeySchema": [{"AttributeName": %[1]q, "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": %[1]q, "AttributeType": "S"}]}}`, name)
@@ -61,15 +59,14 @@ func testComments(t *testing.T, released string) {
 			w.write(t, "app/infra/assembly", name)
 			repo.commitAll(t, name)
 		}
-		w.hub.Open(repository, number, pullHead)
+		w.hub.Propose(repository, number, repository, pullHead)
 	}
-	const workflow, advice = "cdkd-comments-infra.yml", "::error::To accept the risks"
+	const workflow, advice = "cdkd-comments-infra.yml", "add the label accept-data-loss"
 	if released != "" {
 		w.write(t, "app/.github/workflows/"+workflow, strings.NewReplacer("us-east-1", region, "acme-shop", "org-shop").Replace(released))
 	}
 	event := func(number int, action, labels string) string {
-		w.write(t, "pull.json", `{"labels": [`+labels+`]}`)
-		return strings.Replace(pullRequest(number, action, repository), `"head":`, `"url": "`+w.home+`/pull.json", "labels": [`+labels+`], "head":`, 1)
+		return strings.Replace(pullRequest(number, action, repository), `"head":`, `"labels": [`+labels+`], "head":`, 1)
 	}
 
 	propose(7, "harmless")
@@ -96,6 +93,7 @@ func testComments(t *testing.T, released string) {
 	}
 	t.Log(annotation)
 
+	w.hub.Label(repository, 8, "accept-data-loss")
 	labeled := event(8, "labeled", `{"name": "bug"}, {"name": "accept-data-loss"}`)
 	if log := w.run(t, repo, workflow, "pull_request", labeled); strings.Contains(log, advice) {
 		t.Errorf("the check still asks for the label:\n%s", log)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/tools/txtar"
+
+	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 )
 
 // testReleasedWorkflows runs each workflow that the init command of the last release generated, with
@@ -16,7 +18,7 @@ func testReleasedWorkflows(t *testing.T) {
 	w.write(t, "app/package-lock.json", "{}")
 	w.write(t, "app/cdk.json", `{"app": "node app.js"}`)
 	adapt := strings.NewReplacer("us-east-1", region, "acme-shop", "org-shop")
-	for _, name := range []string{"workflows.txtar", "workflows-previews.txtar"} {
+	for _, name := range []string{"workflows.txtar", "workflows-previews.txtar", "workflows-comments.txtar"} {
 		archive, err := txtar.ParseFile("../compat/testdata/release/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -28,6 +30,7 @@ func testReleasedWorkflows(t *testing.T) {
 	// init keeps those files, and adds the roles.
 	repo := newCheckout(t, filepath.Join(w.home, "app"))
 	w.initialize(t, repo, "--previews")
+	w.initialize(t, repo, "--comments")
 	w.initialize(t, repo)
 	commit := func(assembly string) {
 		parent := repo.commit
@@ -48,7 +51,15 @@ func testReleasedWorkflows(t *testing.T) {
 		}
 	}
 
+	// The base of a pull request is the first parent of its commit.
+	w.write(t, "app/assembly", "alone")
+	repo.commitAll(t, "Add the app")
+	w.write(t, "app/README.md", "")
 	commit("alone")
+	w.write(t, "bin/gh", "#!/bin/sh\n"+jobrunner.GitHubCLI)
+	w.write(t, "pull.json", `{"labels": []}`)
+	w.hub.Open(repository, 6, pullHead)
+	run("comments", "pull_request", strings.Replace(pullRequest(6, "opened", repository), `"head":`, `"url": "`+w.home+`/pull.json", "head":`, 1), "Alone")
 	w.hub.Open(repository, 7, pullHead)
 	run("diff", "pull_request", pullRequest(7, "opened", repository), "Alone")
 	w.wantComment(t, 7, "1 to create")

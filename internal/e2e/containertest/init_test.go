@@ -1,9 +1,12 @@
 package containertest
 
 import (
+	"cmp"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,15 +30,8 @@ for (const name of ['Dev', 'Prod']) {
 // testInit takes a new app from init to a reviewed deploy without editing a generated
 // file. The CDK is real; only npm ci is replaced, by a link to installed modules.
 func testInit(t *testing.T) {
-	modules := os.Getenv("CDK_MODULES")
-	if modules == "" {
-		t.Skip("needs CDK_MODULES: the node_modules directory of examples/shop")
-	}
 	w := newWorkflows(t)
-	if err := os.Remove(filepath.Join(w.home, "bin/npx")); err != nil {
-		t.Fatal(err)
-	}
-	w.write(t, "bin/npm", "#!/bin/sh\n[ \"$1\" = ci ] && ln -sfn '"+modules+"' node_modules\n")
+	w.useRealCDK(t)
 	w.write(t, "app/bin/app.ts", stagesApp)
 	w.write(t, "app/package.json", "{}")
 	w.write(t, "app/package-lock.json", "{}")
@@ -46,7 +42,6 @@ func testInit(t *testing.T) {
 	repo.commitAll(t, "Add the app")
 	w.initialize(t, repo)
 	repo.commitAll(t, "Add the workflows")
-	w.jobEnv = append(w.jobEnv, "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true", "npm_config_offline=true")
 
 	w.hub.Open(repository, 7, pullHead)
 	w.run(t, repo, "cdkd-diff.yml", "pull_request", pullRequest(7, "opened", repository))
@@ -69,7 +64,35 @@ func testInit(t *testing.T) {
 	}
 }
 
-// initialize runs the init and bootstrap commands in repo. Later jobs get no AWS credentials or
+// useRealCDK replaces the stub of the CDK. npm ci only links to installed modules.
+func (w *workflows) useRealCDK(t *testing.T) {
+	modules := os.Getenv("CDK_MODULES")
+	if modules == "" {
+		t.Skip("needs CDK_MODULES: the node_modules directory of examples/shop")
+	}
+	if err := os.Remove(filepath.Join(w.home, "bin/npx")); err != nil {
+		t.Fatal(err)
+	}
+	w.write(t, "bin/npm", "#!/bin/sh\n[ \"$1\" = ci ] && ln -sfn '"+modules+"' node_modules\n")
+	w.jobEnv = append(w.jobEnv, "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true", "npm_config_offline=true")
+}
+
+// addAccount starts another account. Later jobs reach each account through its roles.
+func (w *workflows) addAccount(t *testing.T, id string) *sandbox.Sandbox {
+	other, err := sandbox.Start(t.Context(), sandbox.Options{AccountID: id, Region: region})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { other.Close() })
+	front := httptest.NewServer(&sandbox.Organization{Caller: w.Sandbox, Accounts: []*sandbox.Sandbox{w.Sandbox, other}})
+	t.Cleanup(front.Close)
+	w.front, w.others = front.URL, map[string]*sandbox.Sandbox{id: other}
+	return other
+}
+
+var printedBootstrap = regexp.MustCompile(`(?m)^ +cdkd-action (bootstrap (?:aws://(\d+))?.*)`)
+
+// initialize runs init in repo, and then bootstrap. Later jobs get no AWS credentials or
 // region. They must assume one of the generated roles with an OIDC token, which is checked against
 // the role's trust policy.
 func (w *workflows) initialize(t *testing.T, repo checkout, flags ...string) {
@@ -77,13 +100,23 @@ func (w *workflows) initialize(t *testing.T, repo checkout, flags ...string) {
 	// Only the developer's machine has the profile that cdk.json may name.
 	w.write(t, "laptop-credentials", "[laptop]\naws_access_key_id = AKIDSANDBOX\naws_secret_access_key = sandbox\n")
 	profiles := "AWS_SHARED_CREDENTIALS_FILE=" + filepath.Join(w.home, "laptop-credentials")
-	for _, args := range [][]string{append([]string{"init", "--region", region, "--account", account}, flags...), {"bootstrap", "--region", region}} {
+	run := func(aws *sandbox.Sandbox, args ...string) string {
 		cmd := exec.CommandContext(t.Context(), program, args...)
-		cmd.Dir, cmd.Env = repo.dir, append(w.Env(), "PATH="+os.Getenv("PATH"), "HOME="+w.home, profiles)
-		if out, err := cmd.CombinedOutput(); err != nil {
+		cmd.Dir, cmd.Env = repo.dir, append(aws.Env(), "PATH="+os.Getenv("PATH"), "HOME="+w.home, profiles)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
 			t.Fatalf("%q: %v\n%s", args, err, out)
 		}
+		return string(out)
 	}
-	w.issuer = oidctest.Start(t, repo.dir, repository, w.URL)
-	w.jobEnv = []string{"AWS_ENDPOINT_URL=" + w.env["AWS_ENDPOINT_URL"], "AWS_ENDPOINT_URL_STS=" + w.issuer, "ISSUER=" + w.issuer, "ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token"}
+	printed := run(w.Sandbox, append([]string{"init", "--region", region, "--account", account}, flags...)...)
+	commands := printedBootstrap.FindAllStringSubmatch(printed, -1)
+	for _, m := range commands {
+		run(cmp.Or(w.others[m[2]], w.Sandbox), strings.Fields(m[1])...)
+	}
+	if commands == nil {
+		run(w.Sandbox, "bootstrap", "--region", region)
+	}
+	w.issuer = oidctest.Start(t, repo.dir, repository, cmp.Or(w.front, w.URL))
+	w.jobEnv = append(w.jobEnv, "AWS_ENDPOINT_URL="+cmp.Or(w.front, w.env["AWS_ENDPOINT_URL"]), "AWS_ENDPOINT_URL_STS="+w.issuer, "ISSUER="+w.issuer, "ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token")
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/testutil/githubtest"
 )
 
@@ -113,6 +114,12 @@ func pullRequest(number int, action, head string) string {
 		"base": {"ref": "main", "repo": {"full_name": %q}}}}`, action, number, pullHead, head, repository)
 }
 
+// push starts a run for a new head of a pull request, and returns its event.
+func (w *workflows) push(number int, from, head string) string {
+	w.hub.Propose(repository, number, from, head)
+	return strings.Replace(pullRequest(number, "synchronize", from), pullHead, head, 1)
+}
+
 // workflows is the environment of the example workflows: a sandbox, a GitHub server and a home
 // directory.
 type workflows struct {
@@ -121,6 +128,10 @@ type workflows struct {
 	home   string
 	issuer string   // URL of the OIDC issuer, after initialize
 	jobEnv []string // extra variables for every job
+
+	// After addAccount, front is the URL that serves every account.
+	front  string
+	others map[string]*sandbox.Sandbox // by ID
 
 	mu   sync.Mutex
 	ran  []string
@@ -177,7 +188,7 @@ inputs: {name: {}, path: {}, overwrite: {}, retention-days: {}}
 runs: {using: composite, steps: [{run: 'install -D -m 644 -t "`+w.home+`/artifacts/$RUN/${{ inputs.name }}" "${{ inputs.path }}"', shell: sh}]}
 `)
 	// act issues no OIDC tokens, so this stub of actions/download-artifact also points the job at
-	// the test's token issuer.
+	// the test's token issuer. As on GitHub, a fork gets no token.
 	w.write(t, "download/action.yml", `name: download
 inputs: {name: {}, path: {}, run-id: {}, github-token: {}}
 runs:
@@ -186,6 +197,7 @@ runs:
     - shell: sh
       run: |
         cp "`+w.home+`/artifacts/${{ inputs.github-token && inputs.run-id || env.RUN }}/${{ inputs.name }}"/* "${{ inputs.path }}"
+        [ "${{ github.event.pull_request.head.repo.full_name || github.repository }}" = "${{ github.repository }}" ] || exit 0
         [ -z "$ISSUER" ] || echo "ACTIONS_ID_TOKEN_REQUEST_URL=$ISSUER/token?job=$GITHUB_JOB&ref=$GITHUB_REF&environment=${{ github.event.inputs.environment }}" >>"$GITHUB_ENV"
 `)
 	w.write(t, "credentials/action.yml", `name: credentials

@@ -62,7 +62,7 @@ func (pl *Planner) previousRunUnfinished(ctx context.Context) bool {
 			return false
 		}
 	}
-	return present.Listed && (present.Journal || checkpoint.ReadUnfinished(ctx, top.Objects, present))
+	return present.Listed && (present.Journal || checkpoint.Unfinished(present))
 }
 
 // recreationProblem returns why a resource cannot be recreated as requested, or "".

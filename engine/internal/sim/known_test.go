@@ -23,9 +23,9 @@ var knownFailures = []struct {
 		})
 	}},
 	{"output-keeps-id-of-deleted-resource", func(v *violation) bool {
-		output := "output " + outputNames["id"]
-		return v.is(wrongOutput) && strings.HasPrefix(v.detail, output) && slices.ContainsFunc(v.processes, func(p *process) bool {
-			return p.result != nil && strings.Contains(p.printed(), output+" keeps its old value")
+		output := outputNames["id"]
+		return v.is(wrongValue) && strings.HasPrefix(v.detail, output+"Reader.Value ") && slices.ContainsFunc(v.processes, func(p *process) bool {
+			return p.result != nil && strings.Contains(p.printed(), "output "+output+" keeps its old value")
 		})
 	}},
 }

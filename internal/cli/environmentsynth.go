@@ -24,6 +24,7 @@ func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options)
 		if err != nil {
 			return nil, inputErrorOf(err)
 		}
+		s.surface.HideSecretVariables(slices.Concat(entriesOf(resolved.Variables), entriesOf(resolved.Context)), s.in.PublicVariables)
 		chosen = append(chosen, resolved)
 	}
 	if err := os.MkdirAll(shared.Output, 0o755); err != nil {
@@ -60,11 +61,7 @@ func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options)
 
 // optionsFor adds the settings of a resolved environment to the options that all share.
 func optionsFor(e environments.Environment, opt synth.Options) (synth.Options, error) {
-	var entries []string
-	for _, key := range slices.Sorted(maps.Keys(e.Context)) {
-		entries = append(entries, key+"="+e.Context[key])
-	}
-	own, err := synth.ParseContext(entries)
+	own, err := synth.ParseContext(entriesOf(e.Context))
 	if err != nil {
 		return opt, err
 	}
@@ -82,4 +79,12 @@ func optionsFor(e environments.Environment, opt synth.Options) (synth.Options, e
 		opt.Variables["AWS_REGION"], opt.Variables["AWS_DEFAULT_REGION"] = e.Region, e.Region
 	}
 	return opt, nil
+}
+
+// entriesOf returns settings as sorted key=value entries.
+func entriesOf(settings map[string]string) (entries []string) {
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		entries = append(entries, key+"="+settings[key])
+	}
+	return entries
 }

@@ -346,6 +346,27 @@ func TestCheckComparesEnvironments(t *testing.T) {
 	}
 }
 
+func TestCheckFollowsAStackThatGetsItsFirstEnv(t *testing.T) {
+	for env, passes := range map[string]bool{
+		accountIDs["A"] + "/us-east-1":      true,
+		"unknown-account/eu-west-1":         false,
+		accountIDs["B"] + "/unknown-region": false,
+	} {
+		t.Run(env, func(t *testing.T) {
+			w := newPullWorld(t)
+			w.deployed("Api=Orders", "A")
+			w.propose("Api=Orders", "Api=Orders")
+			w.write("cdk.out/manifest.json", `{"version": "48.0.0", "artifacts": {"Api": {"type": "aws:cloudformation:stack",
+				"environment": "aws://`+env+`", "properties": {"templateFile": "Api.json"}}}}`)
+			if passes {
+				w.want(true)
+			} else {
+				w.want(false, checkFailed+".*Orders.*empty data store.*"+howToAccept)
+			}
+		})
+	}
+}
+
 func TestCheckDoubtsAFirstAccountThatLacksTheStack(t *testing.T) {
 	w := newPullWorld(t)
 	w.deployed("Api=Orders", "B")

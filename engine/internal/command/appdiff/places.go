@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 )
 
-// This file finds where the base branch's stacks are, if an app declares environments. A stack without an
-// account or region matches a stack anywhere, which would hide that the pull request gives it another.
+// This file finds where the base branch's stacks are. A stack without an account or region matches a stack
+// anywhere, which would hide that the pull request gives it another.
 
 func hasEnvironments(base *assembly.Assembly, targets []*app.Target) bool {
 	return len(base.Environments) > 0 || slices.ContainsFunc(targets, func(t *app.Target) bool { return t.Environment != "" })
@@ -32,6 +32,9 @@ func pinRegions(env *run.Env, base *assembly.Assembly, targets []*app.Target) {
 // first deploy.
 func (k *check) locateBase(ctx context.Context) {
 	if len(k.head.Environments) == 0 {
+		for _, b := range k.base.Stacks {
+			k.locatePinned(ctx, b)
+		}
 		return
 	}
 	adopts := len(k.base.Environments) == 0
@@ -55,6 +58,24 @@ func (k *check) locateBase(ctx context.Context) {
 		}
 		return adopts && undeployed && !mayStay
 	})
+}
+
+// locatePinned gives a deployed stack of the base assembly its account or region, if only the app names one.
+func (k *check) locatePinned(ctx context.Context, b *assembly.Stack) {
+	getsAccount := b.AccountID == "" && slices.ContainsFunc(k.head.Stacks, func(s *assembly.Stack) bool { return s.Name == b.Name && s.AccountID != "" })
+	getsRegion := b.Region == "" && slices.ContainsFunc(k.head.Stacks, func(s *assembly.Stack) bool { return s.Name == b.Name && s.Region != "" })
+	if !getsAccount && !getsRegion {
+		return
+	}
+	region := cmp.Or(b.Region, k.env.Region())
+	accounts, known := k.accountsWith(ctx, b, region)
+	if !known || len(accounts) != 1 {
+		return
+	}
+	b.Region = region
+	if getsAccount {
+		b.AccountID = accounts[0]
+	}
 }
 
 // noteUnlocated makes the run inconclusive if the app gives an account to a stack of the base branch that

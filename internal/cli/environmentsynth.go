@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/assembly"
@@ -45,7 +44,7 @@ func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options)
 			return nil, err
 		}
 		opt.Validate = s.validatesTemplates(opt.Overrides)
-		made, err := synth.Synthesize(ctx, opt)
+		made, err := synth.SynthesizeInto(ctx, opt, e.Name)
 		if err != nil {
 			return nil, fmt.Errorf("environment %s: %w", e.Name, err)
 		}
@@ -71,7 +70,7 @@ func optionsFor(e environments.Environment, opt synth.Options) (synth.Options, e
 			overrides.Set(key, v)
 		}
 	}
-	opt.Overrides, opt.Output, opt.Claim = overrides, filepath.Join(opt.Output, e.Name), nil
+	opt.Overrides, opt.Claim = overrides, nil
 	opt.DefaultAccount, opt.Region = e.Account, cmp.Or(e.Region, opt.Region)
 	opt.Variables = map[string]string{}
 	maps.Copy(opt.Variables, e.Variables)

@@ -21,11 +21,15 @@ func TestGeneratedCheckRunsUnderAct(t *testing.T) {
 			"KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}}`, name)
 	}
 	const topic, queue = `"News": {"Type": "AWS::SNS::Topic"}`, `"Jobs": {"Type": "AWS::SQS::Queue"}`
+	mail := func(seconds int) string {
+		return fmt.Sprintf(`"Mail": {"Type": "AWS::SQS::Queue", "Properties": {"MessageRetentionPeriod": %d}}`, seconds)
+	}
 	for name, resources := range map[string][]string{
-		"base":     {topic, table("Orders")},
-		"harmless": {topic, table("Orders"), queue},
-		"deleting": {topic},
-		"renaming": {topic, table("Sales")},
+		"base":     {topic, mail(1209600), table("Orders")},
+		"harmless": {topic, mail(1209600), table("Orders"), queue},
+		"expiring": {topic, mail(60), table("Orders")},
+		"deleting": {topic, mail(1209600)},
+		"renaming": {topic, mail(1209600), table("Sales")},
 	} {
 		w.assembly(t, name, "Shop")
 		w.write(t, "assemblies/"+name+"/stack0.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`)
@@ -49,9 +53,9 @@ func TestGeneratedCheckRunsUnderAct(t *testing.T) {
 		logs                          string
 	}{
 		{name: "a harmless change", base: "base", head: "harmless", logs: "Jobs"},
-		{name: "a loss", base: "base", head: "deleting", fails: true, logs: "Orders"},
-		{name: "a loss with the label", base: "base", head: "deleting", labeled: true, logs: "Orders"},
-		{name: "a push after the label", base: "base", head: "deleting", labeled: true, pushedAgain: true, fails: true, logs: "Orders"},
+		{name: "a loss", base: "base", head: "expiring", fails: true, logs: "MessageRetentionPeriod"},
+		{name: "a loss with the label", base: "base", head: "expiring", labeled: true, logs: "MessageRetentionPeriod"},
+		{name: "a push after the label", base: "base", head: "expiring", labeled: true, pushedAgain: true, fails: true, logs: "MessageRetentionPeriod"},
 		{name: "a recorded rename", base: "base", head: "renaming", moves: rename, logs: "Sales"},
 		{name: "a base that cannot synthesize", base: broken, head: "harmless", fails: true, logs: "was not synthesized"},
 		{name: "such a base with the label", base: broken, head: "harmless", labeled: true, logs: "was not synthesized"},

@@ -21,7 +21,7 @@ func testPipeline(t *testing.T) {
 	w.initialize(t, repo, "--stacks", "Dev/*", "--stacks", "Prod/*")
 
 	queues := []string{`"Orders": {"Type": "AWS::SQS::Queue"}`, `"Invoices": {"Type": "AWS::SQS::Queue"}`, `"Refunds": {"Type": "AWS::SQS::Queue"}`}
-	w.stagesAssembly(t, "base", queues[:1])
+	w.stagesAssembly(t, "base", nil)
 	w.write(t, "app/assembly", "base")
 	repo.commitAll(t, "Add the app")
 	var commits []string

@@ -229,3 +229,21 @@ func TestInitSuggestsEnvironmentsIfTheAppSeemsToChooseOne(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckExcludesWhatNoStacksFlagSelects(t *testing.T) {
+	for _, tt := range []struct {
+		opt          Options
+		stacks, want string
+	}{
+		{stagesApp(t), "Prod", "Prod/**\n!Test/**\n"},
+		{stagesApp(t), "Prod Test", "Prod/**\nTest/**\n"},
+		{environmentsApp(t, "local", "prod"), "prod", "prod/**\n!local/**\n"},
+	} {
+		tt.opt.Stacks = strings.Fields(tt.stacks)
+		initPipeline(t, tt.opt)
+		got := readJobs(t, tt.opt.Dir, "diff").commands(t, "cdk-check", map[string]string{}, "stacks")
+		if strings.TrimSpace(got) != strings.TrimSpace(tt.want) {
+			t.Errorf("--stacks %s: got %q, want %q", tt.stacks, got, tt.want)
+		}
+	}
+}

@@ -247,3 +247,11 @@ func TestCheckExcludesWhatNoStacksFlagSelects(t *testing.T) {
 		}
 	}
 }
+
+func TestInitSaysThatStacksFlagsCanBypassEarlierReviewers(t *testing.T) {
+	for stacks, want := range map[string]bool{"": false, "Test,Prod": true} {
+		opt := stagesApp(t)
+		opt.Stacks = strings.Fields(stacks)
+		wantText(t, initPipeline(t, opt), "copy the required reviewers", want)
+	}
+}

@@ -164,7 +164,7 @@ var commands = []Command{
 		examples:    []string{"'**' --dry-run"}},
 	{Name: Init, MaxStacks: 0, TerminalOnly: true,
 		Description: "Generate GitHub workflows and a template for their AWS roles. Existing files are never overwritten.",
-		examples:    []string{"--region eu-west-1 --account 111122223333", "--region eu-west-1 --context-key env --environments dev=111122223333,prod=444455556666", "--comments --region eu-west-1 --account 111122223333", "--previews --region eu-west-1 --account 444455556666"}},
+		examples:    []string{"--region eu-west-1 --account 111122223333", "--region eu-west-1 --context-key env --environments dev,prod", "--comments --region eu-west-1 --account 111122223333", "--previews --region eu-west-1 --account 444455556666"}},
 	{Name: Bootstrap, MaxStacks: 0, Consent: "deletes the asset storage of the region",
 		Description:       "Create the state bucket and asset storage. The state bucket is versioned, encrypted and closed to other accounts.",
 		examples:          []string{"--region eu-west-1", "aws://111122223333/eu-west-1"},

@@ -61,14 +61,22 @@ func (e *FileError) Remedy() string {
 
 // A NoProgramError means that the program needed to run the app is missing: a shell, or node for a
 // script.
-type NoProgramError struct{ Program, Command string }
+type NoProgramError struct {
+	Program, Command string
+	Declared         bool // as in [AppError]
+}
 
 func (e *NoProgramError) Error() string {
 	return fmt.Sprintf("run the app %q: %s not found in PATH", e.Command, e.Program)
 }
 
 // Remedy returns advice for the user.
-func (e *NoProgramError) Remedy() string {
+func (e *NoProgramError) Remedy() string { return synthesizeEarlier(e.Declared) }
+
+func synthesizeEarlier(declared bool) string {
+	if declared {
+		return "run the synth action in an earlier step and set app to cdk.out"
+	}
 	return "run `npx cdk synth` in an earlier step and set app to cdk.out"
 }
 
@@ -86,6 +94,8 @@ type AppError struct {
 	BindMount bool
 	// NoRegion is true if the app ran without CDK_DEFAULT_REGION.
 	NoRegion bool
+	// Declared is true if the app ran for a declared environment, which the cdk CLI would not reproduce.
+	Declared bool
 }
 
 func (e *AppError) Error() string {
@@ -102,13 +112,16 @@ func (e *AppError) Error() string {
 // Remedy returns advice for the user.
 func (e *AppError) Remedy() string {
 	if e.BindMount {
-		return "run `npx cdk synth` in an earlier step and set app to cdk.out"
+		return synthesizeEarlier(e.Declared)
 	}
 	if e.Code == notFound {
 		return "install the app's dependencies before this step, for example with npm ci; " +
-			"if its language is not installed here, run `npx cdk synth` in an earlier step and set app to cdk.out"
+			"if its language is not installed here, " + synthesizeEarlier(e.Declared)
 	}
 	remedy := "fix the app; run `npx cdk synth` to reproduce the error"
+	if e.Declared {
+		remedy = "fix the app, or the environment's settings in cdkd-environments.json"
+	}
 	if e.NoRegion { // the cdk CLI would pass us-east-1, and so may succeed
 		remedy += ". If the app reads CDK_DEFAULT_REGION, set the region input or AWS_REGION"
 	}

@@ -3,6 +3,7 @@ package synth
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -21,13 +22,13 @@ func SynthesizeInto(ctx context.Context, opt Options, name string) (*Result, err
 	folder := filepath.Join(opt.Output, name)
 	if filepath.Base(opt.Output) != "cdk.out" {
 		opt.Output = folder
-		return Synthesize(ctx, opt)
+		return synthesizeDeclared(ctx, opt)
 	}
 	earlier, err := vacate(folder)
 	if err != nil {
 		return nil, fmt.Errorf("prepare the output directory: %w", err)
 	}
-	result, err := Synthesize(ctx, opt)
+	result, err := synthesizeDeclared(ctx, opt)
 	moveErr := moveEntries(opt.Output, folder, func(entry string) bool {
 		changed := !lastWrite(filepath.Join(opt.Output, entry)).Equal(earlier[entry])
 		return entry != name && (changed || isAsset(entry))
@@ -37,6 +38,20 @@ func SynthesizeInto(ctx context.Context, opt Options, name string) (*Result, err
 	}
 	result.Dir = folder
 	return result, nil
+}
+
+// synthesizeDeclared marks the errors whose remedy differs for a declared environment.
+func synthesizeDeclared(ctx context.Context, opt Options) (*Result, error) {
+	result, err := Synthesize(ctx, opt)
+	var failed *AppError
+	var missing *NoProgramError
+	switch {
+	case errors.As(err, &failed):
+		failed.Declared = true
+	case errors.As(err, &missing):
+		missing.Declared = true
+	}
+	return result, err
 }
 
 // vacate discards the assembly in a folder, and moves its assets up to where the CDK reuses them. It returns

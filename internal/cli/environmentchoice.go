@@ -341,7 +341,7 @@ func (s *step) unnamedEnvironment(c environmentChoice) error {
 	if s.selectsFromState() {
 		next = "start each stack with the name of its environment, as in " + c.declared[0].Name + "/STACK; for a stack of no environment, such as a preview's, give its name and set stack-region"
 	}
-	return selectionError(next, "the selection names none of the app's environments: %s", strings.Join(namesOf(c.declared), ", "))
+	return selectionError(next, "the selection needs the prefix of one of the app's environments: %s", strings.Join(namesOf(c.declared), ", "))
 }
 
 // admit resolves the account and region of a selected environment, and rejects inputs that contradict it.

@@ -14,8 +14,8 @@ type Stored struct {
 	FromPath bool
 }
 
-// Rival returns the name of another environment to which a stack may belong instead of to own, or "". It is
-// for repairs, which cannot ask the app. Accounts and regions must be resolved, or "" if unknown.
+// Rival returns the name of another environment to which a stack may belong instead of to own, or "".
+// Accounts and regions must be resolved, or "" if unknown.
 //
 // Environments that share an account and region need different stack names, so a name that mentions one
 // of them decides.
@@ -38,7 +38,7 @@ func Rival(all []Environment, own Environment, stack Stored) string {
 	return ""
 }
 
-func mayEqual(declared, actual string) bool { return declared == "" || declared == actual }
+func mayEqual(declared, actual string) bool { return declared == "" || actual == "" || declared == actual }
 
 // mention returns the words by which a stack's name refers to an environment, or "".
 func (s Selector) mention(e Environment, stack string) string {

@@ -3,13 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 
+	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/engine/value"
@@ -37,76 +36,32 @@ func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options)
 		return nil, fmt.Errorf("remove the previous assembly: %w", err)
 	}
 	whole := &synth.Result{Dir: shared.Output}
+	var folders []assembly.Environment
 	for _, e := range chosen {
-		if err := s.synthesizeEnvironment(ctx, e, shared, whole); err != nil {
-			return nil, err
-		}
-	}
-	if s.changesAWS() {
-		if err := s.checkStacksAreOwn(ctx, chosen[0], shared, whole); err != nil {
-			return nil, err
-		}
-	}
-	return whole, writeEnvironments(shared.Output, chosen...)
-}
-
-// synthesizeEnvironment runs the app for a resolved environment, and adds its lookups to whole.
-func (s *step) synthesizeEnvironment(ctx context.Context, e environments.Environment, shared synth.Options, whole *synth.Result) error {
-	s.log.Info().Msg("synthesizing the environment " + e.Name)
-	opt, err := optionsFor(e, shared)
-	if err != nil {
-		return err
-	}
-	opt.Validate = s.validatesTemplates(opt.Overrides)
-	made, err := synth.SynthesizeInto(ctx, opt, e.Name)
-	if err != nil {
-		return fmt.Errorf("environment %s: %w", e.Name, err)
-	}
-	whole.ContextFile, whole.Saved = made.ContextFile, append(whole.Saved, made.Saved...)
-	if made.Failed != nil {
-		earlier := cmp.Or(whole.Failed, &synth.LookupError{})
-		whole.Failed = &synth.LookupError{Dir: made.Failed.Dir, Answers: slices.Concat(earlier.Answers, made.Failed.Answers)}
-	}
-	return nil
-}
-
-// checkStacksAreOwn refuses an environment that has a stack of another one, as it does if the app ignores its
-// selector. It runs the app for that other environment only if the two may share an account and region, and a
-// stack's name does not tell them apart. An environment that does not synthesize here proves nothing.
-func (s *step) checkStacksAreOwn(ctx context.Context, own environments.Environment, shared synth.Options, whole *synth.Result) error {
-	app, err := assembly.ReadAsWritten(filepath.Join(shared.Output, own.Name))
-	if err != nil {
-		return nil // the command reports it
-	}
-	var rivals []string
-	for _, stack := range app.Stacks {
-		rivals = append(rivals, environments.Rival(s.placedEnvironments(), own, environments.Stored{
-			Name: stack.Name, Account: cmp.Or(stack.AccountID, own.Account), Region: cmp.Or(stack.Region, own.Region), FromPath: true,
-		}))
-	}
-	for _, e := range s.environments.declared {
-		if !slices.Contains(rivals, e.Name) {
-			continue
-		}
-		var made synth.Result
-		rival, err := s.resolveEnvironment(e)
-		if err == nil {
-			err = s.synthesizeEnvironment(ctx, rival, shared, &made)
-		}
+		s.log.Info().Msg("synthesizing the environment " + e.Name)
+		opt, err := optionsFor(e, shared)
 		if err != nil {
-			s.log.Info().Msg("could not compare the stack names with those of the environment " + e.Name)
-			continue
+			return nil, err
 		}
-		whole.Saved = append(whole.Saved, made.Saved...)
-		if err := writeEnvironments(shared.Output, own, rival); err != nil {
-			return err
+		opt.Validate = s.validatesTemplates(opt.Overrides)
+		made, err := synth.SynthesizeInto(ctx, opt, e.Name)
+		if err != nil {
+			return nil, fmt.Errorf("environment %s: %w", e.Name, err)
 		}
-		var same *assembly.SameNameError
-		if _, err := assembly.ReadAsWritten(shared.Output); errors.As(err, &same) && same.Stacks[0].Environment != same.Stacks[1].Environment {
-			return err
+		whole.ContextFile, whole.Saved = made.ContextFile, append(whole.Saved, made.Saved...)
+		if made.Failed != nil {
+			earlier := cmp.Or(whole.Failed, &synth.LookupError{})
+			whole.Failed = &synth.LookupError{Dir: made.Failed.Dir, Answers: slices.Concat(earlier.Answers, made.Failed.Answers)}
+		}
+		folders = append(folders, assembly.Environment{Name: e.Name, AccountID: e.Account, Region: e.Region})
+	}
+	// A later command may deploy the output of synth, and then cannot run the app.
+	if len(chosen) == 1 && (s.changesAWS() || s.runs(ci.Synth)) {
+		if err := s.checkStacksAreOwn(ctx, chosen[0], shared); err != nil {
+			return nil, err
 		}
 	}
-	return ctx.Err()
+	return whole, assembly.WriteEnvironments(shared.Output, folders)
 }
 
 // resolveEnvironment reads the variables that an environment refers to, and hides the secrets among its settings.
@@ -117,14 +72,6 @@ func (s *step) resolveEnvironment(e environments.Environment) (environments.Envi
 	}
 	s.surface.HideSecretVariables(slices.Concat(entriesOf(resolved.Variables), entriesOf(resolved.Context)), s.in.PublicVariables)
 	return resolved, nil
-}
-
-func writeEnvironments(dir string, all ...environments.Environment) error {
-	var folders []assembly.Environment
-	for _, e := range all {
-		folders = append(folders, assembly.Environment{Name: e.Name, AccountID: e.Account, Region: e.Region})
-	}
-	return assembly.WriteEnvironments(dir, folders)
 }
 
 // optionsFor adds the settings of a resolved environment to the options that all share.

@@ -34,10 +34,10 @@ func (w *leakWorld) planRoleDenials() (all []denial) {
 		w.t.Fatal(err)
 	}
 	type statement struct {
-		Effect    string                       `yaml:"Effect"`
-		Action    yaml.Node                    `yaml:"Action"`
-		Resource  yaml.Node                    `yaml:"Resource"`
-		Condition map[string]map[string]string `yaml:"Condition"`
+		Effect    string    `yaml:"Effect"`
+		Action    yaml.Node `yaml:"Action"`
+		Resource  yaml.Node `yaml:"Resource"`
+		Condition yaml.Node `yaml:"Condition"`
 	}
 	var roles struct {
 		Resources map[string]struct {
@@ -58,7 +58,10 @@ func (w *leakWorld) planRoleDenials() (all []denial) {
 			if s.Effect != "Deny" || s.Resource.Value != "*" {
 				continue
 			}
-			d := denial{strings.Fields(s.Action.Value), s.Condition}
+			d := denial{Actions: strings.Fields(s.Action.Value)}
+			if err := s.Condition.Decode(&d.Condition); err != nil {
+				w.t.Fatal(err)
+			}
 			for _, action := range s.Action.Content {
 				d.Actions = append(d.Actions, action.Value)
 			}

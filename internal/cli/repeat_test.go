@@ -37,6 +37,10 @@ func TestAdviceRepeatsEveryInputOrPrintsNoCommand(t *testing.T) {
 				if !shared || slices.Contains(dropped, in.Name) || slices.Contains(locatingInputs, in.Name) {
 					continue
 				}
+				// A deploy's patterns match paths, and a rollback's match names.
+				if in.Name == "allowed-stacks" && ran == ci.Deploy && next == ci.Rollback {
+					continue
+				}
 				text, want := "sample", " --"+in.Name+" sample"
 				if _, isBool := in.Field(&ci.Inputs{}).(*bool); isBool && in.Default == "true" {
 					text, want = "false", " --"+in.Name+"=false"

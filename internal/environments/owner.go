@@ -38,7 +38,9 @@ func Rival(all []Environment, own Environment, stack Stored) string {
 	return ""
 }
 
-func mayEqual(declared, actual string) bool { return declared == "" || actual == "" || declared == actual }
+func mayEqual(declared, actual string) bool {
+	return declared == "" || actual == "" || declared == actual
+}
 
 // mention returns the words by which a stack's name refers to an environment, or "".
 func (s Selector) mention(e Environment, stack string) string {

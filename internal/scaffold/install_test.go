@@ -71,7 +71,7 @@ func newNPMApp(t *testing.T, manifest string) npmApp {
 		newRunner(t, root, "npm_config_registry="+serveRegistry(t), "npm_config_audit=false"),
 		Options{Dir: filepath.Join(root, "infra"), App: "node app.js", Region: "eu-west-1"},
 	}
-	a.Skip = []string{"Synthesize", "Upload the assembly"}
+	a.Skip = []string{"Synthesize", "Pack the assembly", "Upload the assembly"}
 	a.setManifest(manifest)
 	return a
 }

@@ -1,7 +1,9 @@
 package compat
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
@@ -48,6 +50,31 @@ func TestDeploymentOfAnEarlierFailedDeploySparesOlderObjects(t *testing.T) {
 			a.wantExit(0, "deploy --app queue")
 			h.wantEvents("Delete Files")
 		})
+	})
+}
+
+// The deployment has left the app. Only the objects from before then are the app's.
+func TestDestinationThatAnEarlierReleasePrunedIsStillTheApps(t *testing.T) {
+	prepare := func(a *account) {
+		a.consent = false
+		a.S3.AddBucket("site", region, "")
+		a.editFile("site/App.json", `"RetainOnDelete": false, "Prune": false`, `"Prune": true`)
+		a.installHandler()
+	}
+	forBuckets(t, "pruned", `"departed": true`, func(a *account) {
+		prepare(a)
+		a.wantExit(0, "deploy --app site")
+		a.wantExit(0, "deploy --app queue")
+	}, func(a *account) {
+		prepare(a)
+		a.S3.PutObject("site", "index.html", []byte("data"))
+		const deploy = "deploy --app site --override-file delete.json" // the file allows only the queue's deletion
+		a.wantOutput(1, deploy, "the app did not upload")
+
+		const key = "cdkd/App/" + region + "/retained.json"
+		list, _ := a.S3.Object(bucket, key)
+		a.S3.PutObject(bucket, key, unixMillis.ReplaceAll(list.Body, fmt.Appendf(nil, `": %d`, time.Now().UnixMilli())))
+		a.wantExit(0, deploy)
 	})
 }
 

@@ -15,9 +15,9 @@ var record = flag.Bool("record", false, "write the files of the last release; fo
 
 // The last release, and the directories of testdata that it wrote.
 const (
-	lastRelease = "18c26ea4"
+	lastRelease = "678ae48c"
 	releaseDir  = "testdata/release"
-	bucketDir   = "testdata/stored/encrypted-responses"
+	bucketDir   = "testdata/stored/former-names"
 )
 
 // recorded returns the contents of a file in [releaseDir]. With -record, it first writes the result of

@@ -113,12 +113,7 @@ func TestOutputThatAnEarlierReleaseWithheldChangesNoReader(t *testing.T) {
 	addOutput := func(a *account) {
 		a.editFile("responses/App.json", `"Resources": {`, `"Outputs": {"Secret": {"Value": {"Fn::GetAtt": ["Client", "Client.ClientSecret"]}}}, "Resources": {`)
 	}
-	scenario{name: "encrypted-withheld", marker: `"Secret": "{{resolve:cdkd-response:`, write: func(a *account) {
-		a.installHandler()
-		a.wantExit(0, deployResponses)
-		addOutput(a)
-		a.wantExit(0, deployResponses)
-	}}.forEachBucket(t, func(a *account) {
+	scenario{name: "encrypted-withheld", marker: `"Secret": "{{resolve:cdkd-response:`}.forEachBucket(t, func(a *account) {
 		h := a.installHandler()
 		addOutput(a)
 		a.wantExit(1, "diff --fail-on broadening --app responses")
@@ -135,12 +130,7 @@ func TestReaderThatAnEarlierReleaseMaskedIsNotWrittenAgain(t *testing.T) {
 		a.editFile("responses/App.json", `"Resources": {`, `"Resources": {"Encoded": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String",
 			"Name": "encoded", "Description": {"Ref": "Description"}, "Value": {"Fn::Base64": {"Fn::GetAtt": ["Client", "Client.ClientSecret"]}}}},`)
 	}
-	masked := scenario{name: "encrypted-masked", marker: `"Value": "***"`, write: func(a *account) {
-		a.installHandler()
-		a.wantExit(0, deployResponses)
-		addReader(a)
-		a.wantExit(0, deployResponses)
-	}}
+	masked := scenario{name: "encrypted-masked", marker: `"Value": "***"`}
 	masked.forEachBucket(t, func(a *account) {
 		a.installHandler()
 		addReader(a)

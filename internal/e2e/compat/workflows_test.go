@@ -61,7 +61,12 @@ type workflowStep struct {
 var ownAction = regexp.MustCompile(`^org/cdkd-action(.*)@`)
 
 func TestWorkflowsOfTheLastReleaseUseValidInputsAndOutputs(t *testing.T) {
-	for name, flags := range map[string]string{"workflows.txtar": "", "workflows-previews.txtar": "--previews", "workflows-comments.txtar": "--comments"} {
+	for name, flags := range map[string]string{
+		"workflows.txtar":              "",
+		"workflows-previews.txtar":     "--previews",
+		"workflows-comments.txtar":     "--comments",
+		"workflows-environments.txtar": "--context-key env --environments dev,prod",
+	} {
 		archive := recorded(t, name, func() []byte { return generatedWorkflows(t, flags) })
 		checked := 0
 		for _, file := range txtar.Parse(archive).Files {

@@ -25,7 +25,7 @@ type runEvent struct {
 }
 
 func TestJobsOfTheLastReleaseFailOnlyIfAnOutageLeavesAPlanOutdated(t *testing.T) {
-	diff := recordedJob{"workflows.txtar", "cdkd-diff.yml", "diff-aws"}
+	diff := recordedJob{"workflows.txtar", "cdkd-diff.yml", "cdk-check"}
 	deploy := recordedJob{"workflows.txtar", "cdkd-deploy.yml", "deploy-aws"}
 	preview := recordedJob{"workflows-previews.txtar", "cdkd-previews.yml", "preview"}
 	comments := recordedJob{"workflows-comments.txtar", "cdkd-comments.yml", "cdk-plan"}

@@ -52,7 +52,7 @@ type assetFile struct {
 	Images  *value.Object `json:"dockerImages"`
 }
 
-func readAssets(root, dir, file string) (*AssetManifest, error) {
+func (r *reader) readAssets(dir, file string) (*AssetManifest, error) {
 	body, err := readFile(file)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,8 @@ func readAssets(root, dir, file string) (*AssetManifest, error) {
 	if err := decode(body, &written); err != nil {
 		return nil, err
 	}
-	m := &AssetManifest{File: file, Dir: dir, Root: root}
+	r.noteUnknown("AssetManifest", body)
+	m := &AssetManifest{File: file, Dir: dir, Root: r.a.Dir}
 	for id := range written.Files.All() {
 		var f struct {
 			DisplayName string `json:"displayName"`

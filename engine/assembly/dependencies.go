@@ -82,7 +82,7 @@ func (r *reader) assets(f *folder, s *Stack, id string, e entry) {
 		r.fault(filepath.Join(f.dir, ManifestFile), fmt.Errorf("artifact %s: file: %w", id, err))
 		return
 	}
-	if s.Assets, err = readAssets(r.a.Dir, f.dir, file); err != nil {
+	if s.Assets, err = r.readAssets(f.dir, file); err != nil {
 		r.fault(file, fmt.Errorf("assets of stack %s: %w", s, err))
 	}
 }

@@ -62,7 +62,7 @@ func TestReadRejectsInvalidAssemblies(t *testing.T) {
 		{"truncated manifest", map[string]string{"manifest.json": `{"version": "36.0.0", "artifacts": {`}, []string{"manifest.json: not JSON: line 1: unexpected end of JSON input"}},
 		{"unrelated manifest", map[string]string{"manifest.json": `{"name": "app"}`}, []string{"manifest.json: not a cloud assembly manifest: version is missing"}},
 		{"manifest with wrong types", map[string]string{"manifest.json": `{"version": "36.0.0", "artifacts": []}`}, []string{"manifest.json: artifacts: expected a JSON object, got a list"}},
-		{"newer version with an unknown artifact", map[string]string{"manifest.json": `{"version": "56.0.0", "artifacts": {"X": {"type": "aws:new"}}}`}, []string{"version 56.0.0, but only versions up to 55 are supported; update the action"}},
+		{"newer version with an unknown artifact", map[string]string{"manifest.json": `{"version": "57.0.0", "artifacts": {"X": {"type": "aws:new"}}}`}, []string{"version 57.0.0, but only versions up to 56 are supported; update the action"}},
 		{"invalid version", map[string]string{"manifest.json": `{"version": "new"}`}, []string{`version "new" is not of the form 1.2.3`}},
 		{"missing template", map[string]string{"manifest.json": manifest(stack("A", ""))}, []string{"A.json: template of stack A: file not found"}},
 		{"no templateFile", map[string]string{"manifest.json": manifest(`"A": {"type": "aws:cloudformation:stack"}`)}, []string{"manifest.json: stack A has no templateFile"}},

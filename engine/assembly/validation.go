@@ -39,7 +39,7 @@ func (r *reader) validationReport(a *Assembly) {
 	if _, err := os.Lstat(name); os.IsNotExist(err) {
 		return
 	}
-	plugins, err := readPluginReports(a.Dir)
+	plugins, err := r.readPluginReports(a.Dir)
 	if err != nil {
 		r.fault(name, err)
 		return
@@ -55,7 +55,7 @@ func (r *reader) validationReport(a *Assembly) {
 	}
 }
 
-func readPluginReports(dir string) ([]pluginReport, error) {
+func (r *reader) readPluginReports(dir string) ([]pluginReport, error) {
 	file, err := resolveInside(dir, dir, validationFile)
 	if err != nil {
 		return nil, err
@@ -64,6 +64,7 @@ func readPluginReports(dir string) ([]pluginReport, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.noteUnknown("PolicyValidationReportJson", body)
 	var report struct{ PluginReports []pluginReport }
 	err = decode(body, &report)
 	return report.PluginReports, err

@@ -138,7 +138,7 @@ func TestAppRunsInItsDirectoryWithCDKVariables(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := dir + `
-CDK_CLI_ASM_VERSION=55.0.0
+CDK_CLI_ASM_VERSION=56.0.0
 CDK_CLI_VERSION=2.1000.0
 CDK_CONTEXT_JSON={"aws:cdk:enable-path-metadata":true,"aws:cdk:enable-asset-metadata":true,"aws:cdk:version-reporting":true,"aws:cdk:bundling-stacks":["**"],"a":1}
 CDK_DEFAULT_ACCOUNT=123456789012

@@ -78,9 +78,10 @@ func Split(text string) (parts []Part) {
 }
 
 // CopyLinkTarget is the remedy for an asset's symlink that points outside the assembly. The CDK applies
-// neither option to a bundler's output. It also reuses that output after a local bundler has changed.
+// neither followSymlinks nor exclude to a bundler's output. It also reuses that output after a local bundler has changed.
 const CopyLinkTarget = "if bundling created the link, copy the target in that command (npm install --install-links, cp -RL), " +
-	"and synthesize into an empty directory; otherwise set the asset's followSymlinks or exclude"
+	"and synthesize into an empty directory; otherwise set the asset's followSymlinks to ALWAYS, or exclude the link; " +
+	"allowExternalSymlinks has no effect"
 
 // The remedies for a cancelled run, on a terminal and in a workflow.
 const (

@@ -8,6 +8,7 @@ type row struct {
 }
 
 const (
+	noAllowances  = "--require-approval and --fail-on apply to every change; remove it"
 	noChangeSets  = "there are no change sets; use --dry-run for a preview"
 	noStackEvents = "there are no CloudFormation stack events; see the events command"
 	noLookups     = "to forbid lookups, run cdk synth --no-lookups and pass --app cdk.out"
@@ -50,6 +51,7 @@ var table = map[Kind][]row{
 		{Reported, "init", "from-path generate-only language lib-version list package-manager project-name template-path",
 			"this command adds workflows to an app; use cdk init to create one"},
 		{Reported, "gc", "action confirm created-buffer-days rollback-buffer-days type", "see --dry-run, --older-than and --yes"},
+		{Reported, "deploy diff", "allow-change", noAllowances},
 		{Reported, "deploy", "asset-build-concurrency", "use --image-build-concurrency"},
 		{Reported, "deploy", "build-exclude", "published assets are never rebuilt; remove the flag"},
 		{Reported, "deploy", "ignore-no-stacks", "an app without stacks is an error"},
@@ -89,6 +91,7 @@ var table = map[Kind][]row{
 		{Harmless, "", "assetParallelism browser debug hotswap language notices outdir progress quiet toolkitBucket toolkitStackName unstable watch", ""},
 		// The cdk CLI ignores these settings too, because the defaults of its flags override them.
 		{Harmless, "", "assetBuildConcurrency assetPrebuild bundlingStacks debugApp debugCli ignoreNoStacks lookups staging verbose", ""},
+		{Reported, "", "allowChange", noAllowances},
 		{Reported, "", "caBundlePath", "set AWS_CA_BUNDLE"},
 		{Reported, "", "plugin", noPlugins},
 		{Reported, "", "proxy", "set HTTPS_PROXY"},
@@ -109,6 +112,8 @@ var table = map[Kind][]row{
 		{Harmless, "ArtifactType", "cdk:feature-flag-report cdk:tree none", ""},
 		{Applied, "AwsCloudFormationStackProperties", "lookupRole stackName tags templateFile terminationProtection", ""},
 		{Harmless, "AwsCloudFormationStackProperties", "stackTemplateAssetObjectUrl validateOnSynth", ""},
+		// The schema lacks this field. The CDK also lists its entries in the artifact's dependencies.
+		{Harmless, "AwsCloudFormationStackProperties", "additionalDependencies", ""},
 		{Reported, "AwsCloudFormationStackProperties", "notificationArns", noStackEvents},
 		{Reported, "AwsCloudFormationStackProperties", "parameters", "use the parameters input"},
 		{Applied, "AssetManifestProperties NestedCloudAssemblyProperties", "directoryName file", ""},
@@ -123,6 +128,8 @@ var table = map[Kind][]row{
 
 		{Applied, "AssetManifest FileAsset DockerImageAsset", "destinations dockerImages files source version", ""},
 		{Applied, "FileSource FileDestination", "bucketName executable objectKey packaging path", ""},
+		// A link that points outside the assembly fails the upload in every mode, with its own advice.
+		{Reported, "FileSource", "symlinks", ""},
 		{Applied, "DockerImageSource DockerCacheOption DockerImageDestination", `cacheDisabled cacheFrom cacheTo directory dockerBuildArgs
 			dockerBuildContexts dockerBuildSecrets dockerBuildSsh dockerBuildTarget dockerFile dockerOutputs executable imageTag networkMode
 			params platform repositoryName type`, ""},

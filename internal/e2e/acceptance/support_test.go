@@ -16,6 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cfn/cdksupport"
 )
 
@@ -141,5 +143,21 @@ func TestEveryCDKManifestFieldHasASupportStatus(t *testing.T) {
 		if visit(schema.Root); len(seen) < 5 {
 			t.Errorf("the %s schema has a new format: found only %v", file, seen)
 		}
+	}
+}
+
+// The CDK often raises the assembly's version for a feature that an app does not use.
+func TestAssemblyOfTheCDKHasNothingUnknownUnderANewerVersion(t *testing.T) {
+	dir := t.TempDir()
+	check(t, os.CopyFS(dir, os.DirFS(Assembly(t))))
+	file := filepath.Join(dir, assembly.ManifestFile)
+	manifest, err := value.ParseObject(readFile(t, file))
+	check(t, err)
+	manifest.Set("version", "999.0.0")
+	check(t, os.WriteFile(file, []byte(value.JSON(manifest)), 0o644))
+	a, err := assembly.Read(dir)
+	check(t, err)
+	if len(a.Unknown) > 0 {
+		t.Errorf("got the unknown parts %q, want none", a.Unknown)
 	}
 }

@@ -220,8 +220,9 @@ func readAndSelect(env *run.Env, s Selection) (*assembly.Assembly, []*assembly.S
 	if err := cmp.Or(checkOmittedStages(a, s, stacks), err); err != nil {
 		return nil, nil, err
 	}
-	if a.Newer() {
-		env.WarnConfig("the cloud assembly has version %s, and this release knows versions up to %d; update cdkd-action if a new CDK feature has no effect", a.Version, assembly.SchemaVersion)
+	if len(a.Unknown) > 0 {
+		env.WarnConfig("the cloud assembly has version %s, and this release ignores its %s; update cdkd-action if a new CDK feature has no effect",
+			a.Version, strings.Join(a.Unknown, ", "))
 	}
 	return a, stacks, nil
 }

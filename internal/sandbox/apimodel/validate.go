@@ -38,6 +38,11 @@ var unchecked = map[string][]string{
 	"Lambda":  {"CapacityProviderArn", "CodeSigningConfigArn"},
 }
 
+// laterValues lists the enum values that AWS added after the installed models, by service ID and shape.
+var laterValues = map[string][]string{
+	"Lambda.Runtime": {"nodejs26.x"}, // aws-cdk-lib 2.280.0 uses it for its own handlers
+}
+
 type validator struct {
 	*service
 	request    *http.Request
@@ -127,7 +132,8 @@ func (v *validator) member(path string, m member, sent ...*wire.Node) {
 		if s.Pattern != "" && !matches(s.Pattern, n.Text) {
 			v.fail(path, quoted, "satisfy regular expression pattern: "+s.Pattern)
 		}
-		if s.Enum != nil && !slices.Contains(s.Enum, n.Text) {
+		later := laterValues[v.Metadata.ServiceID+"."+m.Shape]
+		if s.Enum != nil && !slices.Contains(s.Enum, n.Text) && !slices.Contains(later, n.Text) {
 			v.fail(path, quoted, "satisfy enum value set: ["+strings.Join(s.Enum, ", ")+"]")
 		}
 	case "integer", "long", "float", "double":

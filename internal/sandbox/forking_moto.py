@@ -449,8 +449,9 @@ def load():
 
 
 if __name__ == "__main__":
-    stock = sys.argv[1:] == ["stock"] and os.getpid()
+    stock = sys.argv[1:2] == ["stock"] and os.getpid()
     if stock:
+        exec(sys.argv[2], {})
         load()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # reap forks automatically
     listen()

@@ -11,6 +11,9 @@ import (
 // forking takes milliseconds and starting takes seconds. It starts on first use. The zero value is
 // valid.
 type Stock struct {
+	// Script is Python code that moto runs before it serves, for example to add calls that it lacks.
+	Script string
+
 	mu   sync.Mutex
 	moto *upstream
 }
@@ -21,7 +24,7 @@ func (s *Stock) copy(ctx context.Context) (u *upstream, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.moto == nil {
-		if s.moto, err = startMoto(ctx, "stock"); err != nil {
+		if s.moto, err = startMoto(ctx, "stock", s.Script); err != nil {
 			return nil, err
 		}
 	}

@@ -201,6 +201,7 @@ func init() {
 		"AWS::RDS::DBProxyTargetGroup": {
 			Parent: "DBProxyName",
 			Permissions: []Permission{
+				{Actions: "rds:AddTagsToResource rds:DescribeDBProxies rds:ModifyDBProxyTargetGroup rds:RegisterDBProxyTargets rds:RemoveTagsFromResource"},
 				{OnDelete: true, Actions: "rds:DeregisterDBProxyTargets"},
 			},
 			Replacement: Replacement{Always: []string{"DBProxyName", "TargetGroupName"}},

@@ -12,8 +12,8 @@ import (
 
 // DirectUpdate updates a resource that Cloud Control manages by calling the service's own API. It
 // is the fallback for a change that no Cloud Control patch can make, and supports OpenSearch
-// domains and EventBridge pipes. If it cannot apply every change, it sends nothing and returns
-// [errors.ErrUnsupported].
+// domains, EventBridge pipes and the target groups of RDS proxies. If it cannot apply every change,
+// it sends nothing and returns [errors.ErrUnsupported].
 func DirectUpdate(ctx context.Context, r *provider.Request) error {
 	var res provider.Resource
 	switch r.Type {
@@ -21,6 +21,8 @@ func DirectUpdate(ctx context.Context, r *provider.Request) error {
 		res = searchDomainUpdates()
 	case "AWS::Pipes::Pipe":
 		res = pipeUpdates()
+	case "AWS::RDS::DBProxyTargetGroup":
+		res = proxyTargetGroupUpdates()
 	default:
 		return errors.ErrUnsupported
 	}

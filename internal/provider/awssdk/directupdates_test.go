@@ -8,12 +8,18 @@ import (
 	"github.com/org/cdkd-action/internal/provider"
 )
 
-func TestOpenSearchAndPipesUpdatesBypassCloudControl(t *testing.T) {
+func TestUpdatesThatBypassCloudControl(t *testing.T) {
 	const (
 		domain, pipe = "AWS::OpenSearchService::Domain", "AWS::Pipes::Pipe"
 		volume       = `{"EngineVersion": "OpenSearch_2.13", "AdvancedOptions": {"a": "b"}, "EBSOptions": {"VolumeSize": 10}}`
 		stream       = `{"RoleArn": "role", "Source": "s", "Target": "t", "SourceParameters": {"DynamoDBStreamParameters": {"StartingPosition": "LATEST", "BatchSize": 1}}}`
 	)
+	const group = "AWS::RDS::DBProxyTargetGroup"
+	target := func(properties string) string {
+		return `{"DBProxyName": "p", "TargetGroupName": "default", ` + properties + `}`
+	}
+	pool := func(members string) string { return target(`"ConnectionPoolConfigurationInfo": {` + members + `}`) }
+	blue, green := target(`"DBClusterIdentifiers": ["blue"]`), target(`"DBClusterIdentifiers": ["green"]`)
 	grown := strings.Replace(volume, "10", "20", 1)
 	filtered := strings.Replace(stream, `{"Dynamo`, `{"FilterCriteria": {"Filters": [{"Pattern": "p"}]}, "Dynamo`, 1)
 	change := func(end string) responses {
@@ -39,6 +45,21 @@ func TestOpenSearchAndPipesUpdatesBypassCloudControl(t *testing.T) {
 			calls: "UpdatePipe DescribePipe", sent: []string{`"Target":"t","TargetParameters":{"InputTemplate":""}`}},
 		"a pipe fails":  {typ: pipe, old: stream, new: filtered, responses: becomes("UPDATE_FAILED"), calls: "UpdatePipe DescribePipe", err: "UPDATE_FAILED"},
 		"a pipe's tags": {typ: pipe, old: `{"Tags": {"a": "1"}}`, new: `{"Tags": {"b": "2"}}`, calls: "UntagResource TagResource", sent: []string{"tagKeys=a", `{"b":"2"}`}},
+
+		"a proxy's database in another case": {typ: group, old: blue, new: strings.Replace(blue, "blue", "Blue", 1)},
+		"a proxy's database has already changed": {typ: group, old: blue, new: green, calls: "DeregisterDBProxyTargets RegisterDBProxyTargets",
+			responses: responses{"DeregisterDBProxyTargets": {"!DBProxyTargetNotFoundFault"}, "RegisterDBProxyTargets": {"!DBProxyTargetAlreadyRegisteredFault"}}},
+		"a proxy's new database is missing": {typ: group, old: blue, new: green, calls: "DeregisterDBProxyTargets RegisterDBProxyTargets",
+			responses: responses{"RegisterDBProxyTargets": {"!DBClusterNotFoundFault"}}, err: "DBClusterNotFoundFault"},
+		"a pool loses its settings": {typ: group, old: pool(`"InitQuery": "SET a=1", "ConnectionBorrowTimeout": 5, "SessionPinningFilters": ["EXCLUDE_VARIABLE_SETS"]`), new: pool(""),
+			calls: "ModifyDBProxyTargetGroup", sent: []string{"ConnectionBorrowTimeout=120", "InitQuery=&", "SessionPinningFilters=&"}},
+		"a pool loses its idle limit": {typ: group, old: pool(`"MaxConnectionsPercent": 80, "MaxIdleConnectionsPercent": 1`), new: pool(`"MaxConnectionsPercent": 80`),
+			calls: "ModifyDBProxyTargetGroup", sent: []string{"MaxConnectionsPercent=80", "MaxIdleConnectionsPercent=40"}},
+		"a pool for SQL Server loses its size": {typ: group, old: pool(`"MaxConnectionsPercent": 80`), new: pool(""),
+			responses: responses{"DescribeDBProxies": {"<DBProxies><member><EngineFamily>SQLSERVER</EngineFamily></member></DBProxies>"}},
+			calls:     "DescribeDBProxies ModifyDBProxyTargetGroup", sent: []string{"MaxConnectionsPercent=10&", "MaxIdleConnectionsPercent=5&"}},
+		"a proxy's engine cannot be read": {typ: group, old: pool(`"MaxConnectionsPercent": 80`), new: pool(""), responses: responses{"DescribeDBProxies": {"!AccessDenied"}},
+			calls: "DescribeDBProxies ModifyDBProxyTargetGroup", sent: []string{"MaxConnectionsPercent=100&"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFakeAWS(t, c.responses, func(f *fakeAWS) {

@@ -30,7 +30,11 @@ func rdsResources() []provider.Resource {
 
 // rdsTags returns the tag operations for an RDS resource. kind is the resource type in its ARN.
 func rdsTags(kind string) provider.Tags {
-	of := func(r *provider.Request) *string { return aws.String(arn(r, "rds", kind+":"+r.PhysicalID)) }
+	return rdsTagsOf(func(r *provider.Request) *string { return aws.String(arn(r, "rds", kind+":"+r.PhysicalID)) })
+}
+
+// rdsTagsOf tags the resource whose ARN the function of returns.
+func rdsTagsOf(of func(*provider.Request) *string) provider.Tags {
 	return provider.Tags{
 		Property: "Tags", AtCreate: true,
 		Add: func(ctx context.Context, r *provider.Request, tags map[string]string) error {

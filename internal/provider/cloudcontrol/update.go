@@ -40,6 +40,12 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (out provide
 	r = r.WithoutUnchangedCredentials()
 	u := &update{p: p, r: r, typ: typ, previous: conform(r.Previous, typ), want: desired(r, typ)}
 	u.diff = compare(typ, u.previous, u.want)
+	if !isPatchable(r.Type) {
+		handled, err := u.sendDirectly(ctx)
+		if handled {
+			return out, err
+		}
+	}
 	var unlisted error
 	if r.Unsure {
 		if unlisted = p.awaitUpdates(ctx, r); unlisted != nil && !errors.Is(unlisted, errUnlisted) {
@@ -72,6 +78,10 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (out provide
 	}
 	return out, nil
 }
+
+// isPatchable reports whether Cloud Control can read a type, as it must to apply a patch. The
+// identifier of an RDS proxy's target group lacks the proxy's name, which the handler needs.
+func isPatchable(typ string) bool { return typ != "AWS::RDS::DBProxyTargetGroup" }
 
 // apply sends the patch, and corrects it if AWS rejects it. If the resource has drifted, apply
 // recomputes the patch from the live properties. If AWS rejects live values that the template does

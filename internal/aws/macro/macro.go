@@ -118,9 +118,13 @@ func (x *Expander) expand(ctx context.Context, t *template.Template, body []byte
 	return expanded, nil
 }
 
+// TemporaryName returns a new name for a stack or upload that exists only during an expansion. The
+// printed policies allow names of this form.
+func TemporaryName() string { return "cdkd-macro-expand-" + retry.Token(8) }
+
 // roundTrip creates a change set and returns its processed template.
 func (x *Expander) roundTrip(ctx context.Context, body []byte, parameters []types.Parameter) (text string, err error) {
-	stack := "cdkd-macro-expand-" + retry.Token(8)
+	stack := TemporaryName()
 	set := stack + "-changeset"
 	in := &cloudformation.CreateChangeSetInput{
 		StackName: &stack, ChangeSetName: &set, ChangeSetType: types.ChangeSetTypeCreate, Parameters: parameters,

@@ -35,12 +35,18 @@ func (s *Stacks) ExpandMacros(ctx context.Context, refuse bool) error {
 }
 
 func (t *Target) expandMacros(ctx context.Context, env *run.Env, store *state.Store) error {
-	body, err := value.Marshal(t.Template.Body)
+	warn := func(text string) {
+		env.Observe(run.Event{Kind: run.Warning, Stack: t.Name, Region: t.Region, Text: text})
+	}
+	copies := &includedCopies{env: env, store: store, warn: warn}
+	defer copies.remove()
+	sent, err := copies.lend(ctx, t)
 	if err != nil {
 		return err
 	}
-	warn := func(text string) {
-		env.Observe(run.Event{Kind: run.Warning, Stack: t.Name, Region: t.Region, Text: text})
+	body, err := value.Marshal(sent.Body)
+	if err != nil {
+		return err
 	}
 	x := macro.Expander{
 		Client:  provider.Client(env.Session(t.Region), cloudformation.NewFromConfig),
@@ -49,7 +55,7 @@ func (t *Target) expandMacros(ctx context.Context, env *run.Env, store *state.St
 		Cleanup: env.Config.Window.Cleanup, Warn: warn,
 	}
 	env.Observe(run.Event{Kind: run.Detail, Stack: t.Name, Region: t.Region, Text: "expanding macros with CloudFormation"})
-	expanded, err := x.Expand(ctx, t.Template, body, t.Parameters)
+	expanded, err := x.Expand(ctx, sent, body, t.Parameters)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/provider"
+	"github.com/org/cdkd-action/internal/retry"
 )
 
 var internetGatewayGone = []string{"InvalidInternetGatewayID.NotFound"}
@@ -101,7 +102,13 @@ func gatewayAttachment() provider.Resource {
 			if err := detachGateway(ctx, r); err != nil && !provider.HasCode(err, attachmentGone...) {
 				return provider.Updated{}, err
 			}
-			made, err := attachGateway(ctx, r)
+			// EC2 may not know a new gateway yet, which does not mean that the attachment is gone.
+			var made provider.Created
+			isNew := func(err error) bool { return provider.HasCode(err, internetGatewayGone...) }
+			err := retry.UntilVisible(ctx, isNew, func(ctx context.Context) (err error) {
+				made, err = attachGateway(ctx, r)
+				return err
+			})
 			return provider.Updated{PhysicalID: made.PhysicalID, Attributes: made.Attributes}, err
 		},
 		Delete: detachGateway,

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/internal/amount"
+	"github.com/org/cdkd-action/internal/sandbox/observed"
 	"github.com/org/cdkd-action/internal/sandbox/wire"
 )
 
@@ -42,6 +43,10 @@ var checks = []struct {
 		Rejection{400, "InvalidArgument", "The parameter MinTTL cannot be used when a cache policy is associated to the cache behavior.", "suite, distribution-forwarded-values-with-cache-policy-rejected"}},
 	{"cloudfront: CreateDistribution UpdateDistribution", hasBesideCachePolicy("ForwardedValues"),
 		Rejection{400, "InvalidArgument", "The parameter ForwardedValues cannot be used when a cache policy is associated to the cache behavior.", "Terraform issue 17626"}},
+	{"cloudfront: UpdateDistribution", lacksMember("ViewerCertificate", "MinimumProtocolVersion"), answer(observed.MissingProtocolVersion)},
+	{"apigateway: CreateStage", lacksMember("canarySettings", "deploymentId"), answer(observed.CanaryWithoutDeployment)},
+	{"s3: PutBucketWebsite", hasEmptyList("RoutingRules"), answer(observed.EmptyRoutingRules)},
+	{"dynamodb: CreateTable", hasEmptyList("GlobalSecondaryIndexes"), answer(observed.EmptyGlobalIndexes)},
 	{"s3: PutBucketNotificationConfiguration", hasOverlappingNotifications,
 		Rejection{400, "InvalidArgument", "Configuration is ambiguously defined. Cannot have overlapping suffixes in two rules if the prefixes are overlapping for the same event type.",
 			"awslabs/cdk-serverless-clamscan issue 612"}},
@@ -61,6 +66,16 @@ var checks = []struct {
 func hasCharacterOutside(path, class string) func(*wire.Node) bool {
 	other := regexp.MustCompile("[^" + class + "]")
 	return func(in *wire.Node) bool { return other.MatchString(in.Value(path)) }
+}
+
+// lacksMember returns a function that reports whether a request has a block whose member is absent or empty.
+func lacksMember(block, member string) func(*wire.Node) bool {
+	return func(in *wire.Node) bool { return in.Has(block) && in.Value(block+"."+member) == "" }
+}
+
+// hasEmptyList returns a function that reports whether a request has a list without elements.
+func hasEmptyList(path string) func(*wire.Node) bool {
+	return func(in *wire.Node) bool { return in.Has(path) && !in.Has(path+".*") }
 }
 
 var isInvalidDestination = hasCharacterOutside("value", `a-zA-Z0-9_/.#:-`)

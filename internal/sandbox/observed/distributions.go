@@ -1,0 +1,9 @@
+package observed
+
+// MissingProtocolVersion answers an update whose ViewerCertificate has no MinimumProtocolVersion.
+// CreateDistribution accepts the same block.
+var MissingProtocolVersion = row(Refusal{
+	Service: "CloudFront", Operation: "UpdateDistribution", Status: 400, Code: "InvalidViewerCertificate",
+	Message: "You must specify MinimumProtocolVersion",
+	Source:  "cdkd issue 7741", Date: "2026-12-05",
+})

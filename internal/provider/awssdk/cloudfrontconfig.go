@@ -73,6 +73,13 @@ func completeDistribution(c *types.DistributionConfig) {
 			orElse(&e.ErrorCachingMinTTL, int64(300))
 		}
 	}
+	if singleTenant {
+		orElse(&c.ViewerCertificate, types.ViewerCertificate{CloudFrontDefaultCertificate: aws.Bool(true)})
+	}
+	if v := c.ViewerCertificate; v != nil && !isCustomCertificate(v) {
+		// An update needs a version, and CloudFormation sends this one.
+		v.MinimumProtocolVersion = cmp.Or(v.MinimumProtocolVersion, types.MinimumProtocolVersionTLSv1)
+	}
 	if !singleTenant {
 		return
 	}
@@ -89,13 +96,16 @@ func completeDistribution(c *types.DistributionConfig) {
 	orElse(&c.Restrictions, types.Restrictions{GeoRestriction: &types.GeoRestriction{
 		RestrictionType: types.GeoRestrictionTypeNone, Quantity: aws.Int32(0),
 	}})
-	orElse(&c.ViewerCertificate, types.ViewerCertificate{CloudFrontDefaultCertificate: aws.Bool(true)})
 	if c.PriceClass == "" {
 		c.PriceClass = types.PriceClassPriceClassAll
 	}
 	if c.HttpVersion == "" {
 		c.HttpVersion = types.HttpVersionHttp11 // CloudFormation's default
 	}
+}
+
+func isCustomCertificate(v *types.ViewerCertificate) bool {
+	return v != nil && aws.ToString(v.ACMCertificateArn)+aws.ToString(v.IAMCertificateId) != ""
 }
 
 // A behavior holds the fields that default and path cache behaviors share.
@@ -171,10 +181,18 @@ func completeOrigin(o *types.Origin) {
 	}
 }
 
-// copyLiveSettings copies two values that an update requires from the live configuration to c: the
-// caller reference, and each origin's SSL protocols if the template omits them.
+// copyLiveSettings copies the values that an update requires from the live configuration to c: the
+// caller reference and, if the template omits them, a custom certificate's minimum protocol version
+// and each origin's SSL protocols.
 func copyLiveSettings(c, now *types.DistributionConfig) {
 	c.CallerReference = now.CallerReference
+	if v := c.ViewerCertificate; isCustomCertificate(v) {
+		if isCustomCertificate(now.ViewerCertificate) {
+			v.MinimumProtocolVersion = cmp.Or(v.MinimumProtocolVersion, now.ViewerCertificate.MinimumProtocolVersion)
+		}
+		// A first certificate gets the CDK's default, because the default certificate's TLSv1 would weaken it.
+		v.MinimumProtocolVersion = cmp.Or(v.MinimumProtocolVersion, types.MinimumProtocolVersionTLSv122021)
+	}
 	if c.Origins == nil || now.Origins == nil {
 		return
 	}

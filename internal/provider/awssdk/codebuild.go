@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/codebuild"
@@ -34,13 +35,6 @@ var (
 
 // A project is identified by its name. Its tags are set by the create and update calls.
 func buildProject() provider.Resource {
-	describe := func(ctx context.Context, r *provider.Request, name string) (*types.Project, error) {
-		out, err := codeBuildClient(r.Session).BatchGetProjects(ctx, &codebuild.BatchGetProjectsInput{Names: []string{name}})
-		if err != nil {
-			return nil, err
-		}
-		return singleResult(out.Projects, nil, nil)
-	}
 	return provider.Resource{
 		Type:    "AWS::CodeBuild::Project",
 		Name:    "Name",
@@ -65,21 +59,21 @@ func buildProject() provider.Resource {
 		},
 		OnExisting: provider.Fails,
 		Create:     createBy(codeBuildOnce, (*codebuild.Client).CreateProject, createProjectInput, func(o *codebuild.CreateProjectOutput) *string { return o.Project.Name }),
-		Update:     updateBy(codeBuildClient, (*codebuild.Client).UpdateProject, updateProjectInput),
+		Update:     updateProject,
 		Delete:     provider.Call(codeBuildClient, (*codebuild.Client).DeleteProject, byID[codebuild.DeleteProjectInput]("Name")),
 		Gone:       []string{"ResourceNotFoundException"},
 		Lookup: provider.OneByOne(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
-			p, err := describe(ctx, r, text(r.Properties, "Name"))
+			p, err := describeProject(ctx, r, text(r.Properties, "Name"))
 			if err == provider.ErrNotFound {
 				return nil, nil
 			} else if err != nil {
 				return nil, err
 			}
-			return &provider.Holder{PhysicalID: *p.Name, Created: aws.ToTime(p.Created), Tags: tagMap(p.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
+			return &provider.Holder{PhysicalID: *p.Name, Created: aws.ToTime(p.Created), Tags: projectTags(p)}, nil
 		}),
 		LookupProves: true,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
-			p, err := describe(ctx, r, r.PhysicalID)
+			p, err := describeProject(ctx, r, r.PhysicalID)
 			if err != nil {
 				return nil, err
 			}
@@ -98,6 +92,38 @@ func buildProject() provider.Resource {
 			return value.NewObject("Arn", arn(r, "codebuild", "project/"+name))
 		},
 	}
+}
+
+func describeProject(ctx context.Context, r *provider.Request, name string) (*types.Project, error) {
+	out, err := codeBuildClient(r.Session).BatchGetProjects(ctx, &codebuild.BatchGetProjectsInput{Names: []string{name}})
+	if err != nil {
+		return nil, err
+	}
+	return singleResult(out.Projects, nil, nil)
+}
+
+func projectTags(p *types.Project) map[string]string {
+	return tagMap(p.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })
+}
+
+func updateProject(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
+	in, err := updateProjectInput.Input(r)
+	if err != nil {
+		return provider.Updated{}, err
+	}
+	send := func(system map[string]string) error {
+		in.Tags = slices.DeleteFunc(in.Tags, func(t types.Tag) bool { return system[aws.ToString(t.Key)] != "" })
+		in.Tags = append(in.Tags, tagSlice(system, func(k, v *string) types.Tag { return types.Tag{Key: k, Value: v} })...)
+		_, err := codeBuildClient(r.Session).UpdateProject(ctx, in)
+		return err
+	}
+	return provider.Updated{}, keepingSystemTags(send, func() (map[string]string, error) {
+		p, err := describeProject(ctx, r, r.PhysicalID)
+		if err != nil {
+			return nil, err
+		}
+		return projectTags(p), nil
+	})
 }
 
 // putWebhook creates, updates or deletes the project's webhook to match Triggers.

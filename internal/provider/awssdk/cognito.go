@@ -85,7 +85,7 @@ func userPool() provider.Resource {
 			if err := updatePoolSettings(ctx, r); err != nil {
 				return provider.Updated{}, err
 			}
-			return provider.Updated{}, removeLastPoolTags(ctx, r)
+			return provider.Updated{}, untagPool(ctx, r)
 		},
 		Delete: provider.Call(cognitoClient, (*cognito.Client).DeleteUserPool, byID[cognito.DeleteUserPoolInput]("UserPoolId")),
 		Gone:   cognitoGone,
@@ -112,8 +112,7 @@ func userPool() provider.Resource {
 				return err
 			}
 			in.DeletionProtection = types.DeletionProtectionTypeInactive
-			_, err = cognitoClient(r.Session).UpdateUserPool(ctx, in)
-			return err
+			return sendPoolUpdate(ctx, r, in)
 		},
 	}
 }
@@ -130,26 +129,50 @@ func updatePoolSettings(ctx context.Context, r *provider.Request) error {
 	if becomesRequired {
 		in.MfaConfiguration = previous
 	}
-	_, err = cognitoClient(r.Session).UpdateUserPool(ctx, in)
+	err = sendPoolUpdate(ctx, r, in)
 	if err == nil && (becomesRequired || slices.ContainsFunc(poolFactors, r.Properties.Has)) {
 		err = putPoolFactors(ctx, r)
 	}
 	return err
 }
 
-// removeLastPoolTags removes the previously declared tags if the template declares none.
-// UpdateUserPool replaces a pool's tags only if it is given some (go-to-k/cdkd#4066).
-func removeLastPoolTags(ctx context.Context, r *provider.Request) error {
-	keys := slices.Sorted(maps.Keys(provider.TagMap(r.Previous.Value("UserPoolTags"))))
-	// AWS rejects changes to its own tags, which an imported pool may have in state.
-	keys = slices.DeleteFunc(keys, func(key string) bool { return strings.HasPrefix(key, "aws:") })
+func sendPoolUpdate(ctx context.Context, r *provider.Request, in *cognito.UpdateUserPoolInput) error {
+	send := func(system map[string]string) error {
+		if in.UserPoolTags == nil {
+			in.UserPoolTags = system
+		}
+		maps.Copy(in.UserPoolTags, system)
+		_, err := cognitoClient(r.Session).UpdateUserPool(ctx, in)
+		return err
+	}
+	return keepingSystemTags(send, func() (map[string]string, error) {
+		pool, err := describePool(ctx, r, r.PhysicalID)
+		if err != nil {
+			return nil, err
+		}
+		return pool.UserPoolTags, nil
+	})
+}
+
+// untagPool removes the tags that the template has dropped. UpdateUserPool keeps all tags if it is
+// given none (go-to-k/cdkd#4066). Otherwise it is expected to replace them, so a denial is no failure.
+func untagPool(ctx context.Context, r *provider.Request) error {
 	remaining := provider.TagMap(r.Properties.Value("UserPoolTags"))
-	if len(keys) == 0 || len(remaining) > 0 {
+	keys := slices.Sorted(maps.Keys(provider.TagMap(r.Previous.Value("UserPoolTags"))))
+	keys = slices.DeleteFunc(keys, func(key string) bool {
+		_, stays := remaining[key]
+		// AWS rejects changes to its own tags, which an imported pool may have in state.
+		return stays || strings.HasPrefix(key, "aws:")
+	})
+	if len(keys) == 0 {
 		return nil
 	}
 	_, err := cognitoClient(r.Session).UntagResource(ctx, &cognito.UntagResourceInput{
 		ResourceArn: aws.String(poolARN(r)), TagKeys: keys,
 	})
+	if len(remaining) > 0 && provider.AccessDenied(err) {
+		return nil
+	}
 	return err
 }
 

@@ -251,7 +251,7 @@ func TestUndeclaredIPv6IsOnInANewDistributionAndUnchangedByAnUpdate(t *testing.T
 	}
 }
 
-func TestUserPoolLosesItsLastTag(t *testing.T) {
+func TestUserPoolLosesItsDroppedTags(t *testing.T) {
 	const typ, two = "Cognito::UserPool", `{"UserPoolTags": {"a": "1", "b": "2"}}`
 	untagged := []string{`{"ResourceArn":"arn:aws:cognito-idp:eu-west-1:123456789012:userpool/res","TagKeys":["a","b"]}`}
 	untag := []string{"UntagResource"}
@@ -259,12 +259,16 @@ func TestUserPoolLosesItsLastTag(t *testing.T) {
 		"the property is removed": {typ: typ, before: two, after: `{}`, calls: "UpdateUserPool UntagResource", has: untagged},
 		"the map is empty":        {typ: typ, before: two, after: `{"UserPoolTags": {}}`, has: untagged},
 		"a rollback":              {typ: typ, before: two, after: `{}`, rollback: true, has: untagged},
-		"a tag remains":           {typ: typ, before: two, after: `{"UserPoolTags": {"a": "1"}}`, lacks: untag},
+		"a tag remains":           {typ: typ, before: two, after: `{"UserPoolTags": {"a": "1"}}`, has: []string{`"TagKeys":["b"]`}},
+		"a value changes":         {typ: typ, before: two, after: `{"UserPoolTags": {"a": "1", "b": "3"}}`, lacks: untag},
 		"there were no tags":      {typ: typ, before: `{}`, after: `{"SmsAuthenticationMessage": "m"}`, lacks: untag},
 		"AWS's own tags stay":     {typ: typ, before: `{"UserPoolTags": {"aws:cloudformation:stack-name": "s"}}`, after: `{}`, lacks: untag},
 		"the role may not untag": {
 			typ: typ, before: two, after: `{}`, responses: responses{"UntagResource": {"!AccessDeniedException: no"}},
 			err: "UntagResource",
+		},
+		"a tag remains, and the role may not untag": {
+			typ: typ, before: two, after: `{"UserPoolTags": {"a": "1"}}`, responses: responses{"UntagResource": {"!AccessDeniedException: no"}},
 		},
 	})
 }

@@ -156,7 +156,7 @@ func fileSystem() provider.Resource {
 				return provider.Updated{}, nil
 			}
 			_, err := provider.Invoke(ctx, r, efsClient, (*efs.Client).UpdateFileSystem, updateFileSystemInput)
-			return provider.Updated{}, err
+			return provider.Updated{}, ignoreUnchanged(r, d, err)
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			if r.Properties.Has("ReplicationConfiguration") {

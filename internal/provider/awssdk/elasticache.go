@@ -102,7 +102,10 @@ func cacheSubnetGroup() provider.Resource {
 		Create: createBy(cacheOnce, (*elasticache.Client).CreateCacheSubnetGroup, createCacheSubnetsInput, func(o *elasticache.CreateCacheSubnetGroupOutput) *string {
 			return o.CacheSubnetGroup.CacheSubnetGroupName
 		}),
-		Update:       updateBy(cacheClient, (*elasticache.Client).ModifyCacheSubnetGroup, modifyCacheSubnetsInput),
+		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
+			_, err := provider.Invoke(ctx, r, cacheClient, (*elasticache.Client).ModifyCacheSubnetGroup, modifyCacheSubnetsInput)
+			return provider.Updated{}, ignoreUnchanged(r, d, err)
+		},
 		Delete:       provider.Call(cacheClient, (*elasticache.Client).DeleteCacheSubnetGroup, byID[elasticache.DeleteCacheSubnetGroupInput]("CacheSubnetGroupName")),
 		Gone:         cacheGone,
 		Lookup:       provider.OneByOne(cacheHolder("CacheSubnetGroupName", "subnetgroup")),
@@ -251,7 +254,7 @@ func updateCache(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 		}
 	}
 	_, err = cacheClient(r.Session).ModifyCacheCluster(ctx, in)
-	return provider.Updated{}, err
+	return provider.Updated{}, ignoreUnchanged(r, d, err)
 }
 
 // A cache cluster is identified by its name, in lower case.

@@ -66,6 +66,7 @@ func modifyDBCluster(ctx context.Context, r *provider.Request, d provider.Diff, 
 		in.DBInstanceParameterGroupName = nil
 		_, err = rdsClient(r.Session).ModifyDBCluster(ctx, in)
 	}
+	err = ignoreUnchanged(r, d, err)
 	if err != nil || r.Wait == provider.WaitNone {
 		return err
 	}

@@ -74,7 +74,8 @@ func engineFamily(properties *value.Object) string {
 }
 
 func modifyDatabase(ctx context.Context, r *provider.Request, d provider.Diff, in *rds.ModifyDBInstanceInput) error {
-	if _, err := rdsClient(r.Session).ModifyDBInstance(ctx, in); err != nil && !nothingToModify(r, d, err) {
+	_, err := rdsClient(r.Session).ModifyDBInstance(ctx, in)
+	if ignoreUnchanged(r, d, err) != nil {
 		return err
 	}
 	newParameters := d.Changed("DBParameterGroupName") && in.DBParameterGroupName != nil
@@ -95,16 +96,6 @@ func modifyDatabase(ctx context.Context, r *provider.Request, d provider.Diff, i
 		return err
 	}
 	return awaitInstance(ctx, r, "the reboot that applies the parameter group", inSync)
-}
-
-// nothingToModify reports whether err is RDS's "No modifications were requested" and can be
-// ignored. That error is expected if the update changes only:
-//   - request options, such as ApplyImmediately
-//   - a parameter group that the create already applied
-//   - in a rollback, settings that cannot be reverted
-func nothingToModify(r *provider.Request, d provider.Diff, err error) bool {
-	settings := difference(d.Properties(), []string{"AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart", "DBParameterGroupName", "DeleteAutomatedBackups"})
-	return invalidCombination(err, "No modifications were requested") && (r.Rollback || pickKeys(d.New, settings...).Len() == 0)
 }
 
 // fitStorage adapts the storage settings to the live size, which autoscaling may

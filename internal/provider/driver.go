@@ -343,6 +343,8 @@ func (d *Driver) prepare(r *Request) *Request {
 		c.Properties, c.Previous = d.res.Recast.To(c.Properties), d.res.Recast.To(c.Previous)
 		c.LastCompleted = d.res.Recast.To(c.LastCompleted)
 	}
+	c.Properties, c.Previous = normalized(r.Type, c.Properties), normalized(r.Type, c.Previous)
+	c.LastCompleted = normalized(r.Type, c.LastCompleted)
 	if d.res.Name == "" || c.Name == "" {
 		return &c
 	}

@@ -113,16 +113,20 @@ func withoutIgnoredRemovals(r *Request) *Request {
 		return r
 	}
 	update := *r
-	var kept []string
+	var kept, cleared []string
 	for path, row := range catalog.Of(r.Type).Removals.Between(r.Previous, r.Properties) {
 		old := catalog.At(update.Previous, path)
 		removal := row.InDeploy(old)
 		if r.RevertsDrift {
 			removal = row.InDriftRevert()
 		}
+		if removal.Effect == catalog.Clear {
+			cleared = append(cleared, path)
+		}
 		if removal.Stays() && old != nil {
 			update.Previous = Without(update.Previous, []string{path})
-			if !plan.Equal(nil, old, row.Default.Value()) {
+			goesWithParent := slices.ContainsFunc(cleared, func(parent string) bool { return strings.HasPrefix(path, parent+".") })
+			if !goesWithParent && !plan.Equal(nil, old, row.Default.Value()) {
 				kept = append(kept, path)
 			}
 		}

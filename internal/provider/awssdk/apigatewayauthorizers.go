@@ -25,11 +25,11 @@ func restAuthorizer() provider.Resource {
 				patchField{"Name", "/name", ""},
 				patchField{"Type", "/type", ""},
 				patchField{"AuthType", "/authType", ""},
-				patchField{"AuthorizerUri", "/authorizerUri", ""},
 				patchField{"AuthorizerCredentials", "/authorizerCredentials", ""},
 				patchField{"AuthorizerResultTtlInSeconds", "/authorizerResultTtlInSeconds", "300"},
 				patchField{"IdentitySource", "/identitySource", ""},
 				patchField{"IdentityValidationExpression", "/identityValidationExpression", ""})
+			p.declared(d.Old, d.New, "AuthorizerUri", "/authorizerUri")
 			// Add the new user pools before removing the old ones, because ProviderARNs must never
 			// be empty.
 			oldPools, newPools := texts(d.Old, "ProviderARNs"), texts(d.New, "ProviderARNs")

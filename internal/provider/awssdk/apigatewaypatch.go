@@ -43,6 +43,13 @@ func (p *patch) scalars(old, new *value.Object, fields ...patchField) {
 	}
 }
 
+// declared patches a setting that has no reset value, so it sends nothing if the property is absent.
+func (p *patch) declared(old, new *value.Object, property, path string) {
+	if new.Has(property) {
+		p.scalars(old, new, patchField{property, path, ""})
+	}
+}
+
 // whole patches a group of settings below path, such as a usage plan's /quota. The API cannot
 // remove a single setting from a group. If the template drops one, the patch removes the whole
 // group and writes the remaining settings again.

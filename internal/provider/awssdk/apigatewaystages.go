@@ -116,8 +116,35 @@ func stageFromDescription(deployment *value.Object) *value.Object {
 var createRestStageInput = provider.Bind[apigateway.CreateStageInput](provider.Rename{"CanarySetting": "CanarySettings"},
 	provider.Finish(func(r *provider.Request, in *apigateway.CreateStageInput) error {
 		in.StageName = restStageName(r)
+		if canary := canaryOf(r.Properties); canary == nil {
+			in.CanarySettings = nil
+		} else {
+			in.CanarySettings.DeploymentId = optional(text(canary, "DeploymentId"))
+		}
 		return nil
 	}))
+
+// canaryOf returns a stage's CanarySetting as CloudFormation reads it: an empty one is no canary, and one
+// without a deployment serves the stage's own (cdkd issue 8647).
+func canaryOf(stage *value.Object) *value.Object {
+	canary := stage.Object("CanarySetting").Clone()
+	if canary.Len() == 0 {
+		return nil
+	}
+	canary.Delete("DeploymentId")
+	set(canary, "DeploymentId", new(cmp.Or(text(stage.Object("CanarySetting"), "DeploymentId"), text(stage, "DeploymentId"))))
+	return canary
+}
+
+// stageSettings returns the properties of stageCreateProperties, with the canary that they stand for.
+func stageSettings(stage *value.Object) *value.Object {
+	settings := pickKeys(stage, stageCreateProperties...)
+	settings.Delete("CanarySetting")
+	if canary := canaryOf(stage); canary != nil {
+		settings.Set("CanarySetting", canary)
+	}
+	return settings
+}
 
 // restStageName returns a stage's name. StageName is optional, and a new stage without it is named
 // after its logical ID, cut to the last 128 characters.
@@ -150,7 +177,7 @@ func restStage() provider.Resource {
 		OnExisting: provider.Fails,
 		Create:     createBy(restOnce, (*apigateway.Client).CreateStage, createRestStageInput, func(o *apigateway.CreateStageOutput) *string { return o.StageName }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			return provider.Updated{}, patchStage(ctx, r, *childID(r), stagePatch(pickKeys(d.Old, stageCreateProperties...), pickKeys(d.New, stageCreateProperties...)))
+			return provider.Updated{}, patchStage(ctx, r, *childID(r), stagePatch(stageSettings(d.Old), stageSettings(d.New)))
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := restClient(r.Session).DeleteStage(ctx, &apigateway.DeleteStageInput{RestApiId: restAPIOf(r), StageName: childID(r)})
@@ -194,29 +221,28 @@ func patchStage(ctx context.Context, r *provider.Request, stage string, p patch)
 
 func stagePatch(old, new *value.Object) patch {
 	var p patch
+	p.declared(old, new, "DeploymentId", "/deploymentId")
 	p.scalars(old, new,
-		patchField{"DeploymentId", "/deploymentId", ""},
 		patchField{"Description", "/description", ""},
 		patchField{"DocumentationVersion", "/documentationVersion", ""},
 		patchField{"CacheClusterEnabled", "/cacheClusterEnabled", "false"},
 		patchField{"TracingEnabled", "/tracingEnabled", "false"},
 		patchField{"ClientCertificateId", "/clientCertificateId", ""})
-	if new.Has("CacheClusterSize") {
-		p.scalars(old, new, patchField{"CacheClusterSize", "/cacheClusterSize", ""})
-	}
+	p.declared(old, new, "CacheClusterSize", "/cacheClusterSize")
 	p.entries("/variables", old.Object("Variables"), new.Object("Variables"), types.OpReplace)
 	if old.Has("AccessLogSetting") && !new.Has("AccessLogSetting") {
 		p.op(types.OpRemove, "/accessLogSettings", "")
 	} else {
-		p.scalars(accessLogSetting(old), accessLogSetting(new),
-			patchField{"DestinationArn", "/accessLogSettings/destinationArn", ""}, patchField{"Format", "/accessLogSettings/format", ""})
+		was, is := accessLogSetting(old), accessLogSetting(new)
+		p.scalars(was, is, patchField{"DestinationArn", "/accessLogSettings/destinationArn", ""})
+		p.declared(was, is, "Format", "/accessLogSettings/format")
 	}
 	if old.Has("CanarySetting") && !new.Has("CanarySetting") {
 		p.op(types.OpRemove, "/canarySettings", "")
 	} else {
 		was, is := old.Object("CanarySetting"), new.Object("CanarySetting")
+		p.declared(was, is, "DeploymentId", "/canarySettings/deploymentId")
 		p.scalars(was, is,
-			patchField{"DeploymentId", "/canarySettings/deploymentId", ""},
 			patchField{"PercentTraffic", "/canarySettings/percentTraffic", "0"},
 			patchField{"UseStageCache", "/canarySettings/useStageCache", "false"})
 		p.entries("/canarySettings/stageVariableOverrides", was.Object("StageVariableOverrides"), is.Object("StageVariableOverrides"), types.OpReplace)

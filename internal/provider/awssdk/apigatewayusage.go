@@ -35,13 +35,17 @@ func usagePlan() provider.Resource {
 	get := func(ctx context.Context, r *provider.Request) (*apigateway.GetUsagePlanOutput, error) {
 		return restClient(r.Session).GetUsagePlan(ctx, &apigateway.GetUsagePlanInput{UsagePlanId: &r.PhysicalID})
 	}
+	create := createBy(restOnce, (*apigateway.Client).CreateUsagePlan, createUsagePlanInput, func(o *apigateway.CreateUsagePlanOutput) *string { return o.Id })
 	return provider.Resource{
 		Type:       "AWS::ApiGateway::UsagePlan",
 		ReadFirst:  []string{"ApiStages"},
 		Inputs:     []provider.Input{createUsagePlanInput},
 		Tags:       restTags(func(r *provider.Request) string { return "/usageplans/" + r.PhysicalID }),
 		OnExisting: provider.Duplicates,
-		Create:     createBy(restOnce, (*apigateway.Client).CreateUsagePlan, createUsagePlanInput, func(o *apigateway.CreateUsagePlanOutput) *string { return o.Id }),
+		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
+			return create(ctx, withoutProperties(r, withZeroLimits(r)))
+		},
+		Untaken: withZeroLimits,
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			return provider.Updated{}, patchUsagePlan(ctx, r, usagePlanPatch(r, d))
 		},
@@ -91,6 +95,21 @@ func usagePlan() provider.Resource {
 			return restProps(r, plan, plan.Tags, provider.Rename{"UsagePlanName": "Name"}), nil
 		},
 	}
+}
+
+// withZeroLimits returns the properties of a usage plan that have a limit of 0, which blocks all requests.
+// The SDK omits a zero from CreateUsagePlan, so only a patch can send them.
+func withZeroLimits(r *provider.Request) (names []string) {
+	for _, property := range []string{"ApiStages", "Quota", "Throttle"} {
+		value.Inspect(r.Properties.Value(property), func(name string, v any) bool {
+			limit, isNumber := value.Float(v)
+			if isNumber && limit == 0 && strings.HasSuffix(name, "Limit") {
+				names = append(names, property)
+			}
+			return true
+		})
+	}
+	return slices.Compact(names)
 }
 
 // restProps converts an API Gateway response and its tags to properties.

@@ -268,7 +268,9 @@ func groupParts(name func(*provider.Request) *string) []provider.Satellite {
 				return err
 			},
 			func(ctx context.Context, r *provider.Request, e any) error {
-				_, err := scalingClient(r.Session).DeleteTags(ctx, &autoscaling.DeleteTagsInput{Tags: groupTags(r, r.PhysicalID, []any{e})})
+				tags := groupTags(r, r.PhysicalID, []any{e})
+				tags[0].Value, tags[0].PropagateAtLaunch = nil, nil // AWS would keep a tag that no longer has these values
+				_, err := scalingClient(r.Session).DeleteTags(ctx, &autoscaling.DeleteTagsInput{Tags: tags})
 				return err
 			})),
 		each("MetricsCollection",

@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	elbv2 "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
@@ -20,8 +21,16 @@ var (
 		provider.ID("ListenerArn"),
 		defaults("AWS::ElasticLoadBalancingV2::Listener"),
 		provider.Finish(func(r *provider.Request, in *elbv2.ModifyListenerInput) error {
-			if in.Protocol != types.ProtocolEnumHttps && in.Protocol != types.ProtocolEnumTls {
-				in.SslPolicy = nil // only HTTPS and TLS listeners accept an SSL policy
+			if in.Protocol == types.ProtocolEnumHttps || in.Protocol == types.ProtocolEnumTls {
+				return nil
+			}
+			// Other listeners have no TLS settings, so AWS drops the old ones without a reset.
+			in.SslPolicy = nil
+			if len(in.Certificates) == 0 {
+				in.Certificates = nil
+			}
+			if slices.Equal(in.AlpnPolicy, []string{"None"}) {
+				in.AlpnPolicy = nil
 			}
 			return nil
 		}))

@@ -23,8 +23,10 @@ func pipeUpdates() provider.Resource {
 			"LogConfiguration":     value.NewObject("Level", "OFF"),
 			"EnrichmentParameters": value.NewObject(), "EnrichmentParameters.InputTemplate": "",
 			"SourceParameters": value.NewObject(), "SourceParameters.FilterCriteria": value.NewObject("Filters", []any{}),
-			"SourceParameters.SqsQueueParameters": value.NewObject(),
-			"TargetParameters":                    value.NewObject(), "TargetParameters.InputTemplate": "",
+			"TargetParameters": value.NewObject(), "TargetParameters.InputTemplate": "",
+			// An omitted batch size is kept, and one above 10 is refused without a window (cdkd issue 9760).
+			"SourceParameters.SqsQueueParameters":           value.NewObject("BatchSize", value.Int(10)),
+			"SourceParameters.SqsQueueParameters.BatchSize": value.Int(10),
 		})
 	return provider.Resource{
 		Inputs: []provider.Input{input},

@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -144,6 +145,36 @@ func hasDeclaredKey(ctx context.Context, r *provider.Request) bool {
 	return declared != "" && aws.ToString(live.KeyARN) == declared && live.Status == types.DeliveryStreamEncryptionStatusEnabled
 }
 
+func deliveryNamed(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+	name := text(r.Properties, "DeliveryStreamName")
+	out, err := firehoseClient(r.Session).ListTagsForDeliveryStream(ctx, &firehose.ListTagsForDeliveryStreamInput{DeliveryStreamName: &name})
+	if err != nil {
+		return nil, ignoreNotFound(err, []string{"ResourceNotFoundException"})
+	}
+	return &provider.Holder{PhysicalID: name, Tags: tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
+}
+
+// createDelivery creates a stream. Firehose can refuse its key and still leave it as CREATING_FAILED
+// (cdkd issue 9888). The error then comes with the stream's ID, so that the stack can delete it.
+func createDelivery(ctx context.Context, r *provider.Request) (provider.Created, error) {
+	made := provider.Created{PhysicalID: text(r.Properties, "DeliveryStreamName")}
+	_, refusal := provider.Invoke(ctx, r, firehoseOnce, (*firehose.Client).CreateDeliveryStream, createDeliveryInput)
+	if refusal == nil {
+		return made, nil
+	}
+	if !provider.HasCode(refusal, "InvalidKMSResourceException") {
+		return provider.Created{}, refusal
+	}
+	left, err := deliveryNamed(ctx, r)
+	switch {
+	case err != nil: // not wrapped, because the status of either response would mean that nothing was created
+		return provider.Created{}, fmt.Errorf("%w: %v; check whether the stream exists: %v", provider.ErrUnfinished, refusal, err)
+	case left != nil && provider.CreatedWith(r.OwnerTag, left.Tags):
+		return made, refusal
+	}
+	return provider.Created{}, refusal
+}
+
 // A delivery stream is identified by its name.
 func deliveryStream() provider.Resource {
 	return provider.Resource{
@@ -183,12 +214,7 @@ func deliveryStream() provider.Resource {
 			},
 		},
 		OnExisting: provider.Fails,
-		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
-			if _, err := provider.Invoke(ctx, r, firehoseOnce, (*firehose.Client).CreateDeliveryStream, createDeliveryInput); err != nil {
-				return provider.Created{}, err
-			}
-			return provider.Created{PhysicalID: text(r.Properties, "DeliveryStreamName")}, nil
-		},
+		Create:     createDelivery,
 		// An update requires the current version ID and the ID of the single destination.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			// If the destination type changed, drop the old destination from Previous. If it were
@@ -221,14 +247,7 @@ func deliveryStream() provider.Resource {
 			From: provider.WaitNone, What: "the delivery stream to be deleted", First: 500 * time.Millisecond, Read: readDeletedDelivery,
 			Failed: []string{string(types.DeliveryStreamStatusDeletingFailed)},
 		},
-		Lookup: provider.OneByOne(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
-			name := text(r.Properties, "DeliveryStreamName")
-			out, err := firehoseClient(r.Session).ListTagsForDeliveryStream(ctx, &firehose.ListTagsForDeliveryStreamInput{DeliveryStreamName: &name})
-			if err != nil {
-				return nil, ignoreNotFound(err, []string{"ResourceNotFoundException"})
-			}
-			return &provider.Holder{PhysicalID: name, Tags: tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
-		}),
+		Lookup:       provider.OneByOne(deliveryNamed),
 		LookupProves: true,
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID

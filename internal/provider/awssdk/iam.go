@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
@@ -140,12 +141,17 @@ func inlinePolicy() provider.Resource {
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			return provider.Created{PhysicalID: text(r.Properties, "PolicyName")}, nil
 		},
-		// Renaming creates a new policy. The engine deletes the old one as a replaced resource.
+		// Renaming creates a new policy. The engine deletes the old one as a replaced resource. Another
+		// spelling is the same policy to IAM, which keeps the first.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			name := text(r.Properties, "PolicyName")
+			if strings.EqualFold(name, r.PhysicalID) {
+				name = r.PhysicalID
+			}
 			// An interrupted rename may have put the policy under a name that is neither the
 			// physical ID nor the desired name. Nothing else would delete that policy.
-			if sent := text(r.Previous, "PolicyName"); r.Unsure && sent != "" && sent != name && sent != r.PhysicalID {
+			sent := text(r.Previous, "PolicyName")
+			if r.Unsure && sent != "" && !strings.EqualFold(sent, name) && !strings.EqualFold(sent, r.PhysicalID) {
 				interrupted := *r
 				interrupted.PhysicalID = sent
 				if err := remove(ctx, &interrupted, r.Previous); err != nil {
@@ -165,6 +171,9 @@ func inlinePolicy() provider.Resource {
 		},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			props := value.NewObject("PolicyName", r.PhysicalID)
+			if declared := text(r.Properties, "PolicyName"); strings.EqualFold(declared, r.PhysicalID) {
+				props.Set("PolicyName", declared)
+			}
 			for _, kind := range []principal{roles, users, groups} {
 				var on []string
 				for _, name := range texts(r.Properties, kind.property) {

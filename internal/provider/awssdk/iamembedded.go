@@ -2,7 +2,9 @@ package awssdk
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/provider"
@@ -46,9 +48,12 @@ func (p principal) inlinePolicies() provider.Satellite {
 					names = append(names, name)
 				}
 			}
+			wanted := slices.Collect(maps.Keys(want))
 			var gone []string
 			for name := range had {
-				if _, ok := want[name]; !ok {
+				// A put under another spelling replaces this policy, so a delete would remove the new one.
+				stays := slices.ContainsFunc(wanted, func(other string) bool { return strings.EqualFold(other, name) })
+				if !stays {
 					gone = append(gone, name)
 				}
 			}

@@ -122,6 +122,7 @@ func (l *Layer) ServeExempt(c Call, forward func() (body []byte, succeeded bool)
 // from AWS.
 func (l *Layer) emulate(c Call, forward func() (body []byte, succeeded bool)) (body []byte, succeeded bool) {
 	l.mergeCORS(c)
+	respellPolicyName(c)
 	body, succeeded = forward()
 	if !succeeded {
 		return body, false

@@ -80,7 +80,8 @@ func (h host) declaresPolicy(path drift.Path) bool {
 		})
 	}
 	added := drift.Difference{Path: path[:1], Actual: []any{value.NewObject("PolicyName", path[1])}}
-	return hasText(ownValues(h.row, "Policies.PolicyName"), path[1]) || h.ownerOf(added, nil) != ""
+	isOwn := slices.ContainsFunc(ownValues(h.row, "Policies.PolicyName"), func(name any) bool { return strings.EqualFold(text(name), text(path[1])) })
+	return isOwn || h.ownerOf(added, nil) != ""
 }
 
 // withoutGrants excuses the statements of a policy that a service added for itself. It returns a

@@ -206,6 +206,9 @@ func ownsEntry(fact catalog.Owner, owner *state.Resource, entry any) bool {
 	for _, member := range fact.Key {
 		member, path, renamed := strings.Cut(member, "=")
 		v := owner.Properties.Value(member)
+		if catalog.SameValue(fact.Type, member, v, members.Value(member)) {
+			v = members.Value(member) // AWS may have another spelling
+		}
 		switch {
 		case renamed && !hasText(ownValues(owner, path), members.Value(member)):
 			return false

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/analysis/refmatch"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/provider"
 )
 
@@ -63,7 +64,8 @@ func SharesTarget(row, other *state.Resource) bool {
 // a policy of the same name to a role. property names the list of targets, such as Roles.
 func SharesOn(row, other *state.Resource, property string, target any) bool {
 	spread, _ := restype.SpreadOf(row.ResourceType)
-	return other.ResourceType == row.ResourceType && other.Properties.String(spread.Key) == row.Properties.String(spread.Key) &&
+	return other.ResourceType == row.ResourceType &&
+		catalog.SameValue(row.ResourceType, spread.Key, other.Properties.String(spread.Key), row.Properties.String(spread.Key)) &&
 		slices.ContainsFunc(other.Properties.List(property), func(v any) bool { return value.Equal(v, target) })
 }
 

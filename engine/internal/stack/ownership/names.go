@@ -116,7 +116,7 @@ func (n *Names) Collides(req *provider.Request, row *state.Resource) bool {
 	}
 	router := n.cloud.Router()
 	typ, known := router.Schema(req.Type)
-	return (known && staterow.BothHave(req.Properties, row.Properties, typ.PrimaryIdentifier)) ||
+	return (known && staterow.SameIdentity(req.Type, req.Properties, row.Properties, typ.PrimaryIdentifier)) ||
 		staterow.SameKey(req.Type, req.Properties, row.Properties) != nil
 }
 

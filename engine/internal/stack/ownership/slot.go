@@ -105,7 +105,7 @@ func (s slot) heldBy(row *state.Resource) bool {
 		if form.Type == s.typ && form.Host == row.ResourceType && form.HostProperty == s.hostProperty && refmatch.IsNameOf(s.host, row) {
 			return slices.ContainsFunc(row.Sent().List(form.List), func(v any) bool {
 				entry, _ := v.(*value.Object)
-				return staterow.BothHave(s.key, entry, form.Key)
+				return staterow.SameIdentity(s.typ, s.key, entry, form.Key)
 			})
 		}
 	}
@@ -119,7 +119,7 @@ func (s slot) heldBy(row *state.Resource) bool {
 	}
 	for name, v := range s.key.All() {
 		listed := name == s.hostProperty && slices.Contains(row.Sent().List(name), any(s.host))
-		if !listed && !value.Equal(v, row.Sent().Value(name)) {
+		if !listed && !catalog.SameValue(s.typ, name, v, row.Sent().Value(name)) {
 			return false
 		}
 	}

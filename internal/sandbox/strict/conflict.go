@@ -3,6 +3,8 @@ package strict
 import (
 	"regexp"
 	"time"
+
+	"github.com/org/cdkd-action/internal/sandbox/observed"
 )
 
 // conflicts lists the writes that AWS rejects if they overlap on one resource, such as a bucket.
@@ -12,19 +14,19 @@ var conflicts = []struct {
 	with   Rejection
 }{
 	{"s3: PutBucket* DeleteBucket* PutPublicAccessBlock DeletePublicAccessBlock PutObjectLockConfiguration", inPath,
-		Rejection{409, "OperationAborted", "A conflicting conditional operation is currently in progress against this resource. Please try again.", "Terraform issues 7628 and 33552"}},
+		answer(observed.BucketWritesOverlap)},
 	{"logs: Put*Filter Delete*Filter *RetentionPolicy", input("logGroupName"),
-		Rejection{400, "OperationAbortedException", "A conflicting operation is currently in progress against this resource. Please try again.", "aws/aws-cdk issue 17546"}},
+		answer(observed.LogGroupWritesOverlap)},
 	{"iam: PutRolePolicy DeleteRolePolicy AttachRolePolicy DetachRolePolicy TagRole UntagRole", input("RoleName"),
-		Rejection{409, "ConcurrentModification", "Multiple requests to change this object were submitted simultaneously.", "API, ConcurrentModificationException"}},
+		answer(observed.RoleWritesOverlap)},
 	{"lambda: AddPermission RemovePermission PutFunctionConcurrency UpdateFunctionCode UpdateFunctionConfiguration", shortName(inPath),
-		Rejection{409, "ResourceConflictException", "The function could not be updated due to a concurrent update operation.", "Terraform issue 5154"}},
+		answer(observed.FunctionWritesOverlap)},
 	{"apigateway: CreateAuthorizer PutMethodResponse CreateDeployment CreateStage UpdateStage", apiID,
-		Rejection{409, "ConflictException", "Unable to complete operation due to concurrent modification. Please try again later.", "recorded"}},
+		answer(observed.APIWritesOverlap)},
 	{"route53: ChangeResourceRecordSets", inPath,
-		Rejection{400, "PriorRequestNotComplete", "The request was rejected because Route 53 was still processing a prior request.", "API, PriorRequestNotComplete"}},
+		answer(observed.ZoneWritesOverlap)},
 	{"ssm: PutParameter AddTagsToResource RemoveTagsFromResource", parameterName,
-		Rejection{400, "TooManyUpdates", "", "API, TooManyUpdates; Terraform issue 1082"}},
+		answer(observed.ParameterWritesOverlap)},
 }
 
 var apiPath = regexp.MustCompile(`apis/[^/]+`)

@@ -4,12 +4,13 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/org/cdkd-action/internal/sandbox/observed"
 )
 
 // Lambda creates the network interfaces of a function in a VPC, and optimizes an image, after CreateFunction has
 // returned. Such a function stays Pending for longer than one read, and invocations fail meanwhile.
-var functionPending = Rejection{409, "ResourceConflictException",
-	"The operation cannot be performed at this time. The function is currently in the following state: Pending", "Lambda Developer Guide, function states"}
+var functionPending = answer(observed.FunctionNotInvocableYet)
 
 // pendingRequests is the number of reads and invocations for which such a function is Pending.
 const pendingRequests = 3

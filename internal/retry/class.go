@@ -139,7 +139,10 @@ func (c Classifier) byText(l link) Class {
 	}
 	text := l.code + ": " + l.message
 	has := func(pattern string) bool { return strings.Contains(text, pattern) }
-	if class, ok := handlerCodes[l.code]; ok && l.handler {
+	if r := rejectionOf(l); r != nil && r.class != Final {
+		return r.class
+	}
+	if class, ok := handlerCodes[l.code]; ok && l.handler != "" {
 		return class
 	}
 	switch {
@@ -230,17 +233,31 @@ type link struct {
 	code, message string
 	status        int
 	requestID     string
-	handler       bool // code comes from a Cloud Control handler, not from the service
+	call          Call   // the call that failed, as far as it is known
+	handler       string // if a Cloud Control handler gave the code, its resource type
+}
+
+// cloudControl is the SDK's service ID of Cloud Control.
+const cloudControl = "CloudControl"
+
+// A HandlerError is the failure of a Cloud Control resource handler, with the handler's code and message.
+type HandlerError interface {
+	smithy.APIError
+	// ResourceType returns the type whose handler failed.
+	ResourceType() string
 }
 
 // chain returns the AWS details of err and its causes, outermost first. The SDK reports the HTTP
 // status and the error code in separate errors.
 func chain(err error) []link {
 	var links []link
-	var walk func(error)
-	walk = func(err error) {
+	var walk func(error, Call)
+	walk = func(err error, call Call) {
 		for err != nil {
 			var l link
+			if e, ok := err.(*smithy.OperationError); ok {
+				call = Call{e.ServiceID, e.OperationName}
+			}
 			if e, ok := err.(smithy.APIError); ok {
 				l.code, l.message = e.ErrorCode(), e.ErrorMessage()
 			}
@@ -250,22 +267,23 @@ func chain(err error) []link {
 			if e, ok := err.(interface{ ServiceRequestID() string }); ok {
 				l.requestID = e.ServiceRequestID()
 			}
-			if e, ok := err.(interface{ HandlerErrorCode() string }); ok {
-				l.handler = e.HandlerErrorCode() != ""
+			if e, ok := err.(HandlerError); ok && l.code != "" {
+				l.handler, call = e.ResourceType(), Call{Service: cloudControl}
 			}
 			if l != (link{}) {
+				l.call = call
 				links = append(links, l)
 			}
 			if many, ok := err.(interface{ Unwrap() []error }); ok {
 				for _, e := range many.Unwrap() {
-					walk(e)
+					walk(e, call)
 				}
 				return
 			}
 			err = errors.Unwrap(err)
 		}
 	}
-	walk(err)
+	walk(err, Call{})
 	// The SDK reports the HTTP status in an outer error and the code in the error that it wraps.
 	// Copy the status inward, so that one link has both.
 	for i := range links[:max(len(links)-1, 0)] {

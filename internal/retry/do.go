@@ -138,7 +138,7 @@ const handlerBudget = 47 * time.Second
 // handlerRan reports whether a Cloud Control resource handler worked on the operation and failed. A
 // ResourceConflict does not count, because it only means that the resource was busy.
 func handlerRan(err error) bool {
-	return slices.ContainsFunc(chain(err), func(l link) bool { return l.handler && l.code != "ResourceConflict" })
+	return slices.ContainsFunc(chain(err), func(l link) bool { return l.handler != "" && l.code != "ResourceConflict" })
 }
 
 // A sequence counts the retries and delays of one call to Do.

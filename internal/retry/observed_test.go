@@ -2,6 +2,7 @@ package retry
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
@@ -26,8 +27,8 @@ type handlerError struct {
 	row observed.Refusal
 }
 
-func (e *handlerError) HandlerErrorCode() string { return e.Code }
-func (e *handlerError) Terminal() bool           { return e.Code == "NotStabilized" && !deletes(e.row) }
+func (e *handlerError) ResourceType() string { return e.row.Handler }
+func (e *handlerError) Terminal() bool       { return e.Code == "NotStabilized" && !deletes(e.row) }
 
 // errorOf returns a refusal as the SDK or package cloudcontrol reports it.
 func errorOf(r observed.Refusal) error {
@@ -140,17 +141,30 @@ func TestEachRuleMatchesAnObservedRefusal(t *testing.T) {
 	check("blockedCodes", blockedCodes, inDelete)
 	check("permanentBlocks", permanentBlocks, inDelete)
 
-	decides := map[int]bool{}
+	decides := map[*rejection]bool{}
 	for _, r := range rows {
-		decides[slices.IndexFunc(rejections, func(rule rejection) bool {
-			sameCall := (rule.service == "" || rule.service == r.Service) && (rule.operation == "" || rule.operation == r.Operation)
-			return sameCall && strings.HasPrefix(r.Code, rule.code) && strings.Contains(r.Message, rule.message)
-		})] = true
+		for _, l := range chain(errorOf(r)) {
+			decides[rejectionOf(l)] = true
+		}
 	}
 	for i, rule := range rejections {
-		if !decides[i] {
+		if !decides[&rejections[i]] {
 			t.Errorf("rejections: %+v is the first match of no row of package observed", rule)
 		}
+	}
+}
+
+// These rules apply to every service. Do not change the digest: add a rule with a service to rejections.
+func TestRulesWithoutAServiceAreFrozen(t *testing.T) {
+	rules := fmt.Sprintf("%q %v", [][]string{throttleCodes, transientPatterns, notFoundPatterns, propagationPatterns, cooldownPatterns}, handlerCodes)
+	for _, r := range rejections {
+		if r.service == "" {
+			rules += fmt.Sprintf(" %q %q", r.code, r.message)
+		}
+	}
+	const want = "e9882740bda9fe86"
+	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(rules))); got != want {
+		t.Errorf("the rules without a service have the digest %s, want %s", got, want)
 	}
 }
 

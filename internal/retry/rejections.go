@@ -6,18 +6,20 @@ import (
 )
 
 // A rejection matches an error with which AWS temporarily rejects a write, and says how to retry
-// the call. An empty string field matches anything.
+// it. An empty string field matches anything.
 type rejection struct {
 	service, operation string
+	handler            string // the resource type whose Cloud Control handler failed
 	code               string // prefix of the error code
 	message            string // substring of the error message
-	// wait says how long to repeat the call. An entry with a nil wait is an exception, which keeps
-	// later entries from matching.
-	wait *wait
+	// An entry has a wait or a class. One with neither is an exception, which keeps later entries
+	// from matching.
+	wait  *wait // how long to repeat the call alone
+	class Class // how to retry the whole operation
 }
 
-// rejections are matched in order. Sources: the API references, API Gateway's
-// quota page, and the errors that the Terraform AWS provider retries.
+// rejections are matched in order. Add every new rule here, with its service, so that it cannot delay
+// another service's permanent error. Each must match a row of package observed, which has its source.
 var rejections = []rejection{
 	// Cloud Control calls are not repeated here: its conflict errors concern request tokens, not a
 	// busy resource.
@@ -128,11 +130,21 @@ func (c Call) waitFor(err error) *wait {
 		if l.code == "" || l.status >= 500 {
 			continue
 		}
-		for _, r := range rejections {
-			sameCall := (r.service == "" || r.service == c.Service) && (r.operation == "" || r.operation == c.Operation)
-			if sameCall && strings.HasPrefix(l.code, r.code) && strings.Contains(l.message, r.message) {
-				return r.wait
-			}
+		l.call = c
+		if r := rejectionOf(l); r != nil {
+			return r.wait
+		}
+	}
+	return nil
+}
+
+// rejectionOf returns the first entry that matches an error, or nil.
+func rejectionOf(l link) *rejection {
+	is := func(wanted, actual string) bool { return wanted == "" || wanted == actual }
+	for i, r := range rejections {
+		sameCall := is(r.service, l.call.Service) && is(r.operation, l.call.Operation) && is(r.handler, l.handler)
+		if sameCall && strings.HasPrefix(l.code, r.code) && strings.Contains(l.message, r.message) {
+			return &rejections[i]
 		}
 	}
 	return nil

@@ -2,6 +2,9 @@ package retry
 
 import "regexp"
 
+// The lists in this file apply to every service, so an entry can delay any service's permanent error. They
+// are frozen: add a new rule to rejections.
+
 // throttleCodes lists the error codes for throttling.
 var throttleCodes = []string{
 	"BandwidthLimitExceeded",

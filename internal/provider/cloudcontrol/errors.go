@@ -12,6 +12,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/internal/provider"
+	"github.com/org/cdkd-action/internal/retry"
 )
 
 // A FailedError reports that a resource handler failed an operation. It implements smithy.APIError
@@ -33,7 +34,7 @@ type FailedError struct {
 	replayed bool
 }
 
-var _ smithy.APIError = (*FailedError)(nil)
+var _ retry.HandlerError = (*FailedError)(nil)
 
 func failure(r *provider.Request, e *types.ProgressEvent) *FailedError {
 	return &FailedError{LogicalID: r.LogicalID, Type: r.Type, Operation: e.Operation, Code: e.ErrorCode, replayed: r.Resent,
@@ -76,8 +77,8 @@ func (e *FailedError) ErrorCode() string             { return string(e.Code) }
 func (e *FailedError) ErrorMessage() string          { return e.Message }
 func (e *FailedError) ErrorFault() smithy.ErrorFault { return smithy.FaultUnknown }
 
-// HandlerErrorCode lets package retry distinguish handler codes from service codes.
-func (e *FailedError) HandlerErrorCode() string { return string(e.Code) }
+// ResourceType implements [retry.HandlerError].
+func (e *FailedError) ResourceType() string { return e.Type }
 
 // Terminal reports whether the operation must not be retried. That is the case for a create that
 // left a resource behind, because a retry would fail or create a duplicate. It is also the case for

@@ -37,11 +37,13 @@ func Deletion(order []string, rows map[string]Row) Edges {
 		byType[rows[id].Type] = append(byType[rows[id].Type], id)
 	}
 	for _, later := range slices.Sorted(maps.Keys(byType)) {
-		for _, sooner := range catalog.Of(later).DeletedAfter {
-			for _, p := range byType[later] {
-				for _, id := range byType[sooner] {
-					if !waits.Reaches(id, p) {
-						waits.Add(p, id)
+		for _, rule := range catalog.Of(later).DeletedAfter {
+			for _, sooner := range rule.Types {
+				for _, p := range byType[later] {
+					for _, id := range byType[sooner] {
+						if !waits.Reaches(id, p) {
+							waits.Add(p, id)
+						}
 					}
 				}
 			}

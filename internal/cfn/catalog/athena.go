@@ -3,7 +3,7 @@ package catalog
 func init() {
 	register(entries{
 		"AWS::Athena::WorkGroup": {
-			DeletedAfter: []string{"AWS::Athena::NamedQuery"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::Athena::NamedQuery")},
 		},
 	})
 }

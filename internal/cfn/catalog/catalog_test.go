@@ -52,9 +52,11 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 		if _, ok := schema.Lookup(catalog.Kind(typ)); !ok || catalog.Of(entry.SameAs).SameAs != "" {
 			t.Errorf("%s: SameAs must name a type that has no SameAs, not %s", typ, entry.SameAs)
 		}
-		for _, other := range entry.DeletedAfter {
-			if _, ok := schema.Lookup(other); !ok {
-				t.Errorf("%s: no type %s", typ, other)
+		for _, order := range entry.DeletedAfter {
+			for _, other := range order.Types {
+				if _, ok := schema.Lookup(other); !ok {
+					t.Errorf("%s: no type %s", typ, other)
+				}
 			}
 		}
 	}

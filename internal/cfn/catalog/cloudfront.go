@@ -5,7 +5,7 @@ import "time"
 func init() {
 	register(entries{
 		"AWS::CloudFront::CachePolicy": {
-			DeletedAfter: []string{"AWS::CloudFront::Distribution"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::CloudFront::Distribution")},
 		},
 		"AWS::CloudFront::CloudFrontOriginAccessIdentity": {
 			Resend: ByToken,
@@ -31,13 +31,13 @@ func init() {
 			Data: Durable,
 		},
 		"AWS::CloudFront::OriginAccessControl": {
-			DeletedAfter: []string{"AWS::CloudFront::Distribution"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::CloudFront::Distribution")},
 			Removals: Removals{
 				"OriginAccessControlConfig.Description": clearWith(`""`, Unverified),
 			},
 		},
 		"AWS::CloudFront::ResponseHeadersPolicy": {
-			DeletedAfter: []string{"AWS::CloudFront::Distribution"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::CloudFront::Distribution")},
 		},
 	})
 }

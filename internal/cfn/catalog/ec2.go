@@ -10,7 +10,7 @@ func init() {
 		"AWS::EC2::EIP": {
 			Ref:            FirstPart,
 			CreateDefaults: map[string]string{"Domain": "vpc"},
-			DeletedAfter:   []string{"AWS::EC2::NatGateway"},
+			DeletedAfter:   []DeleteOrder{after("", "AWS::EC2::NatGateway")},
 			Removals: Removals{
 				"Domain":         rejected(Unverified),
 				"InstanceId":     cleared(Unverified),
@@ -62,7 +62,7 @@ func init() {
 			HashedProperty: "UserData",
 		},
 		"AWS::EC2::InternetGateway": {
-			DeletedAfter: []string{"AWS::EC2::VPCGatewayAttachment", "AWS::EC2::NatGateway"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::EC2::VPCGatewayAttachment", "AWS::EC2::NatGateway")},
 		},
 		"AWS::EC2::LaunchTemplate": {
 			Keys:             []Key{{Property: "LaunchTemplateName", IsName: true}},
@@ -115,12 +115,12 @@ func init() {
 			},
 		},
 		"AWS::EC2::RouteTable": {
-			DeletedAfter: []string{"AWS::EC2::Route", "AWS::EC2::SubnetRouteTableAssociation"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::EC2::Route", "AWS::EC2::SubnetRouteTableAssociation")},
 		},
 		"AWS::EC2::SecurityGroup": {
 			Keys:         []Key{{Property: "GroupName", Scope: []string{"VpcId"}, IsName: true}},
 			IDAttribute:  "GroupId",
-			DeletedAfter: []string{"AWS::EC2::SecurityGroupIngress", "AWS::EC2::SecurityGroupEgress", "AWS::Lambda::Function"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::EC2::SecurityGroupIngress", "AWS::EC2::SecurityGroupEgress", "AWS::Lambda::Function")},
 			Removals: Removals{
 				"SecurityGroupEgress":  cleared(Unverified),
 				"SecurityGroupIngress": cleared(Unverified),
@@ -148,7 +148,7 @@ func init() {
 			Keys:           []Key{{Property: "CidrBlock", Scope: []string{"VpcId"}, Overlaps: ShareAddresses, BlocksReplacement: true}},
 			IDAttribute:    "SubnetId",
 			CreateDefaults: map[string]string{"Ipv6Native": "false"},
-			DeletedAfter:   []string{"AWS::EC2::SubnetRouteTableAssociation", "AWS::Lambda::Function"},
+			DeletedAfter:   []DeleteOrder{after(cdkdDeleteOrders, "AWS::EC2::SubnetRouteTableAssociation", "AWS::Lambda::Function")},
 			Removals: Removals{
 				"AssignIpv6AddressOnCreation":   resetTo(`false`, Unverified),
 				"EnableDns64":                   resetTo(`false`, Differs),
@@ -172,8 +172,8 @@ func init() {
 		"AWS::EC2::VPC": {
 			IDAttribute:        "VpcId",
 			VolatileAttributes: true,
-			DeletedAfter: []string{"AWS::EC2::Subnet", "AWS::EC2::SecurityGroup", "AWS::EC2::InternetGateway",
-				"AWS::EC2::EgressOnlyInternetGateway", "AWS::EC2::VPCGatewayAttachment", "AWS::EC2::RouteTable"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::EC2::Subnet", "AWS::EC2::SecurityGroup", "AWS::EC2::InternetGateway",
+				"AWS::EC2::EgressOnlyInternetGateway", "AWS::EC2::VPCGatewayAttachment", "AWS::EC2::RouteTable")},
 			Removals: Removals{
 				"EnableDnsHostnames": resetTo(`false`, Unverified),
 				"EnableDnsSupport":   resetTo(`true`, Unverified),
@@ -210,10 +210,13 @@ func init() {
 			ExclusiveAttachment: true,
 			Part:                true,
 			// A gateway cannot be detached while anything in the VPC has a public address.
-			DeletedAfter: []string{"AWS::EC2::NatGateway", "AWS::EC2::Instance", "AWS::EC2::EIPAssociation",
-				"AWS::AutoScaling::AutoScalingGroup", "AWS::ECS::Service", "AWS::EKS::Nodegroup",
-				"AWS::ElasticLoadBalancing::LoadBalancer", "AWS::ElasticLoadBalancingV2::LoadBalancer",
-				"AWS::RDS::DBInstance", "AWS::RDS::DBCluster", "AWS::Redshift::Cluster", "AWS::RedshiftServerless::Workgroup"},
+			DeletedAfter: []DeleteOrder{
+				after(cdkdDeleteOrders, "AWS::EC2::NatGateway"),
+				after("", "AWS::EC2::Instance", "AWS::EC2::EIPAssociation",
+					"AWS::AutoScaling::AutoScalingGroup", "AWS::ECS::Service", "AWS::EKS::Nodegroup",
+					"AWS::ElasticLoadBalancing::LoadBalancer", "AWS::ElasticLoadBalancingV2::LoadBalancer",
+					"AWS::RDS::DBInstance", "AWS::RDS::DBCluster", "AWS::Redshift::Cluster", "AWS::RedshiftServerless::Workgroup"),
+			},
 			Removals: Removals{
 				"InternetGatewayId": cleared(Unverified),
 				"VpnGatewayId":      cleared(Unverified),

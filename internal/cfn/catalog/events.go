@@ -10,7 +10,7 @@ func init() {
 			Keys:         []Key{{Property: "Name", IsName: true}},
 			Name:         Name{Property: "Name", Max: 256},
 			ARN:          ARN{Service: "events", Prefix: "event-bus/"},
-			DeletedAfter: []string{"AWS::Events::Rule"},
+			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::Events::Rule")},
 			Removals: Removals{
 				"DeadLetterConfig": clearWith(`{}`, Unverified),
 				"Description":      clearWith(`""`, Unverified),

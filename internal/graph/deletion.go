@@ -41,7 +41,7 @@ func Deletion(order []string, rows map[string]Row) Edges {
 			for _, sooner := range rule.Types {
 				for _, p := range byType[later] {
 					for _, id := range byType[sooner] {
-						if !waits.Reaches(id, p) {
+						if covers(rule, rows[id]) && !waits.Reaches(id, p) {
 							waits.Add(p, id)
 						}
 					}
@@ -51,6 +51,29 @@ func Deletion(order []string, rows map[string]Row) Edges {
 	}
 	addCompositeAlarms(byType, rows, waits)
 	return waits
+}
+
+// Precedes reports whether the catalog orders the delete of one resource before that of another.
+func Precedes(sooner, later Row) bool {
+	return slices.ContainsFunc(catalog.Of(later.Type).DeletedAfter, func(rule catalog.DeleteOrder) bool { return covers(rule, sooner) })
+}
+
+func covers(rule catalog.DeleteOrder, row Row) bool {
+	exempt := rule.ExceptFargate && usesOnlyFargate(row.Properties)
+	return slices.Contains(rule.Types, row.Type) && !exempt
+}
+
+// usesOnlyFargate is false for a service that leaves the choice to its cluster.
+func usesOnlyFargate(service *value.Object) bool {
+	strategy := service.List("CapacityProviderStrategy")
+	if len(strategy) == 0 {
+		return service.String("LaunchType") == "FARGATE"
+	}
+	return !slices.ContainsFunc(strategy, func(item any) bool {
+		o, _ := item.(*value.Object)
+		name := o.String("CapacityProvider")
+		return name != "FARGATE" && name != "FARGATE_SPOT"
+	})
 }
 
 var alarmInRule = regexp.MustCompile(`(?:ALARM|OK|INSUFFICIENT_DATA)\s*\(\s*(?:"([^"]+)"|'([^']+)'|([^\s()"']+))\s*\)`)

@@ -33,3 +33,30 @@ func TestEveryDeleteOrderOfTheCatalogIsFollowedAndCited(t *testing.T) {
 		t.Errorf("orders without a citation (-want +got):\n%s", d)
 	}
 }
+
+func TestRouteWaitsForAServiceUnlessItUsesOnlyFargate(t *testing.T) {
+	for properties, want := range map[string]bool{
+		`{}`:                        true,
+		`{"LaunchType": "EC2"}`:     true,
+		`{"LaunchType": "FARGATE"}`: false,
+		`{"CapacityProviderStrategy": [{"CapacityProvider": "FARGATE"}, {"CapacityProvider": "FARGATE_SPOT"}]}`: false,
+		`{"CapacityProviderStrategy": [{"CapacityProvider": "FARGATE"}, {"CapacityProvider": "group"}]}`:        true,
+	} {
+		service, route := Row{Type: "AWS::ECS::Service", Properties: object(t, properties)}, Row{Type: "AWS::EC2::Route"}
+		waits := Deletion([]string{"S", "R"}, map[string]Row{"S": service, "R": route})
+		if waits.Reaches("R", "S") != want || Precedes(service, route) != want {
+			t.Errorf("%s: got %v; want a wait: %t", properties, waits, want)
+		}
+	}
+}
+
+func TestGroupThatDependsOnItsRouteIsDeletedBetweenServiceAndRoute(t *testing.T) {
+	got := Deletion([]string{"Route", "Group", "Service"}, map[string]Row{
+		"Route":   {Type: "AWS::EC2::Route"},
+		"Group":   {Type: "AWS::AutoScaling::AutoScalingGroup", Dependencies: []string{"Route"}},
+		"Service": {Type: "AWS::ECS::Service", Dependencies: []string{"Group"}},
+	})
+	if d := cmp.Diff(Edges{"Route": {"Group", "Service"}, "Group": {"Service"}}, got); d != "" {
+		t.Error(d)
+	}
+}

@@ -77,6 +77,8 @@ func init() {
 			RenewedAttributes: map[string]string{"LatestVersionNumber": "LaunchTemplateData"},
 		},
 		"AWS::EC2::NatGateway": {
+			DeletedAfter: afterDraining,
+
 			Keys:           []Key{{Property: "AllocationId", BlocksReplacement: true}},
 			CreateDefaults: map[string]string{"AvailabilityMode": "zonal", "ConnectivityType": "public"},
 			Duration:       2 * time.Minute,
@@ -101,6 +103,8 @@ func init() {
 			Alternatives: []string{"CidrBlock", "Ipv6CidrBlock"},
 		},
 		"AWS::EC2::Route": {
+			DeletedAfter: afterDraining,
+
 			Parent:    "RouteTableId",
 			Identical: Identical{Host: Target{"AWS::EC2::RouteTable", "RouteTableId"}, Rejected: true},
 			Part:      true,
@@ -127,6 +131,8 @@ func init() {
 			},
 		},
 		"AWS::EC2::SecurityGroupEgress": {
+			DeletedAfter: afterDraining,
+
 			KeyHost:              Target{Type: "AWS::EC2::SecurityGroup", Property: "GroupId"},
 			Parent:               "GroupId",
 			DisplacesDefaultRule: true,
@@ -136,6 +142,8 @@ func init() {
 			},
 		},
 		"AWS::EC2::SecurityGroupIngress": {
+			DeletedAfter: afterDraining,
+
 			KeyHost:      Target{Type: "AWS::EC2::SecurityGroup", Property: "GroupId"},
 			RefAttribute: "Id",
 			IDScope:      []string{"CidrIp", "CidrIpv6", "SourcePrefixListId", "SourceSecurityGroupId", "SourceSecurityGroupName"},
@@ -165,6 +173,8 @@ func init() {
 			Part:   true,
 		},
 		"AWS::EC2::SubnetRouteTableAssociation": {
+			DeletedAfter: afterDraining,
+
 			Slot:    Slot{ID: []string{"SubnetId"}},
 			Part:    true,
 			Routing: true,
@@ -188,6 +198,8 @@ func init() {
 			Part:   true,
 		},
 		"AWS::EC2::VPCEndpoint": {
+			DeletedAfter: afterDraining,
+
 			CreateDefaults: map[string]string{"VpcEndpointType": "Gateway"},
 			Permissions: []Permission{
 				{Actions: describeNetwork},

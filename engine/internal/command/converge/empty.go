@@ -57,7 +57,7 @@ func (g *empty) Unwanted(ctx context.Context) iter.Seq2[Batch, error] {
 func (g *empty) Finish(context.Context) error { return g.loop.stack.Ousted() }
 
 // partition splits the resources in state into those that a replaced resource in deposed depends on
-// (used) and the rest (unused).
+// or drains through (used) and the rest (unused).
 func (g *empty) partition(deposed []inventory.Instance) (unused, used []Removal) {
 	l := g.loop
 	var ids, dependencies []string
@@ -66,6 +66,11 @@ func (g *empty) partition(deposed []inventory.Instance) (unused, used []Removal)
 	}
 	for _, in := range deposed {
 		dependencies = run.AppendUnique(dependencies, in.Row.Dependencies...)
+		for id, row := range l.inv.All() {
+			if inventory.DrainsThrough(in.Row, row) {
+				dependencies = run.AppendUnique(dependencies, id)
+			}
+		}
 	}
 	dependencies = l.inv.WithDependencies(dependencies)
 	// The ignored result lists the resources to keep because a remaining logical ID manages them

@@ -61,10 +61,10 @@ func (v *Inventory) Removable(router *provider.Router, unwanted []Instance) (rem
 // be deleted independently. The tied group must be deleted together with the removed resources, in
 // dependency order. A resource is tied if a chain of dependencies in either direction links it to a
 // removed resource, or if it may contain a resource that was created but never saved to state, as a
-// VPC contains a subnet.
+// VPC contains a subnet. A route is also tied to a service that drains through it.
 func Partition(deposed, removed []Instance, unconfirmedTypes []string) (free, tied []Instance) {
 	isTied := func(in Instance) bool {
-		linked := func(other Instance) bool { return in.Uses(other) || other.Uses(in) }
+		linked := func(other Instance) bool { return in.Uses(other) || other.Uses(in) || DrainsThrough(other.Row, in.Row) }
 		mayContain := func(typ string) bool {
 			return typ != in.Row.ResourceType && restype.Service(typ) == restype.Service(in.Row.ResourceType)
 		}
@@ -76,6 +76,11 @@ func Partition(deposed, removed []Instance, unconfirmedTypes []string) (free, ti
 		free = slices.Delete(free, i, i+1)
 	}
 	return free, tied
+}
+
+// DrainsThrough reports whether service is an ECS service whose delete may need network, such as a route.
+func DrainsThrough(service, network *state.Resource) bool {
+	return service.ResourceType == restype.ECSService && graph.Precedes(node(service, nil), node(network, nil))
 }
 
 // DeletionOrder returns a unique task key for each resource, and the deletes that each delete must

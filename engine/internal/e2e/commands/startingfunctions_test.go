@@ -55,6 +55,13 @@ func startFunction(t *testing.T, states ...string) *startingFunction {
 			reject(400, "ValidationException")
 		case operation == "GetFunction" && !(s.created.Load() && strings.HasSuffix(r.URL.Path, "/f")):
 			reject(404, "ResourceNotFoundException")
+		case operation == "DescribeRule":
+			reject(400, "ResourceNotFoundException")
+		case operation == "DescribeStateMachine":
+			reject(400, "StateMachineDoesNotExist")
+		case operation == "DescribeAlarms":
+			w.Header().Set("Smithy-Protocol", "rpc-v2-cbor")
+			w.WriteString("\xa0") // an empty map
 		case operation == "DescribeTargetGroups":
 			w.WriteHeader(400)
 			w.WriteString(`<ErrorResponse><Error><Code>TargetGroupNotFound</Code></Error></ErrorResponse>`)
@@ -92,8 +99,9 @@ func (s *startingFunction) declare(function, typ, properties string, more ...str
 
 const functionTarget = `"TargetType": "lambda", "Targets": [{"Id": ` + functionARN + `}]`
 
-func TestOnlyResourcesThatInvokeNewSlowFunctionWaitUntilItIsActive(t *testing.T) {
+func TestOnlyResourcesThatInvokeNewFunctionWaitUntilItIsActive(t *testing.T) {
 	const targetGroup = "AWS::ElasticLoadBalancingV2::TargetGroup"
+	const invokePolicy = `"PolicyName": "p", "PolicyDocument": {"Statement": [{"Effect": "Allow", "Action": "lambda:InvokeFunction", "Resource": ` + functionARN + `}]}`
 	outer := `"Outer": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "outer", "Role": "r", ` + zipFunction +
 		`, "Environment": {"Variables": {"USER_ON_EVENT_FUNCTION_ARN": ` + functionARN + `}}}}`
 	for name, tt := range map[string]struct {
@@ -108,15 +116,38 @@ func TestOnlyResourcesThatInvokeNewSlowFunctionWaitUntilItIsActive(t *testing.T)
 		"a function on a capacity provider": {managedFunction, targetGroup, functionTarget, nil, true},
 		"a bucket notification": {vpcFunction, "AWS::S3::Bucket",
 			`"NotificationConfiguration": {"LambdaConfigurations": [{"Event": "s3:ObjectCreated:*", "Function": ` + functionARN + `}]}`, nil, true},
-		"a rotation":            {vpcFunction, "AWS::SecretsManager::RotationSchedule", `"SecretId": "s", "RotationLambdaARN": ` + functionARN, nil, true},
-		"a subscription filter": {vpcFunction, "AWS::Logs::SubscriptionFilter", `"LogGroupName": "g", "FilterPattern": "", "DestinationArn": ` + functionARN, nil, true},
-		"a Config rule":         {vpcFunction, "AWS::Config::ConfigRule", `"Source": {"Owner": "CUSTOM_LAMBDA", "SourceIdentifier": ` + functionARN + `}`, nil, true},
+		"a rotation":               {vpcFunction, "AWS::SecretsManager::RotationSchedule", `"SecretId": "s", "RotationLambdaARN": ` + functionARN, nil, true},
+		"a subscription filter":    {vpcFunction, "AWS::Logs::SubscriptionFilter", `"LogGroupName": "g", "FilterPattern": "", "DestinationArn": ` + functionARN, nil, true},
+		"a Config rule":            {vpcFunction, "AWS::Config::ConfigRule", `"Source": {"Owner": "CUSTOM_LAMBDA", "SourceIdentifier": ` + functionARN + `}`, nil, true},
+		"a function outside a VPC": {zipFunction, targetGroup, functionTarget, nil, true},
+		"a bucket's trigger": {zipFunction, "Custom::S3BucketNotifications",
+			handlerToken + `, "BucketName": "b", "NotificationConfiguration": {"LambdaFunctionConfigurations": [{"LambdaFunctionArn": ` + functionARN + `}]}`, nil, true},
+		"a Provider's plain inner function": {zipFunction, "AWS::CloudFormation::CustomResource", `"ServiceToken": {"Fn::GetAtt": ["Outer", "Arn"]}`, []string{outer}, true},
 
-		"a function outside a VPC":       {zipFunction, targetGroup, functionTarget, nil, false},
+		// The invocation has its own wait for the handler.
+		"a plain handler": {zipFunction, "Custom::AWS", `"ServiceToken": ` + functionARN, nil, false},
+
 		"log retention":                  {vpcFunction, "Custom::LogRetention", handlerToken + `, "LogGroupName": {"Fn::Sub": "/aws/lambda/${F}"}`, nil, false},
 		"a permission":                   {vpcFunction, "AWS::Lambda::Permission", `"Action": "lambda:InvokeFunction", "Principal": "s3.amazonaws.com", "FunctionName": ` + functionARN, nil, false},
 		"an event source mapping":        {vpcFunction, "AWS::Lambda::EventSourceMapping", `"EventSourceArn": "arn:aws:sqs:us-east-1:123456789012:q", "FunctionName": {"Ref": "F"}`, nil, false},
 		"a bucket without notifications": {vpcFunction, "AWS::S3::Bucket", `"Tags": [{"Key": "k", "Value": ` + functionARN + `}]`, nil, false},
+
+		// These accept a Pending function too (cdkd issue 7376).
+		"a plain function's permission": {zipFunction, "AWS::Lambda::Permission", `"Action": "lambda:InvokeFunction", "Principal": "s3.amazonaws.com", "FunctionName": ` + functionARN, nil, false},
+		"a plain function's mapping":    {zipFunction, "AWS::Lambda::EventSourceMapping", `"EventSourceArn": "arn:aws:sqs:us-east-1:123456789012:q", "FunctionName": {"Ref": "F"}`, nil, false},
+		"a URL":                         {zipFunction, "AWS::Lambda::Url", `"AuthType": "NONE", "TargetFunctionArn": ` + functionARN, nil, false},
+		"an invoke configuration":       {zipFunction, "AWS::Lambda::EventInvokeConfig", `"Qualifier": "$LATEST", "FunctionName": {"Ref": "F"}`, nil, false},
+		"a rule":                        {zipFunction, "AWS::Events::Rule", `"ScheduleExpression": "rate(1 hour)", "Targets": [{"Id": "t", "Arn": ` + functionARN + `}]`, nil, false},
+		"a subscription":                {zipFunction, "AWS::SNS::Subscription", `"TopicArn": "arn:aws:sns:us-east-1:123456789012:t", "Protocol": "lambda", "Endpoint": ` + functionARN, nil, false},
+		"a method": {zipFunction, "AWS::ApiGateway::Method",
+			`"RestApiId": "a", "ResourceId": "r", "HttpMethod": "GET", "AuthorizationType": "NONE", "Integration": {"Type": "AWS_PROXY", "Uri": ` + functionARN + `}`, nil, false},
+		"an integration": {zipFunction, "AWS::ApiGatewayV2::Integration", `"ApiId": "a", "IntegrationType": "AWS_PROXY", "IntegrationUri": ` + functionARN, nil, false},
+		"a user pool":    {zipFunction, "AWS::Cognito::UserPool", `"LambdaConfig": {"PreSignUp": ` + functionARN + `}`, nil, false},
+		"a state machine": {zipFunction, "AWS::StepFunctions::StateMachine",
+			`"RoleArn": "r", "Definition": {"StartAt": "A", "States": {"A": {"Type": "Task", "End": true, "Resource": ` + functionARN + `}}}`, nil, false},
+		"an alarm": {zipFunction, "AWS::CloudWatch::Alarm", `"ComparisonOperator": "GreaterThanThreshold", "EvaluationPeriods": 1, "AlarmActions": [` + functionARN + `]`, nil, false},
+		"a role":   {zipFunction, "AWS::IAM::Role", `"AssumeRolePolicyDocument": ` + enginetest.TrustPolicy + `, "Policies": [{` + invokePolicy + `}]`, nil, false},
+		"a policy": {zipFunction, "AWS::IAM::Policy", `"Roles": ["r"], ` + invokePolicy, nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startFunction(t, "Pending", "Active")

@@ -13,7 +13,7 @@ const policyPropagation = 12 * time.Second
 // not say which roles have the policy, so the change counts for every role.
 const unknownRole = ""
 
-// notePolicyWrite records when an IAM call granted permissions to a role.
+// notePolicyWrite records when an IAM call granted permissions to a role, or said who may assume it.
 func (s *Session) notePolicyWrite(operation string, input any) {
 	switch operation {
 	case "PutRolePolicy", "AttachRolePolicy":
@@ -24,6 +24,8 @@ func (s *Session) notePolicyWrite(operation string, input any) {
 		}
 	case "CreatePolicyVersion":
 		s.policyWrites.Store(unknownRole, time.Now())
+	case "CreateRole", "UpdateAssumeRolePolicy":
+		s.trustWrites.Store(parentName(input, []string{"RoleName"}), time.Now())
 	}
 }
 
@@ -36,4 +38,20 @@ func (s *Session) PolicyDelay(roleARN string) (delay time.Duration) {
 		}
 	}
 	return delay
+}
+
+// RolesPropagated returns when all that this session wrote to the roles will have propagated, including
+// their creation. It returns the zero time if the session wrote nothing to them. A role is a name or an ARN.
+func (s *Session) RolesPropagated(roles []string) (at time.Time) {
+	consider := func(written any, found bool) {
+		if found && written.(time.Time).Add(policyPropagation).After(at) {
+			at = written.(time.Time).Add(policyPropagation)
+		}
+	}
+	for _, role := range roles {
+		consider(s.trustWrites.Load(path.Base(role)))
+		consider(s.policyWrites.Load(path.Base(role)))
+		consider(s.policyWrites.Load(unknownRole))
+	}
+	return at
 }

@@ -24,6 +24,8 @@ type Session struct {
 	// policyWrites maps a role name to the time.Time at which this session last granted the role
 	// permissions.
 	policyWrites sync.Map
+	// trustWrites is like policyWrites, for the creation of a role and changes to its trust policy.
+	trustWrites sync.Map
 }
 
 // NewSession returns a session. caller holds the ARN of the credentials'

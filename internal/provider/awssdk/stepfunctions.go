@@ -64,10 +64,7 @@ func stateMachine() provider.Resource {
 			return provider.Created{PhysicalID: *out.StateMachineArn, Attributes: value.NewObject("StateMachineRevisionId", "INITIAL")}, nil
 		},
 		Update: updateMachine,
-		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := sfnClient(r.Session).DeleteStateMachine(ctx, &sfn.DeleteStateMachineInput{StateMachineArn: &r.PhysicalID})
-			return err
-		},
+		Delete: deleteMachine,
 		Gone:   []string{"StateMachineDoesNotExist"},
 		Lookup: provider.OneByOne(lookupMachine),
 		Known: func(r *provider.Request) *value.Object {

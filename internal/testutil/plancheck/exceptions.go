@@ -50,7 +50,9 @@ func (e *evidence) isWriteOnly(u unplanned) bool {
 func (e *evidence) isResumed(u unplanned) bool {
 	// A deploy that resumes the monitoring of alarms rolls the earlier run back if one goes off.
 	reverted := !e.Succeeded && e.leftIn("rollback-journal.json", "operations", u.logicalID) != nil
-	return reverted || e.unfinished(u.logicalID) != nil || hasMark(e.before.Object(u.logicalID), "unready")
+	// An unfinished delete may have taken a function out of its VPC.
+	reattached := u.typ == "AWS::Lambda::Function" && u.call.Operation == "UpdateFunctionConfiguration" && hasMark(e.before.Object(u.logicalID), "stripped")
+	return reverted || reattached || e.unfinished(u.logicalID) != nil || hasMark(e.before.Object(u.logicalID), "unready")
 }
 
 func (e *evidence) isRotatedSecret(u unplanned) bool {

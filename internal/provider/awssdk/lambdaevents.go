@@ -57,17 +57,15 @@ func eventSourceMapping() provider.Resource {
 		Update:     updateBy(lambdaClient, (*lambda.Client).UpdateEventSourceMapping, updateMappingInput),
 		Delete:     provider.Call(lambdaClient, (*lambda.Client).DeleteEventSourceMapping, byID[lambda.DeleteEventSourceMappingInput]("UUID")),
 		Gone:       lambdaGone,
-		// A mapping that is being deleted blocks a new one for the same function and source.
-		DeleteWait: &provider.Waiter{
-			What: "the event source mapping to be deleted", Cap: 5 * time.Second,
-			Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
-				out, err := lambdaClient(r.Session).GetEventSourceMapping(ctx, &lambda.GetEventSourceMappingInput{UUID: &r.PhysicalID})
-				if err != nil {
-					return "", "", err
-				}
-				return aws.ToString(out.State), "", nil
+		Wait: &provider.Waiter{
+			From: provider.WaitFull, What: "the event source mapping to be enabled or disabled", Cap: 5 * time.Second,
+			Read: mappingState, OK: []string{"Enabled", "Disabled"}, Failed: []string{"Deleting"},
+			Command: func(r *provider.Request) string {
+				return fmt.Sprintf("aws lambda get-event-source-mapping --uuid %s --region %s --query State", r.PhysicalID, r.Stack.Region)
 			},
 		},
+		// A mapping that is being deleted blocks a new one for the same function and source.
+		DeleteWait: &provider.Waiter{What: "the event source mapping to be deleted", Cap: 5 * time.Second, Read: mappingState},
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil
@@ -90,6 +88,14 @@ func eventSourceMapping() provider.Resource {
 		FindTagged: findTaggedMapping,
 		KeyLookup:  mappingOfSource,
 	}
+}
+
+func mappingState(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+	out, err := lambdaClient(r.Session).GetEventSourceMapping(ctx, &lambda.GetEventSourceMappingInput{UUID: &r.PhysicalID})
+	if err != nil {
+		return "", "", err
+	}
+	return aws.ToString(out.State), "", nil
 }
 
 func mappingOfSource(ctx context.Context, r *provider.Request) (*provider.Holder, error) {

@@ -156,6 +156,7 @@ func function() provider.Resource {
 			_, err := lambdaClient(r.Session).DeleteFunction(ctx, &lambda.DeleteFunctionInput{FunctionName: &r.PhysicalID})
 			return err
 		},
+		Strips:       []string{"VpcConfig", "FileSystemConfigs"}, // see DetachFunction
 		Gone:         lambdaGone,
 		Lookup:       provider.OneByOne(functionHolder),
 		LookupProves: true,

@@ -27,6 +27,8 @@ type Removal struct {
 
 	// nested is set in place of Policy for a nested stack that stays, but has resources to remove.
 	nested *deferredCleanup
+	// withNetwork is [step.Delete.WithNetwork].
+	withNetwork bool
 }
 
 // A Batch is a set of removals that run together, in dependency order.
@@ -96,6 +98,7 @@ func (l *Loop) RemoveAll(ctx context.Context, removals []Removal) []Result {
 	tasks := make([]graph.Task, len(removals))
 	for i, r := range removals {
 		typ := r.Row.ResourceType
+		r.withNetwork = l.deletesNetworkOf(r.Row, instances)
 		tasks[i] = l.task(keys[i], typ, restype.Duration(typ), func(ctx context.Context) error {
 			if r.nested != nil {
 				return r.nested.resume(ctx)
@@ -131,7 +134,7 @@ func (l *Loop) Remove(ctx context.Context, r Removal) error {
 		if err != nil {
 			return err
 		}
-		s := step.Delete{Cause: decision.Cause, Instance: step.Current, LogicalID: id, Row: row, Verdict: decision.Verdict}
+		s := step.Delete{Cause: decision.Cause, Instance: step.Current, LogicalID: id, Row: row, Verdict: decision.Verdict, WithNetwork: r.withNetwork}
 		if r.Role == inventory.Deposed {
 			s.Instance = step.Deposed
 		}

@@ -50,6 +50,9 @@ func Sent(router *provider.Router, row *state.Resource) *state.Resource {
 // DetachedOnDelete returns the properties that the provider clears before it deletes the resource
 // itself, such as a role's policies.
 func DetachedOnDelete(router *provider.Router, row *state.Resource) []string {
+	if row.ResourceType == restype.LambdaFunction && !row.Properties.Has("VpcConfig") {
+		return nil
+	}
 	if driver := router.Driver(row.ResourceType); driver != nil && row.ProvisionedBy != state.ByCloudControl {
 		return driver.Resource().Strips
 	}

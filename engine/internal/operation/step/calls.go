@@ -120,6 +120,14 @@ func (permit) snapshot(ctx context.Context, req *provider.Request, lastRun time.
 	return awssdk.TakeSnapshot(ctx, req, lastRun)
 }
 
+func (permit) detachFunction(ctx context.Context, req *provider.Request) (*awssdk.FunctionNetwork, error) {
+	return awssdk.DetachFunction(ctx, req)
+}
+
+func (permit) attachFunction(ctx context.Context, req *provider.Request, had awssdk.FunctionNetwork) error {
+	return awssdk.AttachFunction(ctx, req, had)
+}
+
 func (permit) copyPolicies(ctx context.Context, policies awssdk.InlinePolicies) error {
 	return policies.Copy(ctx)
 }

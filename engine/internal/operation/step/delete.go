@@ -52,6 +52,9 @@ type Delete struct {
 	Verdict   inventory.Verdict // the decision that must permit deleting this resource
 	// Unplanned means that the run has no plan yet, so every other resource may stay.
 	Unplanned bool
+	// WithNetwork means that the resource is a function, and that the run also deletes one of its subnets or
+	// security groups.
+	WithNetwork bool
 }
 
 func (s Delete) apply(ctx context.Context, x *Executor, effects SideEffects) Outcome {
@@ -250,7 +253,9 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 		unprotected = x.stack.Run.Options.RemoveProtection && x.removeProtection(ctx, call, decision, req)
 		policy := s.retryPolicy()
 		policy.Unprotected = unprotected
-		deleted, err := call.delete(provider.Observing(ctx, &effect), x.provider(decision, policy), req)
+		deleted, err := s.outsideNetwork(ctx, x, call, req, func() (provider.Deleted, error) {
+			return call.delete(provider.Observing(ctx, &effect), x.provider(decision, policy), req)
+		})
 		undeletable = err == nil && s.reportUndeletable(x, req, deleted)
 		if skipped = deleted.Skipped; err == nil && (skipped != "" || undeletable) {
 			err = run.ErrKept

@@ -157,7 +157,7 @@ func (x *Executor) MarkDeleteFailed(logicalID string, row *state.Resource, lastS
 		return nil
 	}
 	stripped := hadEffect && staterow.DetachedOnDelete(x.router, row) != nil
-	if stripped {
+	if stripped && row.ResourceType != restype.LambdaFunction { // a function loses only its network
 		marks = x.MarkDetached(row)
 	}
 	return append(marks, inventory.Amended{LogicalID: logicalID, Edit: func(row *state.Resource) {

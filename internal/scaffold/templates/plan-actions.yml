@@ -173,6 +173,7 @@
                   - ssm:GetParameters
                   - ssm:ListTagsForResource
                   - states:DescribeStateMachine
+                  - states:ListExecutions
                   - states:ListTagsForResource
                   - states:ValidateStateMachineDefinition
                   - wafv2:ListTagsForResource

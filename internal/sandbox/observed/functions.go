@@ -3,7 +3,7 @@ package observed
 // FunctionNotActive refuses a function that is still Pending as a load balancer's target. The source has
 // neither the status nor the code.
 var FunctionNotActive = row(Refusal{
-	Service: "Elastic Load Balancing v2", Operation: "RegisterTargets", Status: 400, Code: "InvalidTarget",
+	Service: "Elastic Load Balancing v2", Operation: "RegisterTargets", Status: 400, Code: unknownCode,
 	Message: "Lambda function {} is not in Active state",
 	Source:  "cdkd issue 5002",
 })

@@ -7,6 +7,20 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/wire"
 )
 
+func TestNewFunctionIsRefusedAsATargetUntilItIsAwaited(t *testing.T) {
+	for _, awaited := range []bool{false, true} {
+		l := New(nil)
+		send(l, `lambda CreateFunction {"FunctionName": "f"}`, empty)
+		if awaited {
+			send(l, `lambda GetFunction {"FunctionName": "f"}`, empty)
+		}
+		code := send(l, `elasticloadbalancing RegisterTargets {"Targets": [{"Id": "arn:aws:lambda:us-east-1:123456789012:function:f"}]}`, empty)
+		if (code == "") != awaited {
+			t.Errorf("awaited %t: got the code %q", awaited, code)
+		}
+	}
+}
+
 func TestFunctionRefusesInvocationsWhileItIsPending(t *testing.T) {
 	call := func(l *Layer, action, function string) string {
 		c := Call{Service: "lambda", Action: action, Region: "us-east-1", Resource: function, Body: wire.Parse([]byte("{}"))}

@@ -84,7 +84,7 @@ var commandSection = []Input{
 	{Name: "wait", Field: func(in *Inputs) any { return &in.Wait }, Default: string(WaitRollouts), Commands: []Name{Deploy, Rollback, Drift},
 		Allowed:     []string{string(WaitNone), string(WaitDefault), string(WaitRollouts), string(WaitFull)},
 		Description: "Choose which resources to wait for.",
-		Details:     "With `default`, the deploy waits for resources that others depend on or that can fail late, such as instances, NAT gateways, databases, load balancers and certificates. `none` skips those waits. `rollouts` also waits for ECS services, and for a CloudFront distribution before it deletes a former origin. `full` waits for every distribution too. The deploy lists the resources that it did not wait for. In every mode, it waits for Cloud Control operations, and for any resource without which it cannot continue."},
+		Details:     "With `default`, the deploy waits for resources that others depend on or that can fail late, such as instances, NAT gateways, databases, load balancers and certificates. `none` skips those waits. `rollouts` also waits for ECS services, and for a CloudFront distribution before it deletes a former origin. `full` waits for every distribution and event source mapping too. The deploy lists the resources that it did not wait for. In every mode, it waits for Cloud Control operations, and for any resource without which it cannot continue."},
 	{Name: "exports-in-use", Field: func(in *Inputs) any { return &in.ExportsInUse }, Default: string(ExportsRefuse), Commands: []Name{Deploy, Diff, Check},
 		Allowed:     []string{string(ExportsRefuse), string(ExportsWarn)},
 		Description: "Choose what happens if an imported export would change.",

@@ -18,11 +18,18 @@ func (s *run) checkWorker(ctx context.Context, ready bool) {
 	s.independent(ctx, deployed, s.commands("CDK app: no changes and no drift", "diff --fail"+app, "drift --all"))
 }
 
-// These stacks have the types that production apps use most, as far as they cost almost nothing and
-// can be deleted at once. The update of SNS adds a subscription, which must not be drift of its topic.
-var serviceGroups = []string{"IAM", "S3", "SQS", "SNS", "CloudWatch", apiStack, "EC2"}
+// These stacks create and edit the types that apps use most. The update of SNS adds a subscription,
+// which must not be drift of its topic. The distribution is disabled, so it serves nothing. It comes
+// first, because it cannot be deleted until its changes have propagated.
+var serviceGroups = []string{"CloudFront", "IAM", "S3", "SQS", "SNS", "CloudWatch", "Logs", "Events", "KMS", taskStack, apiStack, "EC2"}
 
-const apiStack = "APIGateway"
+const (
+	apiStack  = "APIGateway"
+	taskStack = "ECS"
+)
+
+// natStack is billed by the hour, so it is deployed late.
+const natStack = "NAT"
 
 // assetStack is the only group that needs asset storage.
 const assetStack = "Lambda"

@@ -15,14 +15,19 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/appsync"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	logs "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
+	cognito "github.com/aws/aws-sdk-go-v2/service/cognitoidentityprovider"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
 	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/kms"
+	kmstypes "github.com/aws/aws-sdk-go-v2/service/kms/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
@@ -76,20 +81,27 @@ func (s *run) listResources(ctx context.Context) (found []string, err error) {
 func (s *run) listers() map[string]lister {
 	c := s.AWS
 	allSecrets := &secretsmanager.ListSecretsInput{IncludePlannedDeletion: new(true)} // also those in a recovery window
+	// A deleted NAT gateway stays in listings for an hour.
+	undeleted := &ec2.DescribeNatGatewaysInput{Filter: []ec2types.Filter{{Name: new("state"), Values: []string{"pending", "available", "deleting"}}}}
 	return map[string]lister{
 		"API Gateway logging role": s.listLoggingRole,
 		"CloudFormation stack":     pages("Stacks.*.StackName", cloudformation.NewDescribeStacksPaginator(cloudformation.NewFromConfig(c), nil)),
+		"Elastic IP":               s.listAddresses,
 		"GraphQL API":              pages("GraphqlApis.*.Name", appsync.NewListGraphqlApisPaginator(appsync.NewFromConfig(c), nil)),
 		"HTTP API":                 s.listHTTPAPIs,
 		"IP set":                   s.listType("AWS::WAFv2::IPSet", new(`{"Scope": "REGIONAL"}`)),
 		"IoT rule":                 s.listType("AWS::IoT::TopicRule", nil),
+		"KMS key":                  s.listKeys,
+		"NAT gateway":              pages("NatGateways.*.Tags.*.Value", ec2.NewDescribeNatGatewaysPaginator(ec2.NewFromConfig(c), undeleted)),
 		"REST API":                 pages("Items.*.Name", apigateway.NewGetRestApisPaginator(apigateway.NewFromConfig(c), nil)),
 		"VPC":                      pages("Vpcs.*.Tags.*.Value", ec2.NewDescribeVpcsPaginator(ec2.NewFromConfig(c), nil)),
 		"alarm":                    pages("MetricAlarms.*.AlarmName", cloudwatch.NewDescribeAlarmsPaginator(cloudwatch.NewFromConfig(c), nil)),
 		"bucket":                   pages("Buckets.*.Name", s3.NewListBucketsPaginator(s3.NewFromConfig(c), nil)),
 		"dashboard":                s.findDashboard,
+		"distribution":             s.listDistributions,
 		"event source mapping of":  pages("EventSourceMappings.*.FunctionArn", lambda.NewListEventSourceMappingsPaginator(lambda.NewFromConfig(c), nil)),
 		"function":                 pages("Functions.*.FunctionName", lambda.NewListFunctionsPaginator(lambda.NewFromConfig(c), nil)),
+		"internet gateway":         pages("InternetGateways.*.Tags.*.Value", ec2.NewDescribeInternetGatewaysPaginator(ec2.NewFromConfig(c), nil)),
 		"log group":                pages("LogGroups.*.LogGroupName", logs.NewDescribeLogGroupsPaginator(logs.NewFromConfig(c), nil)),
 		"managed policy":           pages("Policies.*.PolicyName", iam.NewListPoliciesPaginator(iam.NewFromConfig(c), &iam.ListPoliciesInput{Scope: "Local"})),
 		"parameter":                pages("Parameters.*.Name", ssm.NewDescribeParametersPaginator(ssm.NewFromConfig(c), nil)),
@@ -102,7 +114,9 @@ func (s *run) listers() map[string]lister {
 		"subscription":             pages("Subscriptions.*.SubscriptionArn", sns.NewListSubscriptionsPaginator(sns.NewFromConfig(c), nil)),
 		"table":                    pages("TableNames.*", dynamodb.NewListTablesPaginator(dynamodb.NewFromConfig(c), nil)),
 		"target group":             pages("TargetGroups.*.TargetGroupName", elb.NewDescribeTargetGroupsPaginator(elb.NewFromConfig(c), nil)),
+		"task definition":          s.listTaskDefinitions,
 		"topic":                    pages("Topics.*.TopicArn", sns.NewListTopicsPaginator(sns.NewFromConfig(c), nil)),
+		"user pool":                pages("UserPools.*.Name", cognito.NewListUserPoolsPaginator(cognito.NewFromConfig(c), &cognito.ListUserPoolsInput{MaxResults: aws.Int32(60)})),
 	}
 }
 
@@ -167,6 +181,59 @@ func (s *run) listHTTPAPIs(ctx context.Context) (names []string, err error) {
 		}
 		in.NextToken = out.NextToken
 	}
+}
+
+func (s *run) listAddresses(ctx context.Context) (names []string, err error) {
+	out, err := ec2.NewFromConfig(s.AWS).DescribeAddresses(ctx, &ec2.DescribeAddressesInput{})
+	if err != nil {
+		return nil, err
+	}
+	for _, address := range out.Addresses {
+		for _, tag := range address.Tags {
+			names = append(names, aws.ToString(tag.Value))
+		}
+	}
+	return names, nil
+}
+
+// listDistributions returns the comments of the distributions, which have no names.
+func (s *run) listDistributions(ctx context.Context) (comments []string, err error) {
+	client := cloudfront.NewFromConfig(s.AWS)
+	ids, err := pages("DistributionList.Items.*.Id", cloudfront.NewListDistributionsPaginator(client, nil))(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		out, err := client.GetDistributionConfig(ctx, &cloudfront.GetDistributionConfigInput{Id: &id})
+		switch {
+		case provider.HasCode(err, "NoSuchDistribution"):
+		case err != nil:
+			return comments, err
+		default:
+			comments = append(comments, aws.ToString(out.DistributionConfig.Comment))
+		}
+	}
+	return comments, nil
+}
+
+// listKeys returns the descriptions of the KMS keys whose deletion is not scheduled.
+func (s *run) listKeys(ctx context.Context) (descriptions []string, err error) {
+	client := kms.NewFromConfig(s.AWS)
+	ids, err := pages("Keys.*.KeyId", kms.NewListKeysPaginator(client, nil))(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		out, err := client.DescribeKey(ctx, &kms.DescribeKeyInput{KeyId: &id})
+		switch {
+		case provider.AccessDenied(err): // by the policy of someone else's key
+		case err != nil:
+			return descriptions, err
+		case out.KeyMetadata.KeyState != kmstypes.KeyStatePendingDeletion:
+			descriptions = append(descriptions, aws.ToString(out.KeyMetadata.Description))
+		}
+	}
+	return descriptions, nil
 }
 
 func (s *run) listLoggingRole(ctx context.Context) ([]string, error) {

@@ -65,7 +65,12 @@ func (s *run) independent(ctx context.Context, ready bool, checks ...check) {
 
 // expect reads a value until it equals want, for the minute that AWS may need to show a change.
 func expect[T comparable](ctx context.Context, want T, read func() (T, error)) error {
-	const attempts, interval = 13, 5 * time.Second
+	return expectWithin(ctx, time.Minute, want, read)
+}
+
+func expectWithin[T comparable](ctx context.Context, limit time.Duration, want T, read func() (T, error)) error {
+	const interval = 5 * time.Second
+	attempts := 1 + int(limit/interval)
 	for attempt := 1; ; attempt++ {
 		got, err := read()
 		if err == nil && got != want {

@@ -81,6 +81,7 @@ func Run(ctx context.Context, opt Options) (err error) {
 	s.independent(ctx, hasState, s.translations()...)
 	s.checkMigration(ctx, hasState, "Flat", "flat.json")
 	s.checkMigration(ctx, hasState, "Nested", "parent.json")
+	s.checkServices(ctx, hasState, natStack)
 	// These come last, so that other APIs have little time to start using this run's logging role.
 	s.independent(ctx, created[apiStack], s.restTranslations()...)
 	s.cleanUp(context.WithoutCancel(ctx), hasState)
@@ -109,6 +110,8 @@ func (s *run) announce(types map[string]int) {
 		fmt.Fprintf(s.Out, "%4d %s\n", types[name], name)
 	}
 	fmt.Fprintf(s.Out, "\nTheir names contain %q. Some are billable. Existing resources are not changed.\n", s.name)
+	fmt.Fprintln(s.Out, "The NAT gateway is billed by the hour until it is deleted. The KMS key stays for 7 days, free of charge,\n"+
+		"because AWS deletes no key sooner.")
 	fmt.Fprintln(s.Out, "If the region has no API Gateway logging role, the test sets one and clears it afterwards.\n"+
 		"API Gateway then creates the log group /aws/apigateway/welcome, which stays.")
 }

@@ -24,6 +24,9 @@ import (
 
 const account = "123456789012"
 
+// strayVariable makes any command fail that it reaches.
+const strayVariable = "CDKD_CDK_COMPAT=false"
+
 // The test binary stands in for cdkd-action.
 func TestMain(m *testing.M) {
 	if os.Getenv("SMOKE_CHILD") != "" {
@@ -56,7 +59,7 @@ func start(t *testing.T, upstream sandbox.Upstream) *rehearsal {
 	r := &rehearsal{t: t, cloud: cloud}
 	r.Options = smoke.Options{
 		Account: account, AWS: cloud.Config(), Program: os.Args[0], Version: "test", Out: io.MultiWriter(&r.log, t.Output()),
-		Environ: append(cloud.Env(), "HOME="+home, "SMOKE_CHILD=1", "CDKD_CDK_COMPAT=false"), Confirm: func() bool { return true },
+		Environ: append(cloud.Env(), "HOME="+home, "SMOKE_CHILD=1", strayVariable), Confirm: func() bool { return true },
 	}
 	r.AWS.BaseEndpoint = &front.URL
 	r.Environ = append(r.Environ, "AWS_ENDPOINT_URL="+front.URL)
@@ -134,10 +137,12 @@ func (r *rehearsal) succeeded(action string) (n int) {
 	return n
 }
 
+// cdkd runs a command without the settings and the variable that [start] plants.
 func (r *rehearsal) cdkd(args ...string) {
 	r.t.Helper()
 	cmd := exec.Command(r.Program, args...)
-	cmd.Env = r.Environ
+	cmd.Env = slices.DeleteFunc(slices.Clone(r.Environ), func(v string) bool { return v == strayVariable })
+	cmd.Env = append(cmd.Env, "HOME="+r.t.TempDir())
 	if out, err := cmd.CombinedOutput(); err != nil {
 		r.t.Fatalf("%v: %v\n%s", args, err, out)
 	}
@@ -222,6 +227,7 @@ func TestSuccessfulRunLeavesTheAccountAsItWas(t *testing.T) {
 	r.confirmAssumptions()
 	r.run(t.Context())
 	r.wantBuckets(2)
+	r.wantWholeLives(append(slices.Clone(commonestTypes), "AWS::CloudFront::Distribution"))
 	if r.succeeded("UpdateAccount") > 0 {
 		t.Error("the existing logging role was overwritten")
 	}
@@ -241,7 +247,10 @@ func TestFalseAssumptionFailsTheRun(t *testing.T) {
 	tier.Require(t, tier.Full)
 	r := start(t, sandbox.Moto)
 	r.confirmAssumptions("ecr")
+	const ofStream = `,\"EventSourceArn\":\"arn:aws:dynamodb` // follows Enabled
 	for _, wrong := range []sandbox.Fault{
+		{Action: "DescribeUserPool", Replace: [2]string{`"AdminCreateUserConfig"`, `"AdminCreateUserConfig": {"AllowAdminCreateUserOnly": true}, "ignored"`}},
+		{Action: "GetResource", Mentions: "EventSourceMapping", Replace: [2]string{"true" + ofStream, "false" + ofStream}},
 		{Action: "GetSecretValue", Code: "ResourceNotFoundException"},
 		{Action: "GetEventSourceMapping", Replace: [2]string{`"Destination"`, `"Destination": "kept", "ignored"`}},
 		{Action: "GetApi", Replace: [2]string{`"maxAge"`, `"maxAge": 600, "ignored"`}},
@@ -250,7 +259,8 @@ func TestFalseAssumptionFailsTheRun(t *testing.T) {
 	} {
 		r.cloud.AddFault(wrong)
 	}
-	r.run(t.Context(), "ECR scan on push is off", "A function reads its secret by name", "A stream's failure destination is removed",
+	r.run(t.Context(), "ECR scan on push is off", "An existing user pool allows self sign-up", "A stream's new mapping is read as enabled",
+		"A function reads its secret by name", "A stream's failure destination is removed",
 		"An HTTP API's CORS members are removed", "APIGateway: add a validator without a name", "APIGateway: add a stage with access logs")
 	r.wantBuckets(0)
 	r.wantLoggingRole("")
@@ -263,8 +273,9 @@ func TestFailedDestroyListsLeftoversAndTheCommandsThatDeleteThem(t *testing.T) {
 	// Make destroy fail by denying the write of its lock file.
 	denial := r.cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"destroy"`, Status: 403, Code: "AccessDenied"})
 	report := r.run(t.Context(), "Destroy", "No resources are left")
-	for kind := range strings.SplitSeq("GraphQL API,HTTP API,IP set,IoT rule,REST API,VPC,alarm,bucket,dashboard,event source mapping,function,log group,"+
-		"managed policy,parameter,queue,repository,role,rule,secret,state machine,subscription,table,target group,topic", ",") {
+	for kind := range strings.SplitSeq("Elastic IP,GraphQL API,HTTP API,IP set,IoT rule,KMS key,NAT gateway,REST API,VPC,alarm,bucket,dashboard,"+
+		"distribution,event source mapping,function,internet gateway,log group,managed policy,parameter,queue,repository,role,rule,secret,"+
+		"state machine,subscription,table,target group,task definition,topic,user pool", ",") {
 		if !strings.Contains(report, "\n  "+kind+" ") {
 			t.Errorf("the report lists no %s", kind)
 		}

@@ -17,7 +17,7 @@ const (
 	destroyCommand = "state destroy --all --yes"
 	// With --force, it does not search the account's other buckets for users of the storage.
 	dismantleCommand = "bootstrap --destroy --include-state-bucket --force --yes"
-	cleanupTimeout   = 20 * time.Minute
+	cleanupTimeout   = 40 * time.Minute // a distribution that was just changed can take 20
 )
 
 func (s *run) bucket() string { return "cdkd-" + s.name }
@@ -33,6 +33,7 @@ func (s *run) cleanUp(ctx context.Context, hasState bool) {
 	s.sequence(ctx, hasState, check{"Clear the API Gateway logging role, if the test set it", s.clearLoggingRole})
 	s.sequence(ctx, hasState, check{"Delete what failed migrations left", s.deleteUnmigrated})
 	destroyed := s.sequence(ctx, hasState, check{"Destroy", func(ctx context.Context) error { return s.finish(ctx, destroyCommand) }})
+	s.sequence(ctx, destroyed, check{"Delete the deregistered task definitions", s.deleteTaskDefinitions})
 	gone := s.sequence(ctx, hasState, check{"No resources are left", s.checkLeftovers})
 	switch {
 	case !s.sequence(ctx, !hasState || destroyed, check{"Delete the state bucket and asset storage", s.deleteStorage}):

@@ -90,8 +90,8 @@ type Operation struct {
 	// Fields of a completed replacement.
 	OldRetained     bool // the old resource still exists
 	OldDeletedFirst bool // the old resource was deleted before the new one was created
-	// WasReplaced points to false if the operation is rolled back as an update even though the
-	// physical ID changed, as when a custom resource's handler returns a new ID.
+	// WasReplaced points to false if the physical ID changed although only an update was sent, as
+	// when a custom resource's handler returns a new ID.
 	WasReplaced  *bool
 	PreviousType string
 

@@ -48,6 +48,7 @@ type document struct {
 type entry struct {
 	LogicalID, ResourceType, PhysicalID, RequestID, ResponseKey, DeletionPolicy string
 	Properties, Attributes                                                      map[string]json.RawMessage
+	Deleting                                                                    bool
 	Metadata                                                                    struct {
 		MovingTo string `json:"cdkd-action:movingTo"`
 	}

@@ -31,6 +31,8 @@ type resource struct {
 	props     properties
 	tags      map[string]string
 	requestID string // for a custom resource, the ID of the request that created it
+	// replaced is the custom resource whose Update created this one, or nil.
+	replaced  *resource
 	created   time.Time
 	busyUntil time.Time
 	status    string // the status that AWS reports until busyUntil

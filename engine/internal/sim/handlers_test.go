@@ -76,7 +76,7 @@ func (c *cloud) handleResource(e event) (response, error) {
 	case r != nil && r.props["Key"] == props["Key"]:
 		c.update(r, props)
 	default:
-		id = c.create(&resource{typ: e.ResourceType, id: c.newID("thing"), props: props, requestID: e.RequestID}).id
+		id = c.create(&resource{typ: e.ResourceType, id: c.newID("thing"), props: props, requestID: e.RequestID, replaced: r}).id
 	}
 	return response{physicalID: id, data: c.handlers.data(e, props)}, nil
 }

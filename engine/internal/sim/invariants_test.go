@@ -44,6 +44,7 @@ const (
 	secretExposed  check = "15/secret-exposed"
 	responseLeft   check = "15/response-left"
 	objectLost     check = "16/object-lost"
+	notRestored    check = "17/not-restored"
 	internalError  check = "internal-error"
 )
 
@@ -99,6 +100,7 @@ func (w *world) checkEffect(e effect, r *resource) {
 		if twin := w.cloud.first(func(o *resource) bool { return o != r && tag != "" && o.tags[provider.OwnerTagKey] == tag }); twin != nil {
 			w.violate(createdTwice, r, "%s and %s come from one create", twin.id, r.id)
 		}
+		w.checkNotRestorable(r)
 	case e == deleted:
 		w.lastWriter.deleted = append(w.lastWriter.deleted, r)
 		if slices.Contains(w.lastWriter.older, r) {
@@ -112,6 +114,20 @@ func (w *world) checkEffect(e effect, r *resource) {
 		if user := w.cloud.first(func(o *resource) bool { return o.uses(r) && w.bucket.current(o) != nil }); user != nil {
 			w.violate(deletedInUse, user, "%s was deleted while %s refers to it", r.id, user.id)
 		}
+	}
+}
+
+// checkNotRestorable checks that r, which was just created, is not a rollback's copy of a custom resource
+// that still exists, and whose delete no run has begun.
+func (w *world) checkNotRestorable(r *resource) {
+	if r.replaced == nil || r.replaced.replaced == nil {
+		return
+	}
+	original, p := r.replaced.replaced, w.lastWriter
+	deploying := p.command == "deploy" && p.app["Custom"] != "" && string(p.app["Custom"][0]) == r.props["Key"]
+	deleting := slices.ContainsFunc(w.bucket.get(stackName, pendingFile).Leftovers, func(e entry) bool { return e.names(original) && e.Deleting })
+	if !deploying && !deleting && original.props["Key"] == r.props["Key"] && slices.Contains(w.cloud.resources, original) {
+		w.violate(notRestored, r, "a rollback created %s instead of returning to %s", r.id, original.id)
 	}
 }
 

@@ -145,7 +145,8 @@ func (g *goal) undoChange(ctx context.Context, a *attempt) error {
 	case op.Previous == nil:
 		return errNoPrevious
 	}
-	replaced, nested, current := isReplacement(op), op.ResourceType == stackname.NestedType, row.PhysicalID == op.PhysicalID
+	replaced := isReplacement(op) && !g.needsUpdateEvent(op, row)
+	nested, current := op.ResourceType == stackname.NestedType, row.PhysicalID == op.PhysicalID
 	if current && (replaced || nested || restype.IsCustom(op.ResourceType)) {
 		if err := g.owner.neededForSecret(op.LogicalID); err != nil {
 			return err

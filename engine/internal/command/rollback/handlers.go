@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/org/cdkd-action/engine/internal/model/restype"
+	"github.com/org/cdkd-action/engine/internal/model/staterow"
 	"github.com/org/cdkd-action/engine/internal/operation/step"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -21,6 +22,10 @@ import (
 // code has reverted.
 func (g *goal) noteNewHandler(op *state.Operation) {
 	if !catalog.IsCustom(op.ResourceType) || op.Previous == nil || value.Equal(op.Properties, op.Previous.Properties) {
+		return
+	}
+	// A restored original has never had the failed deploy's data, and its handler could replace it.
+	if staterow.Replaced(op) && op.Previous.Is(g.inv.Row(op.LogicalID)) {
 		return
 	}
 	// This property marks an AwsCustomResource. Its code carries no data, and its call may not be repeatable.

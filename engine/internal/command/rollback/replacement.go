@@ -47,6 +47,19 @@ func (g *goal) undoReplacement(ctx context.Context, op *state.Operation, row *st
 	return g.recreateOriginal(ctx, g.restored.rebase(op), row)
 }
 
+// needsUpdateEvent reports whether a custom resource cannot return to the ID that it had before op, so that its
+// handler must get the old properties instead. row is its state entry.
+func (g *goal) needsUpdateEvent(op *state.Operation, row *state.Resource) bool {
+	if !staterow.ReturnedNewID(op) || row.PhysicalID != op.PhysicalID {
+		return false
+	}
+	if g.deposedEarlier(op.LogicalID, row) {
+		g.owner.reusedIDs.Add(op.LogicalID)
+	}
+	mayBeDeleted := !g.sameRun() && !g.owner.neverDeleted(op, row)
+	return mayBeDeleted || g.owner.reusedIDs.Has(op.LogicalID)
+}
+
 // restoreOriginal undoes a replacement whose original resource still exists. If later deploys restored,
 // updated and displaced the original, it also reverts that update, which may not be in the journal.
 func (g *goal) restoreOriginal(ctx context.Context, op *state.Operation, row *state.Resource) error {

@@ -67,7 +67,8 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 				refuse(op, "its replacement %s is a resource that an earlier run replaced", op.PhysicalID)
 			}
 			replacements = append(replacements, op)
-			if reused || row.Is(op.Previous) || staterow.AlreadyUndone(op, row) {
+			// An Update undoes a custom resource's change of ID if its original is gone.
+			if reused || row.Is(op.Previous) || staterow.AlreadyUndone(op, row) || staterow.ReturnedNewID(op) {
 				continue
 			}
 			toRestore = append(toRestore, op)

@@ -47,6 +47,10 @@ type Stack struct {
 	prover  *ownership.Prover
 	settler *settle.Settler
 
+	// reusedIDs holds the custom resources whose handler returned to an ID that an earlier run had replaced. The
+	// object with that ID no longer has the properties that the earlier run recorded.
+	reusedIDs run.Set[string]
+
 	mu            sync.Mutex
 	stuckNested   []string // nested stacks whose automatic rollback was incomplete
 	secretHolders []string // resources that were not restored and may hold a new secret

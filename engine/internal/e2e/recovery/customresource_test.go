@@ -13,10 +13,10 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A custom resource handler returns a new physical ID, and the deploy then fails. As in
-// CloudFormation, the rollback sends an Update with the new ID and the old properties. If the
-// handler responds with a different ID, the rollback also sends a Delete for the ID in that Update.
-func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) {
+// A custom resource's Update succeeds, and the deploy then fails. As in CloudFormation, the rollback
+// deletes a new physical ID, and otherwise sends an Update with the old properties. If the handler
+// responds to that with a different ID, the rollback also sends a Delete for the ID in that Update.
+func TestRollbackOfCustomResourceUpdateDependsOnTheReturnedID(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		ids        []string // physical IDs returned for creates and updates
@@ -24,10 +24,9 @@ func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) 
 		want       string   // handler requests that the rollback sends
 		next       string   // handler requests that the next deploy sends
 	}{
-		"returns the original ID":            {[]string{"one", "two", "one"}, false, "Update two to first from second, Delete two of second", ""},
-		"returns the current ID":             {[]string{"one", "two", "two"}, false, "Update two to first from second", "Delete one of first"},
-		"returns a third ID":                 {[]string{"one", "two", "three"}, false, "Update two to first from second, Delete two of second", "Delete one of first"},
-		"undone by a command":                {[]string{"one", "two", "one"}, true, "Update two to first from second, Delete two of second", ""},
+		"returns a new ID":                   {[]string{"one", "two"}, false, "Delete two of second", ""},
+		"undone by a command":                {[]string{"one", "two"}, true, "Delete two of second", ""},
+		"keeps its ID":                       {[]string{"one", "one", "one"}, false, "Update one to first from second", ""},
 		"only the rollback returns a new ID": {[]string{"one", "one", "two"}, false, "Update one to first from second, Delete one of second", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

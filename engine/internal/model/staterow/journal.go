@@ -60,7 +60,8 @@ func reverts(op, earlier *state.Operation) bool {
 	case state.OpDelete:
 		return earlier.PhysicalID == op.PhysicalID
 	case state.OpUpdate:
-		return !Replaced(op) && earlier.Previous != nil && value.Equal(earlier.Previous.Properties, op.Properties)
+		byUpdate := ReturnedNewID(op) || !Replaced(op)
+		return byUpdate && earlier.Previous != nil && value.Equal(earlier.Previous.Properties, op.Properties)
 	}
 	return false
 }

@@ -44,9 +44,13 @@ func Undoable(segments []*state.Segment) (ops []*state.Operation) {
 	return ops
 }
 
-// Replaced reports whether the operation replaced the physical resource.
+// Replaced reports whether the operation replaced the physical resource. As in CloudFormation, a handler's new ID
+// counts until the old ID has had its Delete (cdkd issue 9713).
 func Replaced(op *state.Operation) bool {
-	if op.Previous == nil || (op.WasReplaced != nil && !*op.WasReplaced) {
+	if ReturnedNewID(op) {
+		return op.OldRetained && namesSecondObject(op)
+	}
+	if op.Previous == nil || isMarkedInPlace(op) {
 		return false
 	}
 	if op.Previous.PhysicalID != op.PhysicalID {

@@ -234,7 +234,7 @@ func (g *goal) undoFailure(ctx context.Context, op *state.Operation, s step.Reve
 	case row == nil:
 		return errNotInState
 	}
-	s.Operation, s.Row, s.Unsure = op, row, true
+	s.Operation, s.Row, s.Unsure, s.Exact = op, row, true, true
 	return g.revert(ctx, s)
 }
 

@@ -201,6 +201,7 @@ func (g *goal) awaitEarlierRevert(ctx context.Context, op *state.Operation, row 
 // revertInPlace undoes a completed update. s has the settings of this try.
 func (g *goal) revertInPlace(ctx context.Context, op *state.Operation, row *state.Resource, s step.Revert) error {
 	s.Operation, s.Row = g.restored.rebaseInPlace(g.router, op), row
+	s.Exact = s.Operation == op
 	sentEarlier := g.awaitsRollout(op) && !g.sameRun() && staterow.AlreadyUndone(op, row)
 	switch {
 	case sentEarlier && s.Mode.Restart: // the service may have returned to the failed release

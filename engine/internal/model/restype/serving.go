@@ -6,13 +6,13 @@ const (
 	ECSService       = "AWS::ECS::Service"
 	LambdaFunction   = "AWS::Lambda::Function"
 	LambdaPermission = "AWS::Lambda::Permission"
+	LaunchTemplate   = "AWS::EC2::LaunchTemplate"
 	Role             = "AWS::IAM::Role"
 	Secret           = "AWS::SecretsManager::Secret"
 	TargetGroup      = "AWS::ElasticLoadBalancingV2::TargetGroup"
 
 	autoScalingGroup    = "AWS::AutoScaling::AutoScalingGroup"
 	launchConfiguration = "AWS::AutoScaling::LaunchConfiguration"
-	launchTemplate      = "AWS::EC2::LaunchTemplate"
 )
 
 // IsRolePolicy reports whether a type is an IAM policy that can be attached to a role.
@@ -31,8 +31,8 @@ func RunsFrom(typ string) []string {
 	case "AWS::Lambda::Alias":
 		return []string{FunctionHandler}
 	case autoScalingGroup:
-		return []string{launchConfiguration, launchTemplate}
-	case launchConfiguration, launchTemplate:
+		return []string{launchConfiguration, LaunchTemplate}
+	case launchConfiguration, LaunchTemplate:
 		return []string{"AWS::IAM::InstanceProfile"}
 	}
 	return nil

@@ -26,6 +26,8 @@ type Revert struct {
 	// Unsure means that the operation failed, so AWS may have the old or the new properties.
 	Unsure  bool
 	Leaving map[string]*state.Resource // the resources that the rollback is removing
+	// Exact means that the rollback has substituted no ID in the previous properties.
+	Exact bool
 	// SkipRollout sends the update without waiting for its rollout.
 	SkipRollout bool
 	// Provisional means that the rollback sends the update again if the service's tasks fail, so that
@@ -132,6 +134,7 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	if updated.Attributes != nil {
 		restored.Attributes = x.restoredAttributes(restored, req, updated.Attributes)
 		staterow.MaskAttributes(restored, updated.NoEcho)
+		s.keepVersion(restored)
 	}
 	if restored.PhysicalID != row.PhysicalID { // a custom resource's handler returned a new ID
 		x.deposeAfterCall(ctx, inventory.Depose(id, row, row.UpdateReplacePolicy))
@@ -143,6 +146,17 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	}
 	out.PhysicalID, out.Recorded = restored.PhysicalID, true
 	return out
+}
+
+// keepVersion gives a launch template its earlier version number if the revert has only copied that version. As in
+// CloudFormation, its readers then need no update (cdkd issue 9140).
+func (s Revert) keepVersion(restored *state.Resource) {
+	const attribute = "LatestVersionNumber"
+	earlier, known := s.Operation.Previous.Attributes.Get(attribute)
+	if known && s.Exact && restored.ResourceType == restype.LaunchTemplate {
+		restored.Attributes = restored.Attributes.Clone()
+		restored.Attributes.Set(attribute, earlier)
+	}
 }
 
 func (s Revert) send(ctx context.Context, x *Executor, effects SideEffects, decision provider.Decision, req *provider.Request) (updated provider.Updated, err error) {

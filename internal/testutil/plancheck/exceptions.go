@@ -76,7 +76,7 @@ func (e *evidence) isDependent(u unplanned) bool {
 // of the deploy: one that it names, or one of its own type that is attached to the same target.
 func (e *evidence) isRestoredAttachment(u unplanned) bool {
 	row := e.before.Object(u.logicalID)
-	if hasMark(row, "off") {
+	if hasMark(row, "off") || e.restoresWebACL(u.call) || e.restoresResolver(u.call) {
 		return true
 	}
 	named, own := corpusOf([]*value.Object{row.Object("properties")}), leavesOf("", row.Value("properties"))
@@ -95,6 +95,24 @@ func (e *evidence) isRestoredAttachment(u unplanned) bool {
 		}
 	}
 	return false
+}
+
+// restoresWebACL reports whether a call creates a web ACL association for a resource whose other association
+// this deploy deletes.
+func (e *evidence) restoresWebACL(create *Call) bool {
+	const association = "AWS::WAFv2::WebACLAssociation"
+	desired, _ := documentOf(create.Input.Value("DesiredState")).(*value.Object)
+	return create.Input.String("TypeName") == association && slices.ContainsFunc(e.calls, func(c *Call) bool {
+		deletes := c.Operation == "DeleteResource" && c.Input.String("TypeName") == association
+		return deletes && strings.HasPrefix(c.Input.String("Identifier"), desired.String("ResourceArn")+"|")
+	})
+}
+
+// restoresResolver reports whether a call creates a resolver of an API whose schema this deploy updated.
+func (e *evidence) restoresResolver(create *Call) bool {
+	return create.Operation == "CreateResolver" && slices.ContainsFunc(e.calls, func(c *Call) bool {
+		return c.Operation == "StartSchemaCreation" && c.Input.String("ApiId") == create.Input.String("ApiId")
+	})
 }
 
 // mayHaveBeenDeleted reports whether this deploy deleted a resource or created it again, or an earlier

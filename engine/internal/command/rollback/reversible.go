@@ -228,7 +228,7 @@ func (s *Stack) originalExists(ctx context.Context, op *state.Operation, row *st
 	case run.Is[*cloud.NotReadableError](err):
 		return neverDeleted, nil
 	case errors.Is(err, provider.ErrNotFound):
-		return false, nil
+		return neverDeleted && s.settler.Repairer().RecreatesLast(old), nil
 	case err != nil:
 		return false, fmt.Errorf("check whether the replaced resource of %s still exists: %w", op.LogicalID, err)
 	case staterow.SameInstance(row, old):

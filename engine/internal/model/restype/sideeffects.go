@@ -14,6 +14,17 @@ const (
 	Subnet                = "AWS::EC2::Subnet"
 )
 
+// WebACLAssociation is a type whose create takes the place of any other association with the same ResourceArn.
+// The displaced one can still be read. Deleting the new one leaves no web ACL (cdkd issue 8076).
+const WebACLAssociation = "AWS::WAFv2::WebACLAssociation"
+
+// An update of a GraphQL schema deletes the resolver of each field that it removes, and no later update restores
+// that resolver (cdkd issue 9068). Both types name their API in the property ApiId.
+const (
+	GraphQLSchema   = "AWS::AppSync::GraphQLSchema"
+	GraphQLResolver = "AWS::AppSync::Resolver"
+)
+
 // ServesStage reports whether a type can define a stage of a REST API.
 func ServesStage(typ string) bool { return catalog.Of(typ).ServesStage }
 

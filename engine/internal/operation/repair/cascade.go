@@ -90,18 +90,24 @@ func (r *Repairer) Cascade(ctx context.Context, logicalID, typ string) error {
 			}
 		}
 	}
-	for _, id := range ids[1:] {
-		r.report.Observe(notice(id, deleted[id], RemovedBy+logicalID))
-		r.executor.RecordDetached(deleted[id])
+	r.recordRemoved(ids[1:], RemovedBy+logicalID)
+	return nil
+}
+
+// recordRemoved removes resources that AWS has deleted from state, and waits for the save.
+func (r *Repairer) recordRemoved(logicalIDs []string, reason string) {
+	rows := r.inventory.Rows()
+	for _, id := range logicalIDs {
+		r.report.Observe(notice(id, rows[id], reason))
+		r.executor.RecordDetached(rows[id])
 		r.inventory.Apply(
-			inventory.DeletedFirst{LogicalID: id, Type: r.planned(id).Type, Row: deleted[id]},
+			inventory.DeletedFirst{LogicalID: id, Type: r.planned(id).Type, Row: rows[id]},
 			inventory.Finished{LogicalID: id, ChangeType: state.OpCreate},
 			inventory.Finished{LogicalID: id, ChangeType: state.OpUpdate},
 			inventory.Finished{LogicalID: id, ChangeType: state.OpDelete},
 		)
 	}
-	r.stack.Vacate(ids[1:]...)
-	return nil
+	r.stack.Vacate(logicalIDs...)
 }
 
 func dependents(record *state.Record, logicalID string) []string {

@@ -71,12 +71,17 @@ func (r *Repairer) Repair(ctx context.Context, logicalIDs []string, onFailure On
 // ReportUnrepaired is the [OnFailure] callback of a deploy. It only reports the failed repair,
 // because the deploy's own changes may fix the cause.
 func (r *Repairer) ReportUnrepaired(path string, row *state.Resource, err error) {
-	selector := path
-	if i := strings.LastIndex(path, "/"); i >= 0 || r.stack.Parent != nil {
-		selector = stackname.FromSlash(strings.TrimSuffix(r.stack.Target.Name+"/"+path[:i+1], "/")) + ":" + path[i+1:]
-	}
-	remedy := cmp.Or(run.Remedy(err), "the next deploy retries the repair; or deploy with recreate: "+selector)
+	remedy := cmp.Or(run.Remedy(err), "the next deploy retries the repair; or deploy with recreate: "+r.selectorOf(path))
 	r.report.Unaddressed(path, row.ResourceType, row.PhysicalID, err.Error(), remedy)
+}
+
+// selectorOf returns how the recreate input names the resource at a path below this stack.
+func (r *Repairer) selectorOf(path string) string {
+	i := strings.LastIndex(path, "/")
+	if i < 0 && r.stack.Parent == nil {
+		return path
+	}
+	return stackname.FromSlash(strings.TrimSuffix(r.stack.Target.Name+"/"+path[:i+1], "/")) + ":" + path[i+1:]
 }
 
 // restoreStripped repairs a resource after an unfinished delete. It reapplies the properties that

@@ -6,6 +6,8 @@
 //
 //   - Deleting a host removes its attachments (attachments.go), including those of other stacks
 //     (family.go, otherstacks.go), and may delete other dependents (cascade.go).
+//   - Updating a GraphQL schema deletes resolvers (resolvers.go).
+//   - A new web ACL association displaces the earlier one (webacls.go).
 //   - A failed delete may have removed parts of the resource (damage.go).
 //   - A create that also succeeds on an existing resource (an upsert) may overwrite the resource of
 //     another logical ID (overwrite.go, slots.go), or keep the settings of an earlier attempt

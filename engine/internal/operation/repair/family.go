@@ -221,10 +221,14 @@ func (r *Repairer) ReattachEarly(ctx context.Context, logicalID string) {
 }
 
 // RepairFamily restores attachments across a top-level stack and its nested stacks, such as a
-// policy in one stack whose role was recreated in another. It does nothing when called for a nested
-// stack.
+// policy in one stack whose role was recreated in another, and the resolvers that a schema has deleted.
+// It does nothing when called for a nested stack.
 func (r *Repairer) RepairFamily(ctx context.Context, onFailure OnFailure) {
-	if r.stack.Parent != nil || !r.FamilyDamaged() {
+	if r.stack.Parent != nil {
+		return
+	}
+	r.restoreResolvers(ctx, onFailure)
+	if !r.FamilyDamaged() {
 		return
 	}
 	f, err := readFamily(ctx, r.prover)

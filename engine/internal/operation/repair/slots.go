@@ -56,6 +56,17 @@ func (r *Repairer) RestoreContent(ctx context.Context, logicalID string, existin
 	return r.executor.Apply(ctx, step.Rewrite{Request: req, Decision: decision, Row: row}).Err
 }
 
+// createAgain sends the create of a resource in state, whose physical ID follows from its properties.
+func (r *Repairer) createAgain(ctx context.Context, logicalID string, row *state.Resource, reason string) error {
+	r.report.Observe(notice(logicalID, row, "reapplied: "+reason))
+	req, decision, err := r.storedRequest(ctx, logicalID, row, nil)
+	if err != nil {
+		return err
+	}
+	req.KeepRemnant = true // what a failure leaves is the resource itself
+	return r.executor.Apply(ctx, step.Rewrite{Request: req, Decision: decision, Row: row}).Err
+}
+
 // nextStageOwner is called when a REST API deployment is deleted. It returns a request for the resource
 // that takes over the deployment's stage: the newest remaining deployment or stage with the same
 // API and stage name. It returns nil if there is none.

@@ -22,6 +22,8 @@ type Check struct {
 	Owner func(d Difference, entry *value.Object) string
 	// Limit, if set, returns a difference's [Difference.Limit], or nil. entry is as for Owner.
 	Limit func(d Difference, entry *value.Object) any
+	// CanonicalUsers maps the IDs of CloudFront origin access identities to their S3 canonical user IDs.
+	CanonicalUsers map[string]string
 }
 
 func (k Check) excuses() bool { return k.Owner != nil || k.Ignore != nil }
@@ -129,7 +131,7 @@ func (k Check) comparer() *comparer {
 	}
 	c := &comparer{
 		typ: typ, observed: k.Row.Observed != nil, complete: k.Complete && known, ignoredPaths: map[string]bool{},
-		declared: k.Row.Properties, dnsNames: catalog.Of(k.Row.ResourceType).DNSNames, check: k,
+		declared: k.Row.Properties, dnsNames: catalog.Of(k.Row.ResourceType).DNSNames, check: k, canonicalUsers: k.CanonicalUsers,
 	}
 	for _, p := range slices.Concat(typ.ReadOnly, typ.WriteOnly) {
 		c.ignoredPaths[p] = true
@@ -144,14 +146,22 @@ func (c *comparer) resource() *value.Object {
 	if !c.observed {
 		return c.object(shape, place{}, row.Properties, live).(*value.Object)
 	}
-	out := c.object(shape, place{}, row.Observed, live).(*value.Object)
+	baseline, unsettled := &value.Object{}, c.unsettled()
+	for name, v := range row.Observed.All() {
+		if !slices.Contains(unsettled, name) {
+			baseline.Set(name, v)
+		}
+	}
+	out := c.object(shape, place{}, baseline, live).(*value.Object)
 	c.observed = false
 	for name, v := range row.Properties.All() {
 		switch at := (place{}).member(name); {
-		case row.Observed.Has(name), c.ignoredPaths[name]:
+		case baseline.Has(name), c.ignoredPaths[name]:
+		case slices.Contains(unsettled, name) && live.Value(name) == nil:
+			set(out, name, c.oneSided(shape.Member(name), at, v, nil))
 		// A property is left out of the saved baseline if the secrets in it could not be located
 		// for redaction. Report it as not comparable.
-		case containsSecret(v):
+		case containsSecret(v) && !slices.Contains(unsettled, name):
 			c.gap(at, Secret)
 		case live.Value(name) != nil && !c.transformed(at, row.Properties, live.Value(name)):
 			set(out, name, c.value(shape.Member(name), at, v, live.Value(name)))

@@ -6,15 +6,15 @@
 // usually after a deploy, so any difference from it is drift. Without one, the properties declared
 // in the template are the baseline, and the comparison is lenient: additional values count as
 // defaults, and AWS may have normalized the declared values. A declared property that an observed
-// baseline lacks is also compared leniently.
+// baseline lacks, or in which it names a principal by a unique ID, is also compared leniently.
 //
 // To avoid false alarms, the comparison ignores differences that mean nothing to AWS: the order of
 // unordered lists, numbers as strings, equivalent policy documents, tags added by AWS, and values
 // that mean "not set". A value that cannot be compared, such as a secret or a property that AWS
 // does not return, is reported as such and never assumed equal.
 //
-// A difference is excused, and not drift, if AWS added the member after the baseline was taken, or
-// if a [Check] ignores it or knows its owner.
+// A difference is excused, and not drift, if AWS added the member or withdrew the attribute after the
+// baseline was taken, or if a [Check] ignores it or knows its owner.
 //
 // The package makes no API calls and never exposes a secret's value.
 package drift
@@ -96,9 +96,10 @@ type ExcuseKind string
 
 // The kinds of excuse.
 const (
-	Owned   ExcuseKind = "owned"
-	Ignored ExcuseKind = "ignored"
-	New     ExcuseKind = "new-in-aws"
+	Owned     ExcuseKind = "owned"
+	Ignored   ExcuseKind = "ignored"
+	New       ExcuseKind = "new-in-aws"
+	Withdrawn ExcuseKind = "no-longer-in-aws"
 )
 
 // A Gap is a path that could not be compared.
@@ -205,6 +206,8 @@ type comparer struct {
 	declared     *value.Object
 	ignoredPaths map[string]bool // read-only and write-only schema paths
 	dnsNames     []string
+
+	canonicalUsers map[string]string // see [Check.CanonicalUsers]
 
 	check Check
 	// undo selects differences to change back. kind is "" for drift. It may be nil.

@@ -202,7 +202,13 @@ func (c *comparer) unset(at place, v any) bool {
 	if members, ok := v.(*value.Object); ok {
 		return !slices.ContainsFunc(members.Keys(), func(name string) bool { return !c.unset(at.member(name), members.Value(name)) })
 	}
-	return v == nil || (meansUnset(v) && !c.zeroIsSet(at)) || c.suspended(at, v)
+	return v == nil || (meansUnset(v) && !c.zeroIsSet(at)) || c.suspended(at, v) || isRemovedLimit(at, v)
+}
+
+// isRemovedLimit reports whether v is the -1 that removes a table's on-demand limit, and that DynamoDB
+// then returns for a while.
+func isRemovedLimit(at place, v any) bool {
+	return at.named("MaxReadRequestUnits", "MaxWriteRequestUnits") && equalScalars(v, json.Number("-1"))
 }
 
 // suspended reports whether v is the status of a feature that can be suspended but never removed,

@@ -159,6 +159,12 @@ func (c *comparer) newAttribute(list place, key string, v any) bool {
 	return list.schema == attributes.Property && !c.declares(list.member(key)) && (!known || equalScalars(byDefault, v))
 }
 
+// withdrawnAttribute reports whether a key that only a baseline's attribute list has is one that AWS
+// stopped listing. No call can remove an attribute.
+func (c *comparer) withdrawnAttribute(list place, key string) bool {
+	return c.observed && list.schema == catalog.Of(c.typ.Name).AttributeList.Property && !c.declares(list.member(key))
+}
+
 // restated reports whether AWS may derive the member from another one.
 func (c *comparer) restated(at place) bool {
 	return slices.Contains(catalog.Of(c.typ.Name).Restated, at.schema)
@@ -197,7 +203,7 @@ func (c *comparer) declaresElement(item *schema.Property, list place, element an
 	lenient.observed = false
 	return slices.ContainsFunc(c.declaredAt(at.path), func(declared any) bool {
 		if at.inPolicy {
-			declared = canonicalStatement(declared)
+			declared = withPrincipalOf(c.canonicalStatement(declared), element)
 		}
 		return lenient.equal(item, at, declared, element)
 	})

@@ -34,6 +34,10 @@ func (c *comparer) list(shape *schema.Property, at place, want, is []any) any {
 	// Any element that AWS returned could be the secret in plaintext.
 	whole := at
 	whole.secret = containsSecret(want)
+	if at.inPolicy && at.name() == "Statement" && c.observed {
+		// A baseline can lack a declared statement, which a revert must not remove.
+		m.added = slices.DeleteFunc(m.added, func(j int) bool { return c.declaresStatement(at.element(0), is[j]) })
+	}
 	c.excuseElements(item, whole, m)
 	if len(m.missing) == 0 && (len(m.added) == 0 || (!c.observed && shape != nil && defaultElements(at, want, pick(is, m.added)))) {
 		return m.result()
@@ -224,6 +228,8 @@ func (c *comparer) tags(at place, want, is []any) []any {
 		key, w := tag(t)
 		if v, there := read[key]; there {
 			merged[key] = c.value(nil, at.member(key), w, v)
+		} else if len(is) > 0 && c.withdrawnAttribute(at, key) {
+			c.record(at, Excused{Difference: c.difference(at.member(key), w, nil), Kind: Withdrawn})
 		} else if c.differ(at.member(key), w, nil) != nil {
 			restored = append(restored, t)
 		}

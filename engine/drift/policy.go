@@ -2,7 +2,6 @@ package drift
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -29,7 +28,7 @@ func (c *comparer) policy(at place, want, is *value.Object, whole bool) *value.O
 		shape = &schema.Property{Properties: maps.Clone(c.typ.Properties), Recent: c.typ.Recent}
 		maps.Copy(shape.Properties, policyShape.Properties)
 	}
-	out := c.members(shape, at, canonical(want), canonical(is), whole)
+	out := c.members(shape, at, c.canonical(want), c.canonical(is), whole)
 	if c.undo == nil {
 		return out
 	}
@@ -38,7 +37,7 @@ func (c *comparer) policy(at place, want, is *value.Object, whole bool) *value.O
 	statements := slices.Clone(out.List("Statement"))
 	for i, s := range statements {
 		same := func(o any) bool {
-			return strict.equal(nil, at.member("Statement").element(i), canonicalStatement(o), s)
+			return strict.equal(nil, at.member("Statement").element(i), c.canonicalStatement(o), s)
 		}
 		if j := slices.IndexFunc(originals, same); j >= 0 {
 			statements[i] = originals[j]
@@ -61,13 +60,13 @@ func sameStatement(a, b any) bool {
 
 // canonical normalizes a policy document: single elements become lists, principals get one form,
 // and empty members such as Sid are dropped.
-func canonical(o *value.Object) *value.Object {
+func (c *comparer) canonical(o *value.Object) *value.Object {
 	out := &value.Object{}
 	for name, v := range o.All() {
 		if name == "Statement" {
 			var statements []any
 			for _, s := range value.AsList(v) {
-				statements = append(statements, canonicalStatement(s))
+				statements = append(statements, c.canonicalStatement(s))
 			}
 			v = statements
 		}
@@ -78,7 +77,7 @@ func canonical(o *value.Object) *value.Object {
 	return out
 }
 
-func canonicalStatement(v any) any {
+func (c *comparer) canonicalStatement(v any) any {
 	o, ok := v.(*value.Object)
 	if !ok {
 		return v
@@ -89,41 +88,13 @@ func canonicalStatement(v any) any {
 		case "Action", "NotAction", "Resource", "NotResource":
 			m = value.AsList(m)
 		case "Principal", "NotPrincipal":
-			m = canonicalPrincipal(m)
+			m = c.canonicalPrincipal(m)
 		case "Condition":
 			m = canonicalCondition(m)
 		}
 		if !meansUnset(m) {
 			out.Set(name, m)
 		}
-	}
-	return out
-}
-
-var account = regexp.MustCompile(`^arn:aws[a-z-]*:iam::(\d{12}):root$`)
-
-// canonicalPrincipal treats an account ID and its root ARN as equal, as AWS does, and "*" as
-// {"AWS": "*"}.
-func canonicalPrincipal(v any) any {
-	if v == "*" {
-		return value.NewObject("AWS", []any{"*"})
-	}
-	o, ok := v.(*value.Object)
-	if !ok {
-		return v
-	}
-	out := &value.Object{}
-	for kind, m := range o.All() {
-		var list []any
-		for _, p := range value.AsList(m) {
-			if text, ok := p.(string); ok && kind == "AWS" {
-				if root := account.FindStringSubmatch(text); root != nil {
-					p = root[1]
-				}
-			}
-			list = append(list, p)
-		}
-		out.Set(kind, list)
 	}
 	return out
 }

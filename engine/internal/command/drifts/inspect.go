@@ -67,7 +67,8 @@ func (in inspector) inspect(ctx context.Context, client *cloud.Client, logicalID
 	i := &inspection{host: h, missing: h.missingNotifications()}
 	i.check = drift.Check{Row: expecting(row, i.missing), Live: live, Complete: readsAll(client.Router(), row), Ignore: in.ignore}
 	i.compare()
-	if !slices.ContainsFunc(i.Differences, i.mayBeOwned) {
+	mayLackIdentity := len(i.Differences) > 0 && namesCanonicalUser(row)
+	if !mayLackIdentity && !slices.ContainsFunc(i.Differences, i.mayBeOwned) {
 		return i, nil
 	}
 	all, err := in.stacks(ctx)
@@ -81,6 +82,7 @@ func (in inspector) inspect(ctx context.Context, client *cloud.Client, logicalID
 
 func (i *inspection) compare() {
 	i.check.Owner, i.check.Limit = i.host.ownerOf, i.host.nearestLimit
+	i.check.CanonicalUsers = i.host.canonicalUsers()
 	i.Comparison = i.check.Compare()
 	for n, d := range i.Differences {
 		// An entry in its place may be another tool's, so only a plain absence counts as declared.
@@ -109,7 +111,8 @@ func readsAll(router *provider.Router, row *state.Resource) bool {
 
 // checkInStack returns a check that knows the owners among rows, the state entries of one stack.
 func checkInStack(rows map[string]*state.Resource, row *state.Resource, live *value.Object) drift.Check {
-	return drift.Check{Row: row, Live: live, Complete: row.ProvisionedBy == state.ByCloudControl, Owner: host{row: row, live: live, rows: rows}.ownerOf}
+	h := host{row: row, live: live, rows: rows}
+	return drift.Check{Row: row, Live: live, Complete: row.ProvisionedBy == state.ByCloudControl, Owner: h.ownerOf, CanonicalUsers: h.canonicalUsers()}
 }
 
 // among returns a function that selects the given differences.

@@ -121,7 +121,7 @@ func (c *comparison) revertResource(ctx context.Context, r resolution, row *stat
 	if out := c.recorded.Executor.Apply(ctx, s); out.Err != nil {
 		return out.Err
 	}
-	after, err := c.inspector.inspect(ctx, c.recorded.Client, id, row)
+	after, err := c.inspectSettled(ctx, r, row)
 	if err != nil {
 		return fmt.Errorf("updated, but verification failed: %w", err)
 	}

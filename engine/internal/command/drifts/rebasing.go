@@ -53,7 +53,7 @@ func (r rebasing) afterUpdate(actual *value.Object) (adopted []string) {
 	}
 	for _, name := range staterow.Merge(previous.Properties, r.row.Properties).Keys() {
 		if r.sent(name) {
-			r.afterSending(name, slices.Contains(changed, name))
+			r.afterSending(name, slices.Contains(changed, name), r.baseline.Has(name) && foundEqual(since, name))
 		}
 	}
 	for _, e := range since.Excused {
@@ -84,15 +84,16 @@ func (r rebasing) sent(name string) bool {
 }
 
 // afterSending keeps the baseline from contradicting a property that the deploy changed. visible is
-// set if the read differs from the previous baseline.
-func (r rebasing) afterSending(name string, visible bool) {
+// set if the read differs from the previous baseline, and unchanged if it has the same value.
+func (r rebasing) afterSending(name string, visible, unchanged bool) {
 	typ, was := r.row.ResourceType, r.previous.Properties.Value(name)
 	_, shared := catalog.SharedList(typ, name)
 	// An update sends only the changed elements of these, so the others can still be drifted.
 	byElement := name == "Tags" || (shared && catalog.ConcernOf(name).Grants())
 	if !r.row.Properties.Has(name) {
 		removal := catalog.Of(typ).Removals.For(name)
-		stale := r.row.ProvisionedBy == state.BySDK && plan.Equal(nil, was, r.baseline.Value(name)) && removal.InDeploy(was) == removal
+		hasOldValue := plan.Equal(nil, was, r.baseline.Value(name)) || (unchanged && r.awaitsRemoval(name, removal))
+		stale := r.row.ProvisionedBy == state.BySDK && hasOldValue && removal.InDeploy(was) == removal
 		_, isScalar := value.Text(was)
 		switch {
 		case stale && removal.Effect == catalog.Reset && removal.Default != "":
@@ -107,7 +108,9 @@ func (r rebasing) afterSending(name string, visible bool) {
 		// AWS never returns some members, so one that is absent is no evidence.
 		return d.Path.Property() == name && (byElement || lacksElements || d.Actual != nil)
 	})
-	if !contradicted || keepsAcceptedIndexes(r.previous, r.row, name) {
+	// A comparison with the template takes a member that was removed for one of AWS's additions.
+	hasRemovedMember := unchanged && catalog.Vanishes(typ, name) && !hasDeclared(typ, name, was, r.row.Properties)
+	if (!contradicted && !hasRemovedMember) || keepsAcceptedIndexes(r.previous, r.row, name) {
 		return
 	}
 	// A new value that differs from the template may only be AWS's spelling of it, unless AWS has
@@ -116,6 +119,27 @@ func (r rebasing) afterSending(name string, visible bool) {
 	if byElement || !visible || verbatim {
 		r.baseline.Delete(name)
 	}
+}
+
+// awaitsRemoval reports whether a removed property will read differently once its removal is visible. It
+// will not if it already has the default.
+func (r rebasing) awaitsRemoval(name string, removal catalog.Removal) bool {
+	if removal.Effect == catalog.Reset {
+		return !hasDeclared(r.row.ResourceType, name, removal.Default.Value(), r.baseline)
+	}
+	return catalog.Vanishes(r.row.ResourceType, name)
+}
+
+// hasDeclared reports whether properties has all of a declared value, in any spelling and with any additions.
+func hasDeclared(typ, name string, declared any, properties *value.Object) bool {
+	return drift.CompareModel(staterow.New(typ, "", value.NewObject(name, declared)), properties).Differences == nil
+}
+
+// foundEqual reports whether a comparison has no difference, excused or not, and no gap in a property.
+func foundEqual(c drift.Comparison, name string) bool {
+	return !slices.Contains(c.Properties(), name) &&
+		!slices.ContainsFunc(c.Excused, func(e drift.Excused) bool { return e.Path.Property() == name }) &&
+		!slices.ContainsFunc(c.Gaps, func(g drift.Gap) bool { return g.Path.Property() == name })
 }
 
 // explicitOnly reports whether a change to a property is drift even if it is first seen after an

@@ -107,7 +107,7 @@ func (e *evidence) reference(target string) string {
 	}
 	if isAttribute {
 		if text, ok := value.Text(row.Object("attributes").Value(attribute)); ok && !hasHidden(text) {
-			return literal(text)
+			return "(?:" + strings.Join(append(elasticAddresses(row, attribute), literal(text)), "|") + ")"
 		}
 		return anything
 	}
@@ -120,4 +120,14 @@ func (e *evidence) reference(target string) string {
 		choices = append(choices, literal(l.text))
 	}
 	return "(?:" + strings.Join(slices.Compact(choices), "|") + ")"
+}
+
+// elasticAddresses returns patterns for the values that Elastic IPs gave an attribute of an instance.
+func elasticAddresses(row *value.Object, attribute string) (patterns []string) {
+	for name, text := range value.Find[string](row.Object("attributes").Value("cdkd-action:addresses")) {
+		if name == attribute {
+			patterns = append(patterns, literal(text))
+		}
+	}
+	return patterns
 }

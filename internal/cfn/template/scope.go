@@ -25,7 +25,7 @@ type Scope struct {
 
 	deployed *Deployed // set by Undecided; may be nil
 
-	amend func(resourceType string, properties *value.Object) *value.Object // set by Amend; may be nil
+	amend func(r *Resource, properties *value.Object) *value.Object // set by Amend; may be nil
 
 	parameters map[string]*parameter
 	conditions map[string]decision
@@ -59,7 +59,7 @@ type binding struct {
 	noEcho   []string
 	offline  bool
 	deployed *Deployed
-	amend    func(resourceType string, properties *value.Object) *value.Object
+	amend    func(r *Resource, properties *value.Object) *value.Object
 	has      func(resourceType, attribute string) bool
 }
 
@@ -299,8 +299,8 @@ func (s *Scope) Preview(ctx context.Context, logicalID string) (props *value.Obj
 }
 
 // Amend returns an option that replaces every resource's evaluated properties with the result of
-// amend, which must not modify its argument.
-func Amend(amend func(resourceType string, properties *value.Object) *value.Object) Option {
+// amend, which must not modify its arguments.
+func Amend(amend func(r *Resource, properties *value.Object) *value.Object) Option {
 	return func(b *binding) { b.amend = amend }
 }
 
@@ -308,7 +308,7 @@ func (s *Scope) amended(r *Resource, properties *value.Object) *value.Object {
 	if s.amend == nil {
 		return properties
 	}
-	return s.amend(r.Type, properties)
+	return s.amend(r, properties)
 }
 
 func (s *Scope) declared(logicalID string) (*Resource, error) {

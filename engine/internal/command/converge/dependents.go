@@ -63,6 +63,9 @@ func (g *Template) staleReference(ctx context.Context, c *plan.Change) string {
 		if before == nil || now == nil || before.Attributes == now.Attributes {
 			continue
 		}
+		// The readers of an address that an Elastic IP has changed in this run are left to the next plan.
+		associations := g.loop.stack.AsRead().Resources
+		before, now = staterow.WithAddress(before, associations), staterow.WithAddress(now, associations)
 		if ref.Attribute == "" && evaluator.UnreadRef(before) == "" && evaluator.AttributeRow(before).Ref() != evaluator.AttributeRow(now).Ref() {
 			return ref.LogicalID
 		}

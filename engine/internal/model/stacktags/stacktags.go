@@ -11,6 +11,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/cfn/remote"
 	"github.com/org/cdkd-action/internal/cfn/schema"
 	"github.com/org/cdkd-action/internal/provider"
@@ -37,12 +38,23 @@ func Validate(tags map[string]string) error {
 // Add returns a resource's properties with the stack's tags added. A tag that the resource declares
 // itself takes precedence. Add skips types for which changing the tags would replace the resource.
 func Add(typ *schema.Type, properties *value.Object, tags map[string]string) *value.Object {
+	if replicas := catalog.Of(typ.Name).Replicas; replicas != "" {
+		return addToReplicas(typ, replicas, properties, tags)
+	}
 	property := typ.TagProperty
 	if property == "" && slices.Contains(typ.Recent, "Tags") { // the type became taggable after its schema was embedded
 		property = "Tags"
 	}
-	shape, own := typ.Properties[property], properties.Value(property)
-	if shape == nil || !typ.Settable(property) || typ.Replaces(property) != schema.InPlace || plan.Intrinsic(own) || plan.Intrinsic(properties) {
+	if !typ.Settable(property) || typ.Replaces(property) != schema.InPlace {
+		return properties
+	}
+	return addTo(properties, property, typ.Properties[property], tags)
+}
+
+// addTo returns properties with the missing tags added to its member property, which has the given shape.
+func addTo(properties *value.Object, property string, shape *schema.Property, tags map[string]string) *value.Object {
+	own := properties.Value(property)
+	if shape == nil || plan.Intrinsic(own) || plan.Intrinsic(properties) {
 		return properties
 	}
 	declared := provider.TagMap(own)

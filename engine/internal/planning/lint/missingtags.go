@@ -39,10 +39,10 @@ func (s Stack) missingTags() (warnings []string) {
 func (s Stack) untaggedResources(keys []string, path string, missing map[string]bool) (resources []string) {
 	for _, r := range s.Resources {
 		typ, known := stacktags.Schema(r.Type, schema.Lookup)
-		if !known || typ.TagProperty == "" {
+		if !known {
 			continue
 		}
-		tags, complete := tagKeys(r.Properties.Value(typ.TagProperty))
+		tags, complete := commonTagKeys(stacktags.Of(typ, r.Properties))
 		if !complete {
 			continue
 		}
@@ -62,6 +62,21 @@ func (s Stack) untaggedResources(keys []string, path string, missing map[string]
 		}
 	}
 	return resources
+}
+
+// commonTagKeys returns the keys that each of the sets of tags has, and whether there are sets and all are resolved.
+func commonTagKeys(sets []any) (common []string, complete bool) {
+	for i, tags := range sets {
+		keys, resolved := tagKeys(tags)
+		if !resolved {
+			return nil, false
+		}
+		if i == 0 {
+			common = keys
+		}
+		common = slices.DeleteFunc(common, func(key string) bool { return !slices.Contains(keys, key) })
+	}
+	return common, len(sets) > 0
 }
 
 // tagKeys returns the keys of tags, and whether all of them are resolved.

@@ -28,5 +28,7 @@ func (l leaf) isFixedDefault() bool { return slices.Contains(fixedDefaults, l) }
 func (l leaf) needsNoRequest(isNew bool) bool {
 	usedByDelete := l.path == ".PendingWindowInDays"
 	initialACL := isNew && l == leaf{".AccessControl", "Private"}
-	return usedByDelete || initialACL || l.isFixedDefault()
+	// AppSync has one version of its mapping templates, and rejects it beside a runtime.
+	onlyVersion := l == leaf{".FunctionVersion", "2018-05-29"}
+	return usedByDelete || initialACL || onlyVersion || l.isFixedDefault()
 }

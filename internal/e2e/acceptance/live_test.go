@@ -100,7 +100,7 @@ func optional[In, Out, Option any](t *testing.T, operation func(context.Context,
 }
 
 func (r *reader) functions() {
-	t, c := r.t, lambda.NewFromConfig(r.Config())
+	t, c := r.t, lambda.NewFromConfig(r.LenientConfig())
 	for _, f := range list(t, c.ListFunctions).Functions {
 		name, versions := f.FunctionName, parts{}
 		for _, v := range call(t, c.ListVersionsByFunction, &lambda.ListVersionsByFunctionInput{FunctionName: name}).Versions {
@@ -126,7 +126,7 @@ func (r *reader) functions() {
 }
 
 func (r *reader) roles() {
-	t, c := r.t, iam.NewFromConfig(r.Config())
+	t, c := r.t, iam.NewFromConfig(r.LenientConfig())
 	for _, role := range list(t, c.ListRoles).Roles {
 		policies := parts{}
 		for _, name := range call(t, c.ListRolePolicies, &iam.ListRolePoliciesInput{RoleName: role.RoleName}).PolicyNames {
@@ -140,7 +140,7 @@ func (r *reader) roles() {
 }
 
 func (r *reader) restAPIs() {
-	t, c := r.t, apigateway.NewFromConfig(r.Config())
+	t, c := r.t, apigateway.NewFromConfig(r.LenientConfig())
 	for _, api := range list(t, c.GetRestApis).Items {
 		paths, stages := parts{}, parts{}
 		for _, resource := range call(t, c.GetResources, &apigateway.GetResourcesInput{RestApiId: api.Id, Embed: []string{"methods"}}).Items {
@@ -159,7 +159,7 @@ func (r *reader) restAPIs() {
 }
 
 func (r *reader) httpAPIs() {
-	t, c := r.t, apigatewayv2.NewFromConfig(r.Config())
+	t, c := r.t, apigatewayv2.NewFromConfig(r.LenientConfig())
 	for _, api := range list(t, c.GetApis).Items {
 		for _, i := range call(t, c.GetIntegrations, &apigatewayv2.GetIntegrationsInput{ApiId: api.ApiId}).Items {
 			r.add("ApiGatewayV2::Integration", i, i.IntegrationId)
@@ -172,7 +172,7 @@ func (r *reader) httpAPIs() {
 }
 
 func (r *reader) distributions() {
-	t, c := r.t, cloudfront.NewFromConfig(r.Config())
+	t, c := r.t, cloudfront.NewFromConfig(r.LenientConfig())
 	for _, d := range list(t, c.ListDistributions).DistributionList.Items {
 		r.add("CloudFront::Distribution", call(t, c.GetDistributionConfig, &cloudfront.GetDistributionConfigInput{Id: d.Id}), d.Id)
 	}
@@ -182,7 +182,7 @@ func (r *reader) distributions() {
 }
 
 func (r *reader) buckets() {
-	t, c := r.t, s3.NewFromConfig(r.Config(), func(o *s3.Options) { o.UsePathStyle = true })
+	t, c := r.t, s3.NewFromConfig(r.LenientConfig(), func(o *s3.Options) { o.UsePathStyle = true })
 	for _, name := range r.S3.Buckets() {
 		if strings.HasPrefix(name, "cdk") {
 			continue
@@ -201,7 +201,7 @@ func (r *reader) buckets() {
 }
 
 func (r *reader) tables() {
-	t, c := r.t, dynamodb.NewFromConfig(r.Config())
+	t, c := r.t, dynamodb.NewFromConfig(r.LenientConfig())
 	for _, name := range list(t, c.ListTables).TableNames {
 		table := call(t, c.DescribeTable, &dynamodb.DescribeTableInput{TableName: &name}).Table
 		tags := call(t, c.ListTagsOfResource, &dynamodb.ListTagsOfResourceInput{ResourceArn: table.TableArn}).Tags
@@ -210,7 +210,7 @@ func (r *reader) tables() {
 }
 
 func (r *reader) queues() {
-	t, c := r.t, sqs.NewFromConfig(r.Config())
+	t, c := r.t, sqs.NewFromConfig(r.LenientConfig())
 	for _, address := range list(t, c.ListQueues).QueueUrls {
 		queue := call(t, c.GetQueueAttributes, &sqs.GetQueueAttributesInput{QueueUrl: &address, AttributeNames: []sqstypes.QueueAttributeName{"All"}})
 		r.add("SQS::Queue", queue.Attributes, new(path.Base(address)))
@@ -218,53 +218,53 @@ func (r *reader) queues() {
 }
 
 func (r *reader) topics() {
-	t, c := r.t, sns.NewFromConfig(r.Config())
+	t, c := r.t, sns.NewFromConfig(r.LenientConfig())
 	for _, topic := range list(t, c.ListTopics).Topics {
 		r.add("SNS::Topic", call(t, c.ListSubscriptionsByTopic, &sns.ListSubscriptionsByTopicInput{TopicArn: topic.TopicArn}), topic.TopicArn)
 	}
 }
 
 func (r *reader) rules() {
-	t, c := r.t, eventbridge.NewFromConfig(r.Config())
+	t, c := r.t, eventbridge.NewFromConfig(r.LenientConfig())
 	for _, rule := range list(t, c.ListRules).Rules {
 		r.add("Events::Rule", parts{"Rule": rule, "Targets": call(t, c.ListTargetsByRule, &eventbridge.ListTargetsByRuleInput{Rule: rule.Name}).Targets}, rule.Name)
 	}
 }
 
 func (r *reader) stateMachines() {
-	t, c := r.t, sfn.NewFromConfig(r.Config())
+	t, c := r.t, sfn.NewFromConfig(r.LenientConfig())
 	for _, m := range list(t, c.ListStateMachines).StateMachines {
 		r.add("StepFunctions::StateMachine", call(t, c.DescribeStateMachine, &sfn.DescribeStateMachineInput{StateMachineArn: m.StateMachineArn}), m.Name)
 	}
 }
 
 func (r *reader) alarms() {
-	for _, a := range list(r.t, cloudwatch.NewFromConfig(r.Config()).DescribeAlarms).MetricAlarms {
+	for _, a := range list(r.t, cloudwatch.NewFromConfig(r.LenientConfig()).DescribeAlarms).MetricAlarms {
 		r.add("CloudWatch::Alarm", a, a.AlarmName)
 	}
 }
 
 func (r *reader) logGroups() {
-	for _, g := range list(r.t, cloudwatchlogs.NewFromConfig(r.Config()).DescribeLogGroups).LogGroups {
+	for _, g := range list(r.t, cloudwatchlogs.NewFromConfig(r.LenientConfig()).DescribeLogGroups).LogGroups {
 		r.add("Logs::LogGroup", g, g.LogGroupName)
 	}
 }
 
 func (r *reader) parameters() {
-	t, c := r.t, ssm.NewFromConfig(r.Config())
+	t, c := r.t, ssm.NewFromConfig(r.LenientConfig())
 	for _, p := range call(t, c.DescribeParameters, &ssm.DescribeParametersInput{MaxResults: new(int32(50))}).Parameters {
 		r.add("SSM::Parameter", parts{"Name": p.Name, "Value": call(t, c.GetParameter, &ssm.GetParameterInput{Name: p.Name}).Parameter.Value}, p.Name)
 	}
 }
 
 func (r *reader) secrets() {
-	for _, s := range list(r.t, secretsmanager.NewFromConfig(r.Config()).ListSecrets).SecretList {
+	for _, s := range list(r.t, secretsmanager.NewFromConfig(r.LenientConfig()).ListSecrets).SecretList {
 		r.add("SecretsManager::Secret", parts{"Description": s.Description, "Deleted": s.DeletedDate != nil}, s.ARN)
 	}
 }
 
 func (r *reader) databases() {
-	t, c := r.t, rds.NewFromConfig(r.Config())
+	t, c := r.t, rds.NewFromConfig(r.LenientConfig())
 	for _, d := range list(t, c.DescribeDBClusters).DBClusters {
 		r.add("RDS::DBCluster", d, d.DBClusterIdentifier, d.DbClusterResourceId, d.Endpoint, d.ReaderEndpoint, d.HostedZoneId)
 	}
@@ -277,7 +277,7 @@ func (r *reader) databases() {
 }
 
 func (r *reader) networks() {
-	t, c := r.t, ec2.NewFromConfig(r.Config())
+	t, c := r.t, ec2.NewFromConfig(r.LenientConfig())
 	for _, s := range list(t, c.DescribeSubnets).Subnets {
 		r.add("EC2::Subnet", []*string{s.VpcId, s.CidrBlock, s.AvailabilityZone}, s.SubnetId)
 	}
@@ -292,7 +292,7 @@ func (r *reader) networks() {
 }
 
 func (r *reader) instances() {
-	t, c := r.t, ec2.NewFromConfig(r.Config())
+	t, c := r.t, ec2.NewFromConfig(r.LenientConfig())
 	for _, reservation := range list(t, c.DescribeInstances).Reservations {
 		if i := reservation.Instances[0]; i.State.Name != "terminated" {
 			script := call(t, c.DescribeInstanceAttribute, &ec2.DescribeInstanceAttributeInput{InstanceId: i.InstanceId, Attribute: "userData"}).UserData
@@ -302,7 +302,7 @@ func (r *reader) instances() {
 }
 
 func (r *reader) services() {
-	t, c := r.t, ecs.NewFromConfig(r.Config())
+	t, c := r.t, ecs.NewFromConfig(r.LenientConfig())
 	for _, cluster := range list(t, c.ListClusters).ClusterArns {
 		r.add("ECS::Cluster", nil, new(path.Base(cluster)))
 		names := call(t, c.ListServices, &ecs.ListServicesInput{Cluster: &cluster}).ServiceArns
@@ -318,7 +318,7 @@ func (r *reader) services() {
 }
 
 func (r *reader) loadBalancers() {
-	t, c := r.t, elb.NewFromConfig(r.Config())
+	t, c := r.t, elb.NewFromConfig(r.LenientConfig())
 	for _, b := range list(t, c.DescribeLoadBalancers).LoadBalancers {
 		listeners := call(t, c.DescribeListeners, &elb.DescribeListenersInput{LoadBalancerArn: b.LoadBalancerArn}).Listeners
 		r.add("ElasticLoadBalancingV2::LoadBalancer", parts{"LoadBalancer": b, "Listeners": listeners}, b.LoadBalancerArn, b.LoadBalancerName, b.DNSName)

@@ -29,7 +29,12 @@ type strictAccount struct {
 }
 
 func startStrictAccount(t *testing.T) strictAccount {
-	box, err := sandbox.StartFor(t, sandbox.Options{Upstream: sandbox.Moto, Stock: &stock, Strict: true})
+	return startStrictAccountWith(t, sandbox.Options{Stock: &stock})
+}
+
+func startStrictAccountWith(t *testing.T, o sandbox.Options) strictAccount {
+	o.Upstream, o.Strict = sandbox.Moto, true
+	box, err := sandbox.StartFor(t, o)
 	check(t, err)
 	t.Cleanup(func() { box.Close() })
 	box.S3.AddBucket("cdkd-state-"+DevAccount, EdgeRegion, "")

@@ -321,12 +321,21 @@ func (d *Driver) Known(r *Request) *value.Object {
 	return d.res.Known(d.prepare(r))
 }
 
-// Unprotect disables deletion protection, if the type has it.
+// Unprotect disables deletion protection, if the type has it. Like [Driver.Update], it waits for a busy resource.
 func (d *Driver) Unprotect(ctx context.Context, r *Request) error {
 	if d.res.Unprotect == nil {
 		return nil
 	}
-	return d.res.Unprotect(inSteps(ctx, r), d.prepare(r))
+	ctx = inSteps(ctx, r)
+	err := d.res.Unprotect(ctx, d.prepare(r))
+	if d.res.Wait == nil || !refusedAsBusy(err) {
+		return err
+	}
+	err = d.AwaitIdle(ctx, r)
+	if err != nil {
+		return err
+	}
+	return d.res.Unprotect(ctx, d.prepare(r))
 }
 
 // prepare returns a copy of the request for the type's functions, with unknown properties removed

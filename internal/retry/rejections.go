@@ -94,6 +94,17 @@ var rejections = []rejection{
 	{service: "RDS", operation: "RemoveRoleFromDBCluster", code: "InvalidDBClusterState", wait: busyWait},
 	{service: "RDS", operation: "AddRoleToDBInstance", code: "InvalidDBInstanceState", wait: busyWait},
 	{service: "RDS", operation: "ModifyDBInstance", code: "InvalidDBInstanceState", message: "your request later", wait: busyWait},
+	// These refusals do not name the status, which may last. The caller reads it, and waits if it passes.
+	{service: "RDS", operation: "ModifyDBInstance", code: "InvalidDBInstanceState"},
+	{service: "RDS", operation: "CreateDBClusterSnapshot", code: "InvalidDBClusterState"},
+	// These statuses last.
+	{service: "RDS", code: "InvalidDBClusterState", message: "inaccessible-"},
+	{service: "RDS", code: "InvalidDBClusterState", message: "failed."},
+	// The codes alone do not decide, because RDS also uses them for invalid settings.
+	{service: "RDS", code: "InvalidDB", message: "available state", wait: busyWait},
+	{service: "RDS", code: "InvalidDBClusterState", message: "available for modification", wait: busyWait},
+	{service: "RDS", code: "InvalidDBClusterState", message: "Please try again", wait: busyWait},
+	{service: "RDS", code: "InvalidDBInstanceState", message: "in-progress management operation", wait: busyWait},
 
 	// Switching accelerated recovery locks a zone for up to ten minutes.
 	{service: "Route 53", message: "is marked disabled for mutation", wait: busyWait},

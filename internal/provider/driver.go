@@ -40,6 +40,8 @@ func (d *Driver) Resource() Resource { return d.res }
 type PartialError struct {
 	Made Created
 	Err  error
+
+	inCreate bool // Resource.Create itself failed, so [Driver.Resume] would skip the rest of it
 }
 
 func (e *PartialError) Error() string {
@@ -68,7 +70,7 @@ func (d *Driver) Create(ctx context.Context, r *Request) (Created, error) {
 	}
 	d.identify(r, &made)
 	if err != nil {
-		return made, &PartialError{Made: made, Err: err}
+		return made, &PartialError{Made: made, Err: err, inCreate: true}
 	}
 	return d.complete(ctx, r, made)
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/retry"
@@ -36,6 +37,9 @@ type Policies struct {
 	NewDependency func(logicalID string) bool
 	// NewRole, when set, reports whether this run created or changed a role or policy that a resource depends on.
 	NewRole func(logicalID string) bool
+	// RoleWritten, when set, is [retry.Policy.RoleWritten] for a resource. hasRole reports whether the resource
+	// depends on a role or policy at all.
+	RoleWritten func(logicalID string, indirect bool) (at time.Time, hasRole bool)
 	// Crowded reports whether many operations are in flight. Retrying and GaveUp receive log lines
 	// about the retries. All three are passed to [retry.Task].
 	Crowded          func() bool
@@ -57,6 +61,9 @@ type (
 		Resource() Resource
 	}
 )
+
+// A Wrapper is a provider that passes its operations on to another.
+type Wrapper interface{ Unwrap() Provider }
 
 var (
 	_ resumer = (*Driver)(nil)
@@ -113,10 +120,28 @@ func (w *retrying) do(ctx context.Context, p retry.Policy, r *Request, op func(c
 	return retry.Do(retry.InSteps(ctx, t), p, t, op)
 }
 
+// roleWritten returns [retry.Policy.RoleWritten] for a request. repeatable reports whether the last attempt
+// may be repeated on a guess.
+func (w *retrying) roleWritten(r *Request, repeatable func() bool) func(indirect bool) time.Time {
+	began := time.Now()
+	return func(indirect bool) time.Time {
+		if w.RoleWritten == nil || !repeatable() {
+			return time.Time{}
+		}
+		at, hasRole := w.RoleWritten(r.LogicalID, indirect)
+		if r.Resent && hasRole { // as for NewRole
+			return began
+		}
+		return at
+	}
+}
+
 func (w *retrying) Create(ctx context.Context, r *Request) (made Created, err error) {
 	var partial *PartialError
 	var last error
-	err = w.do(ctx, w.Policies.Create, r, func(ctx context.Context) error {
+	policy := w.Policies.Create
+	policy.RoleWritten = w.roleWritten(r, func() bool { return partial == nil || !partial.inCreate })
+	err = w.do(ctx, policy, r, func(ctx context.Context) error {
 		if partial == nil && Ambiguous(last) {
 			if id, err := w.find(ctx, r); err != nil {
 				return fmt.Errorf("%w; not retried because the result of the request could not be checked: %v", last, err)
@@ -164,26 +189,35 @@ func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 }
 
 func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err error) {
+	effect, observed := ctx.Value(effectKey{}).(*Effect)
+	if !observed {
+		effect = new(Effect)
+		ctx = Observing(ctx, effect)
+	}
+	var last error
 	policy := w.Policies.Update
 	policy.Updating = true
+	policy.RoleWritten = w.roleWritten(r, func() bool { return !effect.Had() && !errors.As(last, new(*UnsupportedUpdateError)) })
 	err = w.do(ctx, policy, r, func(ctx context.Context) error {
-		var err error
-		if out, err = w.p.Update(ctx, r); Ambiguous(err) || w.partlyApplied(ctx) {
+		out, last = w.p.Update(ctx, r)
+		// A retry repeats the calls with which an SDK provider has already changed the resource.
+		partlyApplied := isSDK(w.p) && effect.Had()
+		if partlyApplied || Ambiguous(last) {
 			again := *r
 			again.Unsure = true
 			r = &again
 		}
-		return err
+		return last
 	})
 	return out, err
 }
 
-// partlyApplied reports whether an SDK provider's operation has already made calls that may have
-// changed the resource. A retry repeats those calls.
-func (w *retrying) partlyApplied(ctx context.Context) bool {
-	_, isSDK := w.p.(finder)
-	effect, observed := ctx.Value(effectKey{}).(*Effect)
-	return isSDK && observed && effect.Had()
+func isSDK(p Provider) bool {
+	if wrapper, ok := p.(Wrapper); ok {
+		return isSDK(wrapper.Unwrap())
+	}
+	_, ok := p.(finder)
+	return ok
 }
 
 func (w *retrying) Delete(ctx context.Context, r *Request) (out Deleted, err error) {

@@ -1,8 +1,9 @@
 // Package retry classifies AWS errors and retries them with backoff. Delays between attempts belong
 // here, not in the functions that call AWS.
 //
-// Tables map an error to a [Class], and each class has a [Schedule]. An unlisted error is not
-// retried. Patterns are matched only against text from AWS, never against the engine's own
+// Tables map an error to a [Class], and each class has a [Schedule]. An unlisted error is
+// retried only just after the run changed a role or a user of the resource.
+// Patterns are matched only against text from AWS, never against the engine's own
 // messages, which can contain names that the user chose. The schedules guarantee about 47 seconds
 // of retries for a transient error, and a first retry within 250 ms for IAM propagation.
 //
@@ -33,10 +34,16 @@ const (
 	Propagation              // an IAM role, policy or principal that has not propagated
 	Cooldown                 // a recently deleted name that cannot be reused yet
 	Collision                // a name in use; retried only with Policy.NameTaken
+	// [Do] gives these classes to a refusal that no table lists.
+	Early // it came just after the write of a role or policy; see Policy.RoleWritten
+	Held  // it came just after a user of the resource changed; see Policy.Released
 )
 
 func (c Class) String() string {
-	return [...]string{"final", "throttled", "server error", "transient", "IAM propagation", "name cooldown", "name taken"}[c]
+	return [...]string{
+		"final", "throttled", "server error", "transient", "IAM propagation", "name cooldown", "name taken",
+		"a new role or policy may not have taken effect", "may still count as in use",
+	}[c]
 }
 
 // Terminal marks an error as not retryable, regardless of its message.
@@ -245,6 +252,8 @@ type HandlerError interface {
 	smithy.APIError
 	// ResourceType returns the type whose handler failed.
 	ResourceType() string
+	// LeftNothing reports whether the operation was a create, and no resource remains of it.
+	LeftNothing() bool
 }
 
 // chain returns the AWS details of err and its causes, outermost first. The SDK reports the HTTP

@@ -39,12 +39,18 @@ func (e *InterruptedError) Error() string {
 
 func (e *InterruptedError) Unwrap() error { return e.Last }
 
+// A PropagationError is a refusal that was not retried because of Policy.LeavesPropagation.
+type PropagationError struct{ error }
+
+func (e *PropagationError) Unwrap() error { return e.error }
+
 // Do calls op until it succeeds, returns an error that is not retryable, or runs out of retries. It
 // returns op's last error unchanged, or an InterruptedError. If the context's deadline passes
 // during a retry, the error also quotes the previous attempt's failure.
 func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) error {
 	var s sequence
 	var previous error
+	first := time.Now()
 	for {
 		start := time.Now()
 		err := op(ctx)
@@ -55,6 +61,14 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 			return err
 		}
 		class := p.classOf(err)
+		if class == Final {
+			// The scheduled delays count in full, even if [Faster] has shortened them.
+			sent := first.Add(max(start.Sub(first), s.slept))
+			class = p.unlistedClass(attempt{err: err, first: first, sent: sent, took: time.Since(start)}, &s)
+		}
+		if p.LeavesPropagation && (class == Propagation || class == Early) {
+			return &PropagationError{err}
+		}
 		previous = err
 		if !p.Deleting && class != Cooldown && handlerRan(err) {
 			s.handlerTime += time.Since(start)
@@ -62,14 +76,14 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 		if class == Throttle && t.Throttled != nil {
 			t.Throttled()
 		}
-		delay, ok := p.next(&s, class)
+		delay, ok := p.next(&s, class, p.Deleting && handlerBusy(err))
 		if !ok {
 			if line := s.giveUpMessage(t.Name, p, err); line != "" && t.GaveUp != nil {
 				t.GaveUp(line)
 			}
 			return err
 		}
-		if class != Propagation && t.Crowded != nil && t.Crowded() {
+		if class != Propagation && class != Early && t.Crowded != nil && t.Crowded() {
 			delay += time.Duration((rand.Float64() - 0.5) / 5 * float64(delay))
 		}
 		if t.Retrying != nil {
@@ -141,12 +155,24 @@ func handlerRan(err error) bool {
 	return slices.ContainsFunc(chain(err), func(l link) bool { return l.handler != "" && l.code != "ResourceConflict" })
 }
 
+// conflictBudget is how long a delete is retried while its handler reports a conflict, as CloudFormation does.
+const conflictBudget = 2 * time.Minute
+
+// handlerBusy reports whether a Cloud Control resource handler found the resource busy.
+func handlerBusy(err error) bool {
+	return slices.ContainsFunc(chain(err), func(l link) bool {
+		return l.handler != "" && l.code == "ResourceConflict" && !keepsResource.MatchString(l.message)
+	})
+}
+
 // A sequence counts the retries and delays of one call to Do.
 type sequence struct {
 	retries        int // total for all error classes
 	propagation    int
 	server         int
 	throttle       int
+	early, held    int
+	earlyBackoff   time.Duration // total delay of the retries of class Early
 	backoff        time.Duration // total delay of IAM propagation retries
 	slept          time.Duration
 	handlerTime    time.Duration // time spent in Cloud Control handlers that then failed
@@ -164,23 +190,31 @@ func (p Policy) limit(s *sequence) int {
 	return Generic.Retries
 }
 
-// next counts a failure and returns the wait before the next attempt.
-func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
-	if class == Final {
-		return 0, false
-	}
-	if p.Schedule == nil && class == Propagation {
-		s.sawPropagation = true
-	}
+// usedUp reports whether the number of retries forbids another of a class.
+func (p Policy) usedUp(s *sequence, class Class) bool {
 	if s.retries >= p.limit(s) {
-		return 0, false
+		return true
 	}
 	// An IAM propagation error raises the total number of retries allowed, but all other classes of
 	// error together still get only Generic.Retries.
-	if p.Schedule == nil && class != Propagation && s.retries-s.propagation >= Generic.Retries {
+	return p.Schedule == nil && class != Propagation && class != Early && s.retries-s.propagation-s.early >= Generic.Retries
+}
+
+// next counts a failure and returns the wait before the next attempt. A delete of a busy resource is
+// limited by time.
+func (p Policy) next(s *sequence, class Class, busy bool) (time.Duration, bool) {
+	if class == Final {
 		return 0, false
 	}
-	overBudget := s.handlerTime > 0 && s.handlerTime+s.slept >= handlerBudget
+	if p.Schedule == nil && (class == Propagation || class == Early) {
+		s.sawPropagation = true
+	}
+	mayWait := busy && s.slept < conflictBudget
+	if p.usedUp(s, class) && !mayWait {
+		return 0, false
+	}
+	// Class Early has time limits of its own.
+	overBudget := class != Early && s.handlerTime > 0 && s.handlerTime+s.slept >= handlerBudget
 	firstPropagation := class == Propagation && s.propagation == 0
 	firstThrottledUpdate := class == Throttle && p.Updating && s.throttle == 0
 	if overBudget && !firstPropagation && !firstThrottledUpdate {
@@ -190,8 +224,10 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 	switch {
 	case p.Schedule != nil:
 		schedule = *p.Schedule
-	case class == Propagation:
+	case class == Propagation, class == Early:
 		schedule = PropagationProbe
+	case class == Held:
+		schedule = Destroy
 	case class == Cooldown:
 		schedule = NameCooldown
 	}
@@ -209,12 +245,21 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 		s.server++
 	case class == Throttle:
 		s.throttle++
+	case class == Early:
+		s.early++
+		s.earlyBackoff += delay
+	case class == Held:
+		s.held++
 	}
 	return delay, true
 }
 
 func (s *sequence) retrying(name string, p Policy, class Class, delay time.Duration, err error) string {
-	line := fmt.Sprintf("%s: %s, retry %d/%d in %gs", name, class, s.retries, p.limit(s), delay.Seconds())
+	count := fmt.Sprintf("%d/%d", s.retries, p.limit(s))
+	if class == Early || class == Held || s.retries > p.limit(s) { // another limit applies
+		count = fmt.Sprint(s.retries)
+	}
+	line := fmt.Sprintf("%s: %s, retry %s in %gs", name, class, count, delay.Seconds())
 	if class == Propagation {
 		line += fmt.Sprintf(" (%.2fs of propagation backoff)", s.backoff.Seconds())
 	}
@@ -232,6 +277,10 @@ func (s *sequence) giveUpMessage(name string, p Policy, err error) string {
 			part += " (the full propagation budget)"
 		}
 		parts = append(parts, part)
+	}
+	if s.early > 0 {
+		parts = append(parts, fmt.Sprintf("%d %s over %.2fs in case a new role or policy had not taken effect",
+			s.early, amount.Form(s.early, "retry", "retries"), s.earlyBackoff.Seconds()))
 	}
 	if s.server > 0 {
 		parts = append(parts, fmt.Sprintf("%d transient server-error %s (HTTP 5xx)", s.server, amount.Form(s.server, "retry", "retries")))

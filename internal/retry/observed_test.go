@@ -28,6 +28,7 @@ type handlerError struct {
 }
 
 func (e *handlerError) ResourceType() string { return e.row.Handler }
+func (e *handlerError) LeftNothing() bool    { return e.row.Operation == "CreateResource" }
 func (e *handlerError) Terminal() bool       { return e.Code == "NotStabilized" && !deletes(e.row) }
 
 // errorOf returns a refusal as the SDK or package cloudcontrol reports it.
@@ -90,14 +91,26 @@ func inDeploy(r observed.Refusal, c Classifier) Policy {
 	return ForCreate(c)
 }
 
+// justAfterChange returns the policy of a call that is first sent as the run writes the resource's role, or
+// changes its user.
+func justAfterChange(r observed.Refusal) Policy {
+	p := inDeploy(r, Classifier{Caller: "arn:aws:sts::1:assumed-role/ci/run"})
+	start := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC) // of synctest's clock
+	p.RoleWritten = func(bool) time.Time { return start }
+	p.Released = func() time.Time { return start }
+	return p
+}
+
 // The resource has a new dependency, so that "not found" errors are retried too.
 func TestEachObservedRefusalGetsItsTreatment(t *testing.T) {
 	for _, r := range observed.All() {
 		got := retriesOf(t, r, inDeploy(r, Classifier{NewDependency: always})).time
 		ok := map[observed.Treatment]bool{
-			observed.Returned: got == 0,
-			observed.Retried:  got >= 30*time.Second,
-			observed.Awaited:  got >= 20*time.Minute,
+			observed.Returned:             got == 0,
+			observed.Retried:              got >= 30*time.Second,
+			observed.Awaited:              got >= 20*time.Minute,
+			observed.RetriedBesideNewRole: got == 0 && !deletes(r) && retriesOf(t, r, justAfterChange(r)).time >= 12*time.Second,
+			observed.RetriedAfterUser:     got == 0 && deletes(r) && retriesOf(t, r, justAfterChange(r)).time >= 30*time.Second,
 		}[r.Treatment]
 		if !ok {
 			t.Errorf("%+v: retried for %s", r, got)

@@ -21,6 +21,8 @@ type rejection struct {
 // rejections are matched in order. Add every new rule here, with its service, so that it cannot delay
 // another service's permanent error. Each must match a row of package observed, which has its source.
 var rejections = []rejection{
+	// The handler does not see a new security group for some seconds.
+	{service: "CloudControl", handler: "AWS::Lambda::CapacityProvider", message: "One or more security group IDs are invalid", class: Transient},
 	// Cloud Control calls are not repeated here: its conflict errors concern request tokens, not a
 	// busy resource.
 	{service: "CloudControl"},

@@ -50,6 +50,16 @@ type Policy struct {
 	Updating bool
 	// MaxSleep limits the total delay. Zero means no limit.
 	MaxSleep time.Duration
+	// RoleWritten, if set, returns when this run last wrote a role, profile or policy on which the resource
+	// depends, or the zero time. With indirect, those of its direct dependencies count too. An unlisted
+	// refusal of a create or update is retried for a short time after that.
+	RoleWritten func(indirect bool) time.Time
+	// Released, if set, returns when this run last updated or deleted a user of the resource, or the zero
+	// time. An unlisted refusal of a delete that began soon after that is retried a few times.
+	Released func() time.Time
+	// LeavesPropagation returns a refusal that IAM may have caused at once, as a [PropagationError]. Set it if
+	// the caller has yet to restore a policy, and tries again afterwards.
+	LeavesPropagation bool
 }
 
 // ForCreate is the policy of creates and updates.

@@ -127,11 +127,13 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	startsOver := f.Code == types.HandlerErrorCodeUnauthorizedTaggingOperation && r.OwnerTag != "" && !r.Resent
 	if r.KeepRemnant && !startsOver {
 		_, err := p.Owner(ctx, r, f.Identifier)
-		f.retained = !errors.Is(err, provider.ErrNotFound)
+		f.gone = errors.Is(err, provider.ErrNotFound)
+		f.retained = !f.gone
 		return
 	}
 	if r.Resent {
 		if owner, err := p.Owner(ctx, r, f.Identifier); errors.Is(err, provider.ErrNotFound) {
+			f.gone = true
 			return
 		} else if owner == "" || owner != r.OwnerTag {
 			notice(r, fmt.Sprintf("%s (%s): %s was not deleted after the failed create because ownership is unverified: %v",
@@ -146,7 +148,9 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	if _, err := p.Delete(ctx, &remnant); err != nil {
 		f.Remnant = f.Identifier
 		notice(r, fmt.Sprintf("%s (%s): the failed create left %s behind, which could not be deleted: %v", r.LogicalID, r.Type, f.Identifier, err))
+		return
 	}
+	f.gone = true
 }
 
 func (p *Provider) patch(ctx context.Context, r *provider.Request, ops []any, allowance time.Duration) (*types.ProgressEvent, error) {

@@ -28,6 +28,7 @@ type FailedError struct {
 	Remnant string
 
 	retained bool // the resource may exist, and its deletion policy forbids cleaning it up
+	gone     bool // the resource of a failed create was deleted, or never existed
 	// replayed means that an earlier run already sent the client token, so this may be a replay of
 	// that run's failure. That run may have retried with further tokens, and this run learns their
 	// results only by retrying too.
@@ -80,10 +81,17 @@ func (e *FailedError) ErrorFault() smithy.ErrorFault { return smithy.FaultUnknow
 // ResourceType implements [retry.HandlerError].
 func (e *FailedError) ResourceType() string { return e.Type }
 
+// LeftNothing implements [retry.HandlerError]. A create that did not stabilize has made a resource, even if
+// it names none.
+func (e *FailedError) LeftNothing() bool {
+	madeNone := e.Identifier == "" && e.Code != types.HandlerErrorCodeNotStabilized
+	return e.Operation == types.OperationCreate && (e.gone || madeNone)
+}
+
 // Terminal reports whether the operation must not be retried. That is the case for a create that
 // left a resource behind, because a retry would fail or create a duplicate. It is also the case for
 // a create or update that did not stabilize, unless AWS may only be replaying an earlier run's
-// failure.
+// failure. Beside a new role, package retry still repeats such a create if it left nothing.
 func (e *FailedError) Terminal() bool {
 	return e.Remnant != "" || e.retained || (e.Code == types.HandlerErrorCodeNotStabilized && e.Operation != types.OperationDelete && !e.replayed)
 }

@@ -42,6 +42,10 @@ const (
 	Returned Treatment = iota // the retry policy returns it at once: it is permanent, or the provider handles it
 	Retried                   // it passes with time, so the call is repeated
 	Awaited                   // it can last for minutes, so the call is repeated until the resource's timeout
+	// RetriedBesideNewRole is returned at once, unless the run has just written a role or policy of the resource.
+	RetriedBesideNewRole
+	// RetriedAfterUser is returned at once, unless the run has just updated or deleted a user of the resource.
+	RetriedAfterUser
 )
 
 var rows []Refusal

@@ -21,44 +21,42 @@ var checks = []struct {
 }{
 	{"ecs: CreateService", func(in *wire.Node) bool {
 		return !in.Has("desiredCount") && in.Value("schedulingStrategy") != "DAEMON" && in.Value("deploymentController.type") != "EXTERNAL"
-	}, Rejection{400, "InvalidParameterException", "DesiredCount is missing", "API, CreateService"}},
+	}, answer(observed.ServiceLacksDesiredCount)},
 	{"cognito-idp: SetUserPoolMfaConfig", func(in *wire.Node) bool {
 		return in.Value("MfaConfiguration") == "OFF" && (in.Has("SoftwareTokenMfaConfiguration") || in.Has("SmsMfaConfiguration") || in.Has("EmailMfaConfiguration"))
-	}, Rejection{400, "InvalidParameterException", "Invalid MFA configuration given, can't turn off MFA and configure an MFA together.", "cdkd issues 1968 and 1977"}},
+	}, answer(observed.MFAOffButConfigured)},
 	{"rds: ModifyDBInstance", func(in *wire.Node) bool { return in.Has("Iops") && !in.Has("AllocatedStorage") },
-		Rejection{400, "InvalidParameterCombination", "You must specify both the storage size and iops when modifying the storage size or iops on a DB instance that has iops.", "Terraform issue 37257"}},
+		answer(observed.IOPSWithoutStorage)},
 	{"elasticloadbalancing: CreateLoadBalancer", func(in *wire.Node) bool { return strings.HasPrefix(in.Value("Name"), "internal-") },
-		Rejection{400, "ValidationError", "The load balancer name cannot begin with 'internal-'", "API, CreateLoadBalancer"}},
+		answer(observed.LoadBalancerNameReserved)},
 	{"elasticloadbalancing: CreateLoadBalancer CreateTargetGroup", func(in *wire.Node) bool {
 		return len(in.Value("Name")) > 32 || strings.HasSuffix(in.Value("Name"), "-")
-	}, Rejection{400, "ValidationError", "The name cannot be longer than '32' characters or end with a hyphen", "API, CreateLoadBalancer and CreateTargetGroup"}},
+	}, answer(observed.LoadBalancerNameMalformed)},
 
 	{"apigateway: UpdateStage", hasInvalidAccessLogDestination,
-		Rejection{400, "BadRequestException", "Access log destination must only contain characters a-z, A-Z, 0-9, '_', '-', '/', '.', '#', and ':'",
-			"suite, apigateway-access-logs-custom-format-positive"}},
+		answer(observed.AccessLogDestinationMalformed)},
 	{"lambda: CreateEventSourceMapping UpdateEventSourceMapping", func(in *wire.Node) bool {
 		return in.Has("DestinationConfig.OnFailure") && !in.Has("DestinationConfig.OnFailure.Destination")
-	}, Rejection{400, "InvalidParameterValueException", "The Destination field is required for an OnFailure configuration", "aws-controllers-k8s/community issue 2865"}},
+	}, answer(observed.OnFailureLacksDestination)},
 	{"cloudfront: CreateDistribution UpdateDistribution", hasBesideCachePolicy("MinTTL"),
-		Rejection{400, "InvalidArgument", "The parameter MinTTL cannot be used when a cache policy is associated to the cache behavior.", "suite, distribution-forwarded-values-with-cache-policy-rejected"}},
+		answer(observed.MinTTLBesideCachePolicy)},
 	{"cloudfront: CreateDistribution UpdateDistribution", hasBesideCachePolicy("ForwardedValues"),
-		Rejection{400, "InvalidArgument", "The parameter ForwardedValues cannot be used when a cache policy is associated to the cache behavior.", "Terraform issue 17626"}},
+		answer(observed.ForwardedValuesBesideCachePolicy)},
 	{"cloudfront: UpdateDistribution", lacksMember("ViewerCertificate", "MinimumProtocolVersion"), answer(observed.MissingProtocolVersion)},
 	{"apigateway: CreateStage", lacksMember("canarySettings", "deploymentId"), answer(observed.CanaryWithoutDeployment)},
 	{"s3: PutBucketWebsite", hasEmptyList("RoutingRules"), answer(observed.EmptyRoutingRules)},
 	{"dynamodb: CreateTable", hasEmptyList("GlobalSecondaryIndexes"), answer(observed.EmptyGlobalIndexes)},
 	{"s3: PutBucketNotificationConfiguration", hasOverlappingNotifications,
-		Rejection{400, "InvalidArgument", "Configuration is ambiguously defined. Cannot have overlapping suffixes in two rules if the prefixes are overlapping for the same event type.",
-			"awslabs/cdk-serverless-clamscan issue 612"}},
+		answer(observed.NotificationsOverlap)},
 
 	// DynamoDB's and Systems Manager's API models have no pattern for these names, and no model is
 	// loaded with kumo.
 	{"dynamodb: CreateTable", hasCharacterOutside("TableName", `a-zA-Z0-9_.-`),
-		Rejection{400, "ValidationException", "1 validation error detected: Value at 'tableName' failed to satisfy constraint: Member must satisfy regular expression pattern: [a-zA-Z0-9_.-]+", "DynamoDB Developer Guide, naming rules"}},
+		answer(observed.TableNameMalformed)},
 	{"logs: CreateLogGroup", hasCharacterOutside("logGroupName", `.\-_/#A-Za-z0-9`),
-		Rejection{400, "InvalidParameterException", `1 validation error detected: Value at 'logGroupName' failed to satisfy constraint: Member must satisfy regular expression pattern: [\.\-_/#A-Za-z0-9]+`, "API, CreateLogGroup"}},
+		answer(observed.LogGroupNameMalformed)},
 	{"ssm: PutParameter", hasCharacterOutside("Name", `a-zA-Z0-9_./-`),
-		Rejection{400, "ValidationException", "Parameter name: each sub-path can be formed as a mix of letters, numbers and the following 3 symbols .-_", "API, PutParameter"}},
+		answer(observed.ParameterNameMalformed)},
 }
 
 // hasCharacterOutside returns a function that reports whether the text at a path has a character

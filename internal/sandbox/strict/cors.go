@@ -9,6 +9,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/sandbox/observed"
 )
 
 // UpdateApi merges the members of corsConfiguration into those that an HTTP API has, whereas the
@@ -53,7 +55,7 @@ func (l *Layer) checkCORS(c Call) *Rejection {
 	var origins []string
 	_ = json.Unmarshal(merged["allowOrigins"], &origins)
 	if string(merged["allowCredentials"]) == "true" && slices.Contains(origins, "*") {
-		return &Rejection{400, "BadRequestException", "allow-credentials is not supported if 'allow-origin' is *", "aws/aws-cdk issue 9076"}
+		return new(answer(observed.CredentialsForAnyOrigin))
 	}
 	return nil
 }

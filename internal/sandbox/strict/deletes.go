@@ -3,6 +3,8 @@ package strict
 import (
 	"net/url"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/sandbox/observed"
 )
 
 // blockedDeletes lists the deletes that AWS rejects because something would be lost with the resource.
@@ -12,9 +14,9 @@ var blockedDeletes = []struct {
 	with    Rejection
 }{
 	{"sns: DeleteTopic", (*Layer).hasArchive,
-		Rejection{400, "InvalidState", "Invalid state: Cannot delete a topic with an ArchivePolicy", "pulumi/pulumi-aws issue 4370; aws/aws-cdk pull request 37113"}},
+		answer(observed.TopicHasArchive)},
 	{"iam: DeletePolicy", (*Layer).isAttached,
-		Rejection{409, "DeleteConflict", "Cannot delete a policy attached to entities.", "gchq/sleeper issue 3956"}},
+		answer(observed.PolicyStillAttached)},
 }
 
 func (l *Layer) checkDeletes(c Call) *Rejection {

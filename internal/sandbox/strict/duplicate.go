@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/internal/sandbox/observed"
 	"github.com/org/cdkd-action/internal/sandbox/wire"
 )
 
@@ -20,20 +21,19 @@ var duplicates = []struct {
 	with Rejection
 }{
 	{"ec2: AuthorizeSecurityGroupIngress AuthorizeSecurityGroupEgress", duplicateRule,
-		Rejection{400, "InvalidPermission.Duplicate", `the specified rule "{}, ALLOW" already exists`, "hashicorp/terraform issue 1874"}},
+		answer(observed.SecurityGroupRuleExists)},
 	{"lambda: CreateEventSourceMapping", duplicateMapping,
-		Rejection{409, "ResourceConflictException", "The event source arn and function provided mapping already exists. Please update or delete the existing mapping with UUID {}",
-			"aws/serverless-application-model issue 1320; Terraform issue 15539"}},
+		answer(observed.MappingExists)},
 	{"apigateway: CreateRoute", duplicateRoute,
-		Rejection{409, "ConflictException", "Route with key {} already exists for this API", "anomalyco/sst issues 513 and 5031"}},
+		answer(observed.RouteKeyExists)},
 	{"apigateway: PutMethod", duplicateMethod,
-		Rejection{409, "ConflictException", "Method already exists for this resource", "aws/aws-cli issue 3992; serverless/serverless issue 7231"}},
+		answer(observed.MethodExists)},
 	{"apigateway: CreateResource", duplicatePath,
-		Rejection{409, "ConflictException", "Another resource with the same parent already has this name: {}", "anomalyco/sst issue 5031; recorded for UpdateResource"}},
+		answer(observed.PathExists)},
 	{"route53: ChangeResourceRecordSets", duplicateRecord,
-		Rejection{400, "InvalidChangeBatch", "[Tried to create resource record set [{}] but it already exists]", "barnybug/cli53 issue 317; widdix/node-route53-updater issue 3"}},
+		answer(observed.RecordExists)},
 	{"route53: ChangeResourceRecordSets", recordBesideCNAME,
-		Rejection{400, "InvalidChangeBatch", "[RRSet of type {}]", "hashicorp/terraform issue 9732; boto/boto3 issue 1475; cookpad/roadworker pull request 89"}},
+		answer(observed.RecordBesideCNAME)},
 }
 
 // An Emulator reads from the service and region of a call. A failed read gives an empty node.

@@ -3,6 +3,8 @@ package strict
 import (
 	"cmp"
 	"maps"
+
+	"github.com/org/cdkd-action/internal/sandbox/observed"
 )
 
 // A quota is a fixed limit on how many items can be added to one resource, such as five targets per
@@ -19,9 +21,9 @@ type quota struct {
 
 var quotas = []quota{
 	{add: "events: PutTargets", added: "Targets.*.Id", remove: "events: RemoveTargets", removed: "Ids.*", parent: ruleName, limit: 5,
-		with: Rejection{400, "LimitExceededException", "The requested resource exceeds the maximum number allowed.", "API, PutTargets; recorded"}},
+		with: answer(observed.TooManyTargets)},
 	{add: "iam: AddRoleToInstanceProfile", added: "RoleName", remove: "iam: RemoveRoleFromInstanceProfile", removed: "RoleName", parent: input("InstanceProfileName"), limit: 1,
-		with: Rejection{409, "LimitExceeded", "Cannot exceed quota for InstanceSessionsPerInstanceProfile: 1", "API, AddRoleToInstanceProfile"}},
+		with: answer(observed.ProfileHasRole)},
 }
 
 func ruleName(c Call, _ []byte) string {

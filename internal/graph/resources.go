@@ -92,19 +92,9 @@ func addHandlerPolicies(resources []Resource, waits, recorded Edges) {
 		}
 	}
 	byID := map[string]*Resource{}
-	policies := map[string][]string{} // the policies attached to each role, by logical ID
+	policies := policiesByRole(resources)
 	for i := range resources {
 		byID[resources[i].LogicalID] = &resources[i]
-	}
-	for _, r := range resources {
-		switch r.Type {
-		case "AWS::IAM::Policy", "AWS::IAM::RolePolicy", "AWS::IAM::ManagedPolicy":
-			for _, member := range []string{"Roles", "RoleName"} {
-				for _, role := range Mentioned(r.Properties.Value(member)) {
-					policies[role] = append(policies[role], r.LogicalID)
-				}
-			}
-		}
 	}
 	if len(policies) == 0 {
 		return
@@ -142,6 +132,40 @@ func addHandlerPolicies(resources []Resource, waits, recorded Edges) {
 				}
 			}
 			next = found
+		}
+	}
+}
+
+// policiesByRole returns the logical IDs of the policies that are attached to each role.
+func policiesByRole(resources []Resource) map[string][]string {
+	policies := map[string][]string{}
+	for _, r := range resources {
+		switch r.Type {
+		case "AWS::IAM::Policy", "AWS::IAM::RolePolicy", "AWS::IAM::ManagedPolicy":
+			for _, member := range []string{"Roles", "RoleName"} {
+				for _, role := range Mentioned(r.Properties.Value(member)) {
+					policies[role] = append(policies[role], r.LogicalID)
+				}
+			}
+		}
+	}
+	return policies
+}
+
+// AddRolePolicies makes each selected resource wait for the policies of the roles that it names, unless such a
+// policy waits for the resource. IAM's own resources name a role without using its permissions.
+func (e Edges) AddRolePolicies(resources []Resource, selected func(logicalID string) bool) {
+	policies := policiesByRole(resources)
+	for _, r := range resources {
+		if !selected(r.LogicalID) || strings.HasPrefix(r.Type, "AWS::IAM::") {
+			continue
+		}
+		for _, role := range r.References {
+			for _, policy := range policies[role] {
+				if !e.Reaches(policy, r.LogicalID) {
+					e.Add(r.LogicalID, policy)
+				}
+			}
 		}
 	}
 }

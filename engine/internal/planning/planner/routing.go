@@ -33,6 +33,7 @@ func (pl *Planner) route(p *Plan, resources []plan.Resource) error {
 			}
 		}
 	}
+	p.AwaitRolePolicies()
 	return nil
 }
 

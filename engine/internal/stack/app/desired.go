@@ -72,7 +72,19 @@ func (d *Desired) ChangesResources() bool {
 // omits a DependsOn on a VPC route if the resource, such as an IAM role, can be created without the
 // route. Set declared to keep every DependsOn.
 func Order(s *template.Scope, declared bool) (waits, dependencies graph.Edges, err error) {
-	var resources []graph.Resource
+	return graph.Creation(orderedResources(s), declared)
+}
+
+// AwaitRolePolicies adds to Waits, so that each resource that Cloud Control provisions follows the policies of
+// the roles that it names. A handler may accept a create and fail it minutes later for a missing permission,
+// and the CDK often omits that dependency. State does not record these waits.
+func (d *Desired) AwaitRolePolicies() {
+	d.Waits.AddRolePolicies(orderedResources(d.Scope), func(logicalID string) bool {
+		return d.Decisions[logicalID].Route.ProvisionedBy == state.ByCloudControl
+	})
+}
+
+func orderedResources(s *template.Scope) (resources []graph.Resource) {
 	for _, r := range s.Resources() {
 		g := graph.Resource{LogicalID: r.LogicalID, Type: r.Type, Properties: r.Properties}
 		for _, ref := range s.References(r.LogicalID) {
@@ -84,5 +96,5 @@ func Order(s *template.Scope, declared bool) (waits, dependencies graph.Edges, e
 		}
 		resources = append(resources, g)
 	}
-	return graph.Creation(resources, declared)
+	return resources
 }

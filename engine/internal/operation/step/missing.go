@@ -43,6 +43,10 @@ type deletionDetector struct {
 	exists   bool     // a read has shown that the resource exists
 }
 
+var _ provider.Wrapper = (*deletionDetector)(nil)
+
+func (d *deletionDetector) Unwrap() provider.Provider { return d.Provider }
+
 func (d *deletionDetector) Update(ctx context.Context, req *provider.Request) (provider.Updated, error) {
 	updated, err := d.call.update(ctx, d.Provider, req)
 	if err == nil || d.exists || (!errors.Is(err, provider.ErrNotFound) && !provider.HasCode(err, d.notFound...)) {

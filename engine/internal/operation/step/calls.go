@@ -167,7 +167,10 @@ func (x *Executor) provider(decision provider.Decision, policy retry.Policy) pro
 		Crowded:       x.stack.Run.Options.Share.Crowded,
 		NewDependency: func(logicalID string) bool { return dependsOnNew(x.prover, logicalID) },
 		NewRole:       func(logicalID string) bool { return dependsOnNewRole(x.prover, logicalID) },
-		Retrying:      func(line string) { x.report.Detail("%s", line) },
+		RoleWritten: func(logicalID string, indirect bool) (time.Time, bool) {
+			return roleWritten(x.prover, logicalID, indirect)
+		},
+		Retrying: func(line string) { x.report.Detail("%s", line) },
 		// Only for the log, because the result has the error that the line repeats.
 		GaveUp: func(line string) { x.report.Observe(run.Event{Kind: run.Warning, Text: line}) },
 	})

@@ -253,6 +253,7 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 		unprotected = x.stack.Run.Options.RemoveProtection && x.removeProtection(ctx, call, decision, req)
 		policy := s.retryPolicy()
 		policy.Unprotected = unprotected
+		policy.Released = func() time.Time { return s.released(x) }
 		deleted, err := s.outsideNetwork(ctx, x, call, req, func() (provider.Deleted, error) {
 			return call.delete(provider.Observing(ctx, &effect), x.provider(decision, policy), req)
 		})
@@ -273,6 +274,7 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 			x.report.DeletedByRollback(id, row.PhysicalID)
 		}
 		x.RecordDetached(row)
+		x.stack.Released.Note(row.Dependencies...)
 		if err := x.stack.ForgetPassword(ctx, id, row); err != nil {
 			x.report.Warn("%s (%s): delete the hash of its password: %v", id, row.ResourceType, err)
 		}

@@ -131,6 +131,9 @@ func (x *Executor) perform(ctx context.Context, ev operationEvent, timeout time.
 		return err
 	})
 	stop()
+	if err == nil {
+		x.noteChange(ev)
+	}
 	if ctx.Err() != nil && errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 	}

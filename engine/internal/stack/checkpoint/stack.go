@@ -45,6 +45,9 @@ type Stack struct {
 
 	// ValuesRead collects the texts that this run has read for the stack from other stacks and from plain SSM parameters.
 	ValuesRead *run.Set[string]
+	// IAMWritten has the times at which this run wrote IAM resources. Released has those at which it updated
+	// or deleted a user of a resource. AWS takes some seconds to notice either.
+	IAMWritten, Released ChangeTimes
 
 	site       site
 	router     *provider.Router

@@ -27,11 +27,14 @@ type attempt struct {
 	tries int
 	err   error // the error of the last try, which has not been reported yet
 	seen  int   // the number of steps that had succeeded when the last try began
+	// awaitsPolicy is set during a first try, if a policy that the resource needs has yet to be reverted.
+	awaitsPolicy bool
 }
 
 // A schedule undoes the updates and replacements of one run, in the order of package undoorder.
 type schedule struct {
-	goal *goal
+	goal     *goal
+	policies []*undoorder.Step // the reverts of roles' policies
 
 	mu     sync.Mutex
 	undone []*undoorder.Step // in the order of completion
@@ -58,6 +61,11 @@ func (g *goal) undoChanges(ctx context.Context) {
 		}
 	}
 	s := &schedule{goal: g}
+	for _, a := range attempts {
+		if restype.IsRolePolicy(a.Op.ResourceType) && a.Op.ChangeType == state.OpUpdate {
+			s.policies = append(s.policies, a.Step)
+		}
+	}
 	order := slices.Clone(attempts)
 	for slices.ContainsFunc(order, s.due) {
 		s.pass(ctx, order, after)
@@ -139,6 +147,7 @@ func (s *schedule) try(ctx context.Context, a *attempt) error {
 		}
 		g.removeEarly(ctx, rival)
 	}
+	a.awaitsPolicy = a.tries == 0 && s.policyIsDue(a)
 	undo := g.tryCompleted
 	if a.Failed {
 		undo = g.tryFailed
@@ -175,7 +184,7 @@ func (s *schedule) due(a *attempt) bool {
 		return true
 	case a.err == nil, g.stopped():
 		return false
-	case a.EarlyFor != nil && a.tries == 1, g.rivalOf(a) != "":
+	case a.EarlyFor != nil && a.tries == 1, g.rivalOf(a) != "", step.LacksGrant(a.err):
 		return true
 	case errors.Is(a.err, errAfterRestart):
 		return g.restartsDue.Load() == 0
@@ -184,6 +193,18 @@ func (s *schedule) due(a *attempt) bool {
 	}
 	return slices.ContainsFunc(s.undoneSince(a.seen), func(undone *undoorder.Step) bool {
 		return (slices.Contains(a.Needs, undone) && !isReplacement(a.Op)) || s.goal.unblocks(undone.Op, a)
+	})
+}
+
+// policyIsDue reports whether a policy among the recorded dependencies of an updated resource has yet to be
+// reverted.
+func (s *schedule) policyIsDue(a *attempt) bool {
+	if a.Op.Previous == nil || isReplacement(a.Op) {
+		return false
+	}
+	undone := s.undoneSince(0)
+	return slices.ContainsFunc(s.policies, func(policy *undoorder.Step) bool {
+		return !slices.Contains(undone, policy) && s.goal.unblocks(policy.Op, a)
 	})
 }
 

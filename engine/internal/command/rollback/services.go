@@ -105,7 +105,7 @@ func (g *goal) updatedServiceIn(ctx context.Context, stack string) bool {
 // revertOf returns the step that an attempt's next try sends, apart from the operation and the row.
 func (g *goal) revertOf(a *attempt) step.Revert {
 	if !g.awaitsRollout(a.Op) {
-		return step.Revert{}
+		return step.Revert{AwaitsPolicy: a.awaitsPolicy}
 	}
 	if a.tries == 0 {
 		// ECS may have started the old tasks already, with the failed deploy's values. The revert alone would keep them.

@@ -16,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/aws/rollout"
 	"github.com/org/cdkd-action/internal/provider"
+	"github.com/org/cdkd-action/internal/retry"
 )
 
 // Revert rolls back an update from the rollback journal, by updating the resource to its previous
@@ -33,6 +34,9 @@ type Revert struct {
 	// Provisional means that the rollback sends the update again if the service's tasks fail, so that
 	// such a failure is not reported.
 	Provisional bool
+	// AwaitsPolicy means that a policy which the resource needs has yet to be reverted. The update then ends at
+	// the first refusal that IAM may have caused, and the rollback sends it again: see [LacksGrant].
+	AwaitsPolicy bool
 	// Repeat sends the update although the resource already has the properties. If it fails, nothing
 	// is pending.
 	Repeat bool
@@ -44,6 +48,9 @@ func TasksFailed(err error) bool {
 	failure, ok := errors.AsType[*provider.SettleError](err)
 	return ok && (failure.State == provider.TasksFailing || failure.State == "FAILED")
 }
+
+// LacksGrant reports whether a [Revert] ended early because of AwaitsPolicy.
+func LacksGrant(err error) bool { return run.Is[*retry.PropagationError](err) }
 
 // A provisionalError is the failure of a [Revert] that will be sent again.
 type provisionalError struct{ error }
@@ -174,11 +181,13 @@ func (s Revert) send(ctx context.Context, x *Executor, effects SideEffects, deci
 	ev := eventOf(plan.Update, req)
 	ev.Type, ev.Rollback = s.Operation.ResourceType, true
 	var effect provider.Effect
+	policy := retry.ForCreate(retry.Classifier{})
+	policy.LeavesPropagation = s.AwaitsPolicy
 	err = x.perform(ctx, ev, x.updateTimeout(previous, decision.Route.ProvisionedBy), func(ctx context.Context, call permit) (_ string, err error) {
 		updated, err = s.restore(req, func(req *provider.Request) (provider.Updated, error) {
-			return call.update(provider.Observing(ctx, &effect), rollout.Wrap(x.updater(decision), previous.UpdatePolicy), req)
+			return call.update(provider.Observing(ctx, &effect), rollout.Wrap(x.provider(decision, policy), previous.UpdatePolicy), req)
 		})
-		if s.Provisional && TasksFailed(err) {
+		if (s.Provisional && TasksFailed(err)) || LacksGrant(err) {
 			err = provisionalError{err}
 		}
 		if err == nil {

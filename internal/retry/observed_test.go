@@ -101,12 +101,12 @@ func justAfterChange(r observed.Refusal) Policy {
 	return p
 }
 
-// The resource has a new dependency, so that "not found" errors are retried too.
+// A "not found" error is retried only beside a new dependency, so a retried row has one and a returned row has none.
 func TestEachObservedRefusalGetsItsTreatment(t *testing.T) {
 	for _, r := range observed.All() {
 		got := retriesOf(t, r, inDeploy(r, Classifier{NewDependency: always})).time
 		ok := map[observed.Treatment]bool{
-			observed.Returned:             got == 0,
+			observed.Returned:             retriesOf(t, r, inDeploy(r, Classifier{})).time == 0,
 			observed.Retried:              got >= 30*time.Second,
 			observed.Awaited:              got >= 20*time.Minute,
 			observed.RetriedBesideNewRole: got == 0 && !deletes(r) && retriesOf(t, r, justAfterChange(r)).time >= 12*time.Second,

@@ -133,7 +133,7 @@ func TestReplacementReusesNameOfResourceAwaitingDeletion(t *testing.T) {
 		}
 		t.Run(name+", the same again", func(t *testing.T) {
 			s, failing := start(t)
-			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "ValidationException"})
+			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "AccessDenied"})
 			if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RollbackIncomplete {
 				t.Fatalf("want an incomplete rollback\n%s", s.Output.String())
 			}
@@ -158,7 +158,7 @@ func TestReplacementReusesNameOfResourceAwaitingDeletion(t *testing.T) {
 		t.Run(name+", reverted when only its delete had failed", func(t *testing.T) {
 			s, failing := start(t)
 			s.RemoveFault(failing)
-			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "ValidationException"})
+			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "AccessDenied"})
 			s.Want(s.Process().Deploy(), result.Partial)
 			s.Write("Slow.template.json", first)
 			s.ClearLog()

@@ -210,7 +210,7 @@ func TestReplacedAndRemovedResourcesAreDeletedInDependencyOrder(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Write("Slow.template.json", enginetest.TopicTemplate)
 	for _, step := range []struct{ fails, waits string }{{"DeleteParameter", "DeleteTopic"}, {"DeleteTopic", "DeleteQueue"}} {
-		s.AddFault(sandbox.Fault{Action: step.fails, Status: 400, Code: "ValidationException", Count: 1})
+		s.AddFault(sandbox.Fault{Action: step.fails, Status: 400, Code: "AccessDenied", Count: 1})
 		s.Want(s.Process().Deploy(), result.Partial)
 		if s.CountRequests(step.waits) > 0 {
 			t.Fatalf("want no %s calls\n%s", step.waits, s.Output.String())

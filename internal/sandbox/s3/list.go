@@ -208,8 +208,9 @@ keys:
 		if !strings.HasPrefix(key, p.prefix) || key < afterKey || (key == afterKey && afterVersion == "") {
 			continue
 		}
-		skipping := key == afterKey
 		versions := b.objects[key].versions
+		// A client that deletes each page has deleted the marker's version, and the newer ones with it.
+		skipping := key == afterKey && slices.ContainsFunc(versions, func(v *version) bool { return v.id == afterVersion })
 		for i, v := range slices.Backward(versions) {
 			if skipping {
 				skipping = v.id != afterVersion

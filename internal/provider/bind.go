@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -9,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 )
 
 // A Binding maps CloudFormation properties onto the input of one SDK call.
@@ -283,33 +285,25 @@ func (m *mapping) cleared(r *Request) *value.Object {
 	props := r.Properties
 	// Sort the paths, so that an object is reset before its own fields are.
 	for _, path := range slices.Sorted(maps.Keys(m.clear)) {
-		steps := strings.Split(path, ".")
-		_, isObject := m.clear[path].(*value.Object)
-		if (has(r.Previous, steps) && !has(props, steps)) || (isObject && emptied(r.Previous, props, steps)) {
-			props = with(props, steps, m.clear[path])
+		old, new := catalog.At(r.Previous, path), catalog.At(props, path)
+		if old == nil {
+			continue
+		}
+		reset := value.Clone(m.clear[path])
+		_, isObject := reset.(*value.Object)
+		if new == nil || (isObject && emptied(old, new)) {
+			props = cmp.Or(props.Clone(), value.NewObject())
+			catalog.SetAt(props, path, reset)
 		}
 	}
 	return props
 }
 
-// emptied reports whether the object at a path lost all its members.
-func emptied(old, new *value.Object, steps []string) bool {
-	for _, s := range steps {
-		old, new = old.Object(s), new.Object(s)
-	}
-	return old.Len() > 0 && new != nil && new.Len() == 0
-}
-
-func has(o *value.Object, steps []string) bool {
-	for i, s := range steps {
-		if !o.Has(s) {
-			return false
-		}
-		if i < len(steps)-1 {
-			o = o.Object(s)
-		}
-	}
-	return true
+// emptied reports whether an object lost all its members.
+func emptied(old, new any) bool {
+	before, _ := old.(*value.Object)
+	after, isObject := new.(*value.Object)
+	return before.Len() > 0 && isObject && after.Len() == 0
 }
 
 // with returns a copy of o with the path set to v. Only the objects along the path are copied.

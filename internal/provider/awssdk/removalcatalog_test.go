@@ -2,8 +2,10 @@ package awssdk
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -29,6 +31,12 @@ func removable(r provider.Resource, typ *schema.Type) []string {
 		p, _ := plan.Compute(plan.Input{Current: current, Desired: []plan.Resource{{LogicalID: "Res", Type: r.Type}}})
 		return p.Changes[0].Action == plan.Replace || p.Changes[0].Refused != ""
 	})
+}
+
+// memberPaths returns the dotted paths in a type's Removals.
+func memberPaths(typ string) []string {
+	paths := slices.Sorted(maps.Keys(catalog.Of(typ).Removals))
+	return slices.DeleteFunc(paths, func(path string) bool { return !strings.Contains(path, ".") })
 }
 
 func TestCatalogListsEveryRemovableProperty(t *testing.T) {
@@ -59,6 +67,7 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 		special, d := sampleRulesByType[r.Type], driveAsDeployed(r)
 		sampleOf := func(names ...string) *value.Object {
 			s := samples(r, typ, special)[0]
+			s.handled = slices.Concat(s.handled, memberPaths(r.Type))
 			for name := range typ.Properties {
 				s.omit[name] = !slices.Contains(names, name)
 			}
@@ -73,14 +82,18 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", r.Type, err)
 		}
-		for _, name := range removable(r, typ) {
+		for _, path := range slices.Concat(removable(r, typ), memberPaths(r.Type)) {
+			name, _, _ := strings.Cut(path, ".")
+			sample := sampleOf(name)
 			// writes updates the property from one value to another and returns the mutating
 			// requests that were sent. A nil value means that the property is not declared.
 			writes := func(from, to any, rollback bool) (string, error) {
 				with := func(v any) *value.Object {
 					properties := provider.Without(base.Properties, []string{name})
+					properties.Set(name, value.Clone(sample.Value(name)))
+					properties = provider.Without(properties, []string{path})
 					if v != nil {
-						properties.Set(name, v)
+						catalog.SetAt(properties, path, v)
 					}
 					return properties
 				}
@@ -90,26 +103,32 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 				_, err := d.Update(t.Context(), &req)
 				return joined(slices.DeleteFunc(rec.take(), func(s sentRequest) bool { return reading.MatchString(s.operation) })), err
 			}
-			row := catalog.Of(r.Type).Removals.For(name)
-			declared, byDefault := sampleOf(name).Value(name), row.Default.Value()
+			row := catalog.Of(r.Type).Removals.For(path)
+			declared, byDefault := catalog.At(sample, path), row.Default.Value()
+			if declared == nil && path != name && row.Effect != catalog.Omit {
+				t.Errorf("%s: the sample lacks %s", r.Type, path)
+			}
 			if on, ok := byDefault.(bool); ok {
 				declared = !on
 			}
 			row = row.InDeploy(declared)
 			if row.Stays() {
 				if sent, err := writes(declared, nil, false); sent != "" || err != nil {
-					t.Errorf("the catalog says that removing %s %s changes nothing, but the update sends %s%v", r.Type, name, sent, err)
+					t.Errorf("the catalog says that removing %s %s changes nothing, but the update sends %s%v", r.Type, path, sent, err)
 				}
 			}
-			if row.Effect == catalog.Keep && byDefault != nil {
+			// A table's provider learns from AWS that the protection was kept, and this driver does not ask.
+			needsRead := path == "Replicas.DeletionProtectionEnabled"
+			if row.Effect == catalog.Keep && byDefault != nil && !needsRead {
 				if sent, err := writes(nil, byDefault, false); sent == "" || err != nil {
-					t.Errorf("%s %s: declaring the default after a removal sends nothing: %v", r.Type, name, err)
+					t.Errorf("%s %s: declaring the default after a removal sends nothing: %v", r.Type, path, err)
 				}
 			}
-			if (row.Effect == catalog.Reset || row.Effect == catalog.Keep) && byDefault != nil && !plan.Equal(nil, declared, byDefault) {
+			undoes := row.Effect == catalog.Reset || row.Effect == catalog.Keep || (row.Effect == catalog.Clear && path != name)
+			if undoes && byDefault != nil && !plan.Equal(nil, declared, byDefault) {
 				got, err := writes(declared, nil, row.Stays())
 				if want, _ := writes(declared, byDefault, false); got != want || got == "" {
-					t.Errorf("%s %s: the reset sends (%v)\n%sbut declaring %s sends\n%s", r.Type, name, err, got, row.Default, want)
+					t.Errorf("%s %s: the reset sends (%v)\n%sbut declaring %s sends\n%s", r.Type, path, err, got, row.Default, want)
 				}
 			}
 		}

@@ -74,6 +74,7 @@ func (c *tableComparison) compareDescription(t *types.TableDescription) error {
 	const infrequent = types.TableClassStandardInfrequentAccess
 	c.compareSwitch("BillingMode", onDemand, billsOnDemand)
 	c.compareSwitch("DeletionProtectionEnabled", aws.ToBool(t.DeletionProtectionEnabled), func(p *value.Object) bool { return isTrue(p, "DeletionProtectionEnabled") })
+	c.compareKeptProtection(aws.ToBool(t.DeletionProtectionEnabled))
 	c.compareSwitch("TableClass", t.TableClassSummary != nil && t.TableClassSummary.TableClass == infrequent,
 		func(p *value.Object) bool { return text(p, "TableClass") == string(infrequent) })
 	c.compareKey(t)
@@ -125,6 +126,16 @@ func (c *tableComparison) conflict(existing string) error {
 func (c *tableComparison) compareSwitch(property string, live bool, isOn func(*value.Object) bool) {
 	if wanted := isOn(c.Properties); isOn(c.Previous) != wanted && live == wanted {
 		c.alreadyHas(property)
+	}
+}
+
+// compareKeptProtection makes a newly declared false a change, if a global table kept its protection when
+// the app dropped the setting.
+func (c *tableComparison) compareKeptProtection(protected bool) {
+	const property = "DeletionProtectionEnabled"
+	turnsOff := c.Properties.Has(property) && !isTrue(c.Properties, property)
+	if protected && turnsOff && !c.Previous.Has(property) && c.Properties.Has(replicaRegion) {
+		c.Previous.Set(property, true)
 	}
 }
 

@@ -264,6 +264,11 @@ func TestOnlyRollbackDisablesDeletionProtectionImplicitly(t *testing.T) {
 			typ: "DynamoDB::GlobalTable", before: protectedTable, after: plainTable,
 			has: []string{"unchanged in AWS: Replicas.DeletionProtectionEnabled, Replicas.PointInTimeRecoverySpecification"}, lacks: []string{"Update"},
 		},
+		"a replica that then declares false": {
+			typ: "DynamoDB::GlobalTable", before: plainTable, after: `{"Replicas": [{"Region": "r", "DeletionProtectionEnabled": false}]}`,
+			responses: responses{"UpdateTable": {`{"TableDescription": {}}`}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE", "DeletionProtectionEnabled": true}}`}},
+			has:       []string{`"DeletionProtectionEnabled":false`},
+		},
 		"a replica in a rollback": {
 			typ: "DynamoDB::GlobalTable", before: protectedTable, after: plainTable, rollback: true,
 			responses: responses{"UpdateTable": {`{"TableDescription": {}}`}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE", "DeletionProtectionEnabled": true}}`}},

@@ -85,7 +85,7 @@ func init() {
 				"RequestTemplates":            clearWith(`{}`, Unverified),
 				"ResponseParameters":          clearWith(`{}`, Unverified),
 				"TemplateSelectionExpression": clearWith(`""`, Unverified),
-				"TimeoutInMillis":             clearWith(`30000`, Differs),
+				"TimeoutInMillis":             clearWith(`30000`, cdkd(8040)).differs(),
 				"TlsConfig":                   clearWith(`{}`, Unverified),
 			},
 			PassedRoles: []string{"CredentialsArn"},

@@ -20,8 +20,8 @@ func init() {
 			Removals: Removals{
 				"AdvancedEventSelectors":    cleared(Unverified),
 				"AggregationConfigurations": cleared(Unverified),
-				"CloudWatchLogsLogGroupArn": clearWith(`""`, Differs),
-				"CloudWatchLogsRoleArn":     clearWith(`""`, Differs),
+				"CloudWatchLogsLogGroupArn": clearWith(`""`, Measured).differs(),
+				"CloudWatchLogsRoleArn":     clearWith(`""`, Measured).differs(),
 				"EnableLogFileValidation":   keptOr(`false`, Measured).inDeploy(Reset),
 				"EventSelectors":            cleared(Measured),
 				// True is the API's default. CloudFormation sends false, so false stays. So does true,

@@ -24,7 +24,7 @@ func TestResetsThatTheManualListsAsDifferencesAreMarked(t *testing.T) {
 	}
 	for _, row := range rows {
 		for property := range strings.SplitSeq(row[2], "`, `") {
-			if Of(types[row[1]]).Removals[property].Source != Differs {
+			if !Of(types[row[1]]).Removals[property].Differs {
 				t.Errorf("%s: %s is not marked Differs", row[1], property)
 			}
 		}

@@ -159,11 +159,11 @@ func init() {
 			DeletedAfter:   []DeleteOrder{after(cdkdDeleteOrders, "AWS::EC2::SubnetRouteTableAssociation", "AWS::Lambda::Function")},
 			Removals: Removals{
 				"AssignIpv6AddressOnCreation":   resetTo(`false`, Unverified),
-				"EnableDns64":                   resetTo(`false`, Differs),
+				"EnableDns64":                   resetTo(`false`, cdkd(8040)).differs(),
 				"EnableLniAtDeviceIndex":        cleared(Unverified),
 				"Ipv6CidrBlock":                 cleared(Unverified),
 				"MapPublicIpOnLaunch":           resetTo(`false`, Unverified),
-				"PrivateDnsNameOptionsOnLaunch": cleared(Differs),
+				"PrivateDnsNameOptionsOnLaunch": cleared(cdkd(8040)).differs(),
 			},
 			Replacement: Replacement{Always: []string{"VpcId", "CidrBlock", "AvailabilityZone"}},
 		},

@@ -17,7 +17,7 @@ func init() {
 				"LifecyclePolicies":              cleared(Unverified),
 				"ProvisionedThroughputInMibps":   omitted(Unverified),
 				"ReplicationConfiguration":       cleared(Unverified),
-				"ThroughputMode":                 keptOr(`"bursting"`, Disruptive).inDeploy(Reset).onlyFrom("provisioned"),
+				"ThroughputMode":                 keptOr(`"bursting"`, cdkd(8040)).disruptive().inDeploy(Reset).onlyFrom("provisioned"),
 			},
 			Data: Durable,
 

@@ -67,7 +67,7 @@ func init() {
 				"EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic": resetTo(`"on"`, Unverified),
 				"IpAddressType":               resetTo(`"ipv4"`, Unverified),
 				"Ipv4IpamPoolId":              cleared(Unverified),
-				"LoadBalancerAttributes":      cleared(Differs),
+				"LoadBalancerAttributes":      cleared(cdkd(8040)).differs(),
 				"MinimumLoadBalancerCapacity": cleared(Unverified),
 				"SecurityGroups":              kept(Unverified),
 				"SubnetMappings":              omitted(Unverified),

@@ -17,7 +17,7 @@ func init() {
 				"EventSourceName":  rejected(Unverified),
 				"KmsKeyIdentifier": clearWith(`""`, Unverified),
 				"LogConfig":        resetTo(`{"Level": "OFF", "IncludeDetail": "NONE"}`, Unverified),
-				"Policy":           cleared(Differs),
+				"Policy":           cleared(cdkd(8040)).differs(),
 			},
 		},
 		"AWS::Events::Rule": {

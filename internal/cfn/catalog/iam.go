@@ -77,9 +77,9 @@ func init() {
 			// Duration here is the time that a new role takes to become usable by other services.
 			Duration: 10 * time.Second,
 			Removals: Removals{
-				"Description":         clearWith(`""`, Differs),
+				"Description":         clearWith(`""`, Measured).differs(),
 				"ManagedPolicyArns":   cleared(Unverified),
-				"MaxSessionDuration":  resetTo(`3600`, Differs),
+				"MaxSessionDuration":  resetTo(`3600`, cdkd(8040)).differs(),
 				"PermissionsBoundary": cleared(Unverified),
 				"Policies":            cleared(Unverified),
 			},

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -28,6 +29,12 @@ type Removal struct {
 	// Preset, only a rollback sends it.
 	Default JSON
 	Source  Source
+	// Differs marks a deliberate difference from what Source says of CloudFormation. Either the provider
+	// resets a value that CloudFormation keeps, which gives the same result as a fresh deployment of the
+	// template, or it keeps one that CloudFormation resets.
+	Differs bool
+	// Disruptive marks a value that is kept because its reset can restart or slow the resource.
+	Disruptive bool
 	// Absent is set if an older resource may lack the setting, although a new one has Default. It is the
 	// value with the same effect as no setting. A rollback restores what AWS had, instead of Default.
 	Absent JSON
@@ -77,27 +84,22 @@ const (
 	Reject
 )
 
-// A Source is the evidence for what a Removal says about AWS.
-type Source int
+// A Source cites the evidence for what a row says about CloudFormation and AWS.
+type Source string
 
-// The kinds of evidence.
+// The sources that many rows share. See also [cdkd].
 const (
-	Unverified Source = iota
+	Unverified Source = ""
 	// Documented is the service's API reference, the registry schema, the CloudFormation reference or the CDK's.
-	Documented
-	// Handler is the code of CloudFormation's own provider, in the repositories
-	// aws-cloudformation/aws-cloudformation-resource-providers-*.
-	Handler
-	// Measured is a test on AWS reported by go-to-k/cdkd, go-to-k/cdk-real-drift or
-	// aws-cloudformation/cloudformation-coverage-roadmap.
-	Measured
-	// Differs marks a deliberate difference from CloudFormation. According to one of the sources
-	// above, CloudFormation can keep the removed property's value, but the SDK provider resets it.
-	// The reset loses no data, and gives the same result as a fresh deployment of the template.
-	Differs
-	// Disruptive marks a value that is kept because its reset can restart or slow the resource.
-	Disruptive
+	Documented Source = "AWS's documentation"
+	// Handler is the code of CloudFormation's own provider.
+	Handler Source = "aws-cloudformation/aws-cloudformation-resource-providers-*"
+	// Measured is a test on AWS whose issue number is not on record.
+	Measured Source = "go-to-k/cdkd, go-to-k/cdk-real-drift or aws-cloudformation/cloudformation-coverage-roadmap"
 )
+
+// cdkd cites a test on AWS that an issue of go-to-k/cdkd reports.
+func cdkd(issue int) Source { return Source("cdkd issue " + strconv.Itoa(issue)) }
 
 func resetTo(v JSON, s Source) Removal   { return Removal{Effect: Reset, Default: v, Source: s} }
 func clearWith(v JSON, s Source) Removal { return Removal{Effect: Clear, Default: v, Source: s} }
@@ -112,6 +114,8 @@ func rejected(s Source) Removal          { return Removal{Effect: Reject, Source
 // Stays reports whether a deploy leaves the removed property's value unchanged in AWS.
 func (r Removal) Stays() bool { return r.Effect == Keep || r.Effect == Irreversible }
 
+func (r Removal) differs() Removal            { r.Differs = true; return r }
+func (r Removal) disruptive() Removal         { r.Disruptive = true; return r }
 func (r Removal) inDeploy(e Effect) Removal   { r.deployed = e; return r }
 func (r Removal) onlyFrom(old string) Removal { r.deployedIf = old; return r }
 
@@ -128,7 +132,7 @@ func (r Removal) InDeploy(old any) Removal {
 // InDriftRevert returns what reverting drift does to a property that was set outside the app. The user
 // asked for the change, so a disruptive reset is made.
 func (r Removal) InDriftRevert() Removal {
-	if r.Source == Disruptive {
+	if r.Disruptive {
 		r.Effect = Reset
 	}
 	return r

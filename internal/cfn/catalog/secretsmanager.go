@@ -17,9 +17,9 @@ func init() {
 			ComparesSecretValue: true,
 			ValueProperties:     []string{"SecretString", "GenerateSecretString"},
 			Removals: Removals{
-				"Description":          clearWith(`""`, Differs),
+				"Description":          clearWith(`""`, cdkd(8040)).differs(),
 				"GenerateSecretString": omitted(Unverified),
-				"KmsKeyId":             clearWith(`""`, Differs),
+				"KmsKeyId":             clearWith(`""`, cdkd(8040)).differs(),
 				"ReplicaRegions":       cleared(Unverified),
 				"SecretString":         omitted(Unverified),
 				"Type":                 omitted(Unverified),

@@ -20,10 +20,10 @@ func init() {
 		"AWS::SSM::Parameter": {
 			Name: Name{Property: "Name", Max: 2048, Reserved: []string{"aws", "ssm"}},
 			Removals: Removals{
-				"AllowedPattern": clearWith(`""`, Differs),
+				"AllowedPattern": clearWith(`""`, Handler).differs(),
 				"DataType":       omitted(Handler),
-				"Description":    clearWith(`""`, Differs),
-				"Policies":       clearWith(`"[{}]"`, Differs),
+				"Description":    clearWith(`""`, Handler).differs(),
+				"Policies":       clearWith(`"[{}]"`, Handler).differs(),
 				"Tier":           omitted(Handler),
 			},
 			Data:        Reproducible,

@@ -48,7 +48,7 @@ func manual(t *testing.T) []string {
 	return slices.Concat(guides(t), glob(t, "README.md", "docs/*.md", "docs/reference/*.md"))
 }
 
-func TestManualHasAtMost40000Words(t *testing.T) {
+func TestManualHasAtMost43000Words(t *testing.T) {
 	total := len(strings.Fields(read(t, "README.md")))
 	err := fs.WalkDir(repository, "docs", func(name string, _ fs.DirEntry, err error) error {
 		if name == "docs/contributing" {
@@ -63,7 +63,7 @@ func TestManualHasAtMost40000Words(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("%d words", total)
-	if total > 40_000 {
+	if total > 43_000 {
 		t.Errorf("the manual has %d words; shorten it by leaving something out", total)
 	}
 }

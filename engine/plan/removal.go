@@ -27,8 +27,12 @@ func (c *Change) Removals(p PropertyChange) (removals []Removal) {
 	if p.Path == entry.AttributeList.Property {
 		return c.attributeRemovals(entry.AttributeList, p)
 	}
-	old := value.NewObject(p.Path, p.Old)
-	for path, row := range entry.Removals.Between(old, value.NewObject(p.Path, p.New)) {
+	old, new := value.NewObject(p.Path, p.Old), value.NewObject()
+	for name, v := range c.Desired.All() { // a row can depend on another property
+		new.Set(name, v)
+	}
+	new.Set(p.Path, p.New)
+	for path, row := range entry.Removals.Between(old, new) {
 		if !slices.ContainsFunc(removals, func(outer Removal) bool { return strings.HasPrefix(path, outer.Path+".") }) {
 			was := catalog.At(old, path)
 			removals = appendOutcome(removals, path, row.InDeploy(was), was)

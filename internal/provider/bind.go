@@ -43,7 +43,7 @@ type mapping struct {
 	bags   map[string]bagEntry // keyed by property name; see Bag
 	custom map[string]converter
 	asJSON map[string]bool
-	clear  Clear
+	clear  map[string]resetValue
 	id     []string
 	token  []string
 	done   map[string]bool // properties that a Finish option handles
@@ -107,9 +107,21 @@ type Clear map[string]any
 
 func (c Clear) apply(m *mapping) {
 	for path, v := range c {
-		m.clear[path] = v
+		m.clear[path] = func(*value.Object) any { return value.Clone(v) }
 	}
 }
+
+// Defaults is like [Clear], with the default values of a type's rows in package catalog.
+func Defaults(rows catalog.Removals) Option {
+	return optionFunc(func(m *mapping) {
+		for path, row := range rows {
+			m.clear[path] = func(properties *value.Object) any { return row.Given(properties).Default.Value() }
+		}
+	})
+}
+
+// A resetValue returns a new copy of the value that undoes a removed property, or nil if there is none.
+type resetValue func(properties *value.Object) any
 
 // Skip ignores the given paths even if the input has matching fields.
 func Skip(paths ...string) Option {
@@ -208,7 +220,7 @@ func Bind[In any](opts ...Option) *Binding[In] {
 func (m *mapping) configure(typ reflect.Type, opts []Option) {
 	*m = mapping{
 		typ:    typ,
-		rename: Rename{}, clear: Clear{},
+		rename: Rename{}, clear: map[string]resetValue{},
 		skip: map[string]bool{}, bags: map[string]bagEntry{}, custom: map[string]converter{},
 		asJSON: map[string]bool{}, done: map[string]bool{},
 	}
@@ -289,7 +301,10 @@ func (m *mapping) cleared(r *Request) *value.Object {
 		if old == nil {
 			continue
 		}
-		reset := value.Clone(m.clear[path])
+		reset := m.clear[path](r.Properties)
+		if reset == nil {
+			continue
+		}
 		_, isObject := reset.(*value.Object)
 		if new == nil || (isObject && emptied(old, new)) {
 			props = cmp.Or(props.Clone(), value.NewObject())

@@ -12,7 +12,7 @@ func init() {
 			ARN:          ARN{Service: "events", Prefix: "event-bus/"},
 			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::Events::Rule")},
 			Removals: Removals{
-				"DeadLetterConfig": clearWith(`{}`, Unverified),
+				"DeadLetterConfig": clearWith(`{"Arn": ""}`, cdkd(7773)),
 				"Description":      clearWith(`""`, Unverified),
 				"EventSourceName":  rejected(Unverified),
 				"KmsKeyIdentifier": clearWith(`""`, Unverified),

@@ -67,7 +67,8 @@ func init() {
 				"ReplicationSourceIdentifier":        rejected(Unverified),
 				"ScalingConfiguration":               kept(Unverified),
 				"ServerlessV2ScalingConfiguration":   kept(Handler),
-				"StorageType":                        irreversible(Handler),
+				"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": resetTo(`300`, cdkd(7697)).onlyIf("ServerlessV2ScalingConfiguration.MinCapacity", "0", "0.0"),
+				"StorageType": irreversible(Handler),
 				// Keep the security groups. CloudFormation switches to the VPC's default group,
 				// which disconnects clients.
 				"VpcSecurityGroupIds": kept(Unverified),

@@ -38,11 +38,47 @@ type Removal struct {
 	// Absent is set if an older resource may lack the setting, although a new one has Default. It is the
 	// value with the same effect as no setting. A rollback restores what AWS had, instead of Default.
 	Absent JSON
+	// Case, if set, is an exception that depends on another property; see [Removal.Given].
+	Case *Case
 
 	// deployed, if not zero, replaces Effect when a deploy removes the property; see [Removal.InDeploy].
 	deployed Effect
 	// deployedIf, if not empty, limits deployed to the case that the removed property had this value.
 	deployedIf string
+}
+
+// A Case replaces a row if the updated resource declares a dotted path with one of Values. Without
+// Values, anything but an empty list matches.
+type Case struct {
+	Path   string
+	Values []string
+	Then   Removal
+}
+
+func (r Removal) except(then Removal, path string, values ...string) Removal {
+	r.Case = &Case{Path: path, Values: values, Then: then}
+	return r
+}
+
+// onlyIf limits a row to one case. In the others, the update omits the property.
+func (r Removal) onlyIf(path string, values ...string) Removal {
+	return omitted(r.Source).except(r, path, values...)
+}
+
+// Given returns the row that applies to a resource which has these properties after the removal.
+func (r Removal) Given(properties *value.Object) Removal {
+	if r.Case != nil && r.Case.matches(At(properties, r.Case.Path)) {
+		return r.Case.Then
+	}
+	return r
+}
+
+func (c *Case) matches(v any) bool {
+	if c.Values == nil {
+		return v != nil && !value.Equal(v, []any{})
+	}
+	text, _ := value.Text(v)
+	return slices.ContainsFunc(c.Values, func(want string) bool { return strings.EqualFold(text, want) })
 }
 
 func (r Removal) orAbsent(equivalent JSON) Removal {
@@ -148,7 +184,7 @@ func (rows Removals) Between(old, new *value.Object) iter.Seq2[string, Removal] 
 		paths := slices.AppendSeq(slices.Clone(old.Keys()), maps.Keys(rows))
 		slices.Sort(paths)
 		for _, path := range slices.Compact(paths) {
-			if row := rows.For(path); row.Effect != 0 && At(old, path) != nil && At(new, path) == nil && !yield(path, row) {
+			if row := rows.For(path); row.Effect != 0 && At(old, path) != nil && At(new, path) == nil && !yield(path, row.Given(new)) {
 				return
 			}
 		}

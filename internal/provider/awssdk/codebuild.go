@@ -30,7 +30,8 @@ var (
 		provider.Together("Source", "Artifacts"),
 		defaults("AWS::CodeBuild::Project"))
 	createWebhookInput = provider.Bind[codebuild.CreateWebhookInput](provider.Only("Triggers"), provider.Rename{"Triggers": "."}, provider.Skip("Triggers.Webhook"), provider.ID("ProjectName"))
-	updateWebhookInput = provider.Bind[codebuild.UpdateWebhookInput](provider.Only("Triggers"), provider.Rename{"Triggers": "."}, provider.Skip("Triggers.Webhook"), provider.ID("ProjectName"))
+	updateWebhookInput = provider.Bind[codebuild.UpdateWebhookInput](provider.Only("Triggers"), provider.Rename{"Triggers": "."}, provider.Skip("Triggers.Webhook"), provider.ID("ProjectName"),
+		defaults("AWS::CodeBuild::Project"))
 )
 
 // A project is identified by its name. Its tags are set by the create and update calls.

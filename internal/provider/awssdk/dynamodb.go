@@ -58,7 +58,7 @@ var (
 		provider.Only("GlobalSecondaryIndexes", "ResourcePolicy"))...)
 
 	timeToLiveInput  = provider.Bind[dynamodb.UpdateTimeToLiveInput](provider.ID("TableName"), provider.Only("TimeToLiveSpecification"))
-	backupsInput     = provider.Bind[dynamodb.UpdateContinuousBackupsInput](provider.ID("TableName"), provider.Only("PointInTimeRecoverySpecification"))
+	backupsInput     = provider.Bind[dynamodb.UpdateContinuousBackupsInput](provider.ID("TableName"), provider.Only("PointInTimeRecoverySpecification"), defaults("AWS::DynamoDB::Table"))
 	kinesisEnable    = provider.Bind[dynamodb.EnableKinesisStreamingDestinationInput](provider.ID("TableName"), kinesisOnly, kinesisSpread, kinesisPrecision)
 	kinesisOnly      = provider.Only("KinesisStreamSpecification")
 	kinesisSpread    = provider.Rename{"KinesisStreamSpecification": "."}

@@ -41,12 +41,7 @@ func eventBus() provider.Resource {
 				_, err := eventsClient(r.Session).PutPermission(ctx, &eventbridge.PutPermissionInput{EventBusName: &r.PhysicalID, Policy: &policy})
 				return err
 			},
-			Reset: func(ctx context.Context, r *provider.Request) error {
-				_, err := eventsClient(r.Session).RemovePermission(ctx, &eventbridge.RemovePermissionInput{
-					EventBusName: &r.PhysicalID, RemoveAllPermissions: true,
-				})
-				return err
-			},
+			Reset: removeBusStatements,
 		}},
 		Tags:       eventsTags(),
 		OnExisting: provider.Fails,
@@ -88,6 +83,27 @@ func eventBus() provider.Resource {
 			return value.NewObject("Arn", arn(r, "events", "event-bus/"+name), "Name", name)
 		},
 	}
+}
+
+// removeBusStatements removes the statements that the bus's Policy declared. Others may belong to
+// AWS::Events::EventBusPolicy resources.
+func removeBusStatements(ctx context.Context, r *provider.Request) error {
+	policy, _ := parsed(document(r.Previous, "Policy")).(*value.Object)
+	statements := policy.List("Statement")
+	if sole := policy.Object("Statement"); sole != nil {
+		statements = []any{sole}
+	}
+	for _, id := range keysIn(statements, "Sid") {
+		if id == "" {
+			noticeKeptValues(r, []string{"a statement of Policy without a Sid"})
+			continue
+		}
+		_, err := eventsClient(r.Session).RemovePermission(ctx, &eventbridge.RemovePermissionInput{EventBusName: &r.PhysicalID, StatementId: &id})
+		if ignoreNotFound(err, eventsGone) != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func eventBusNamed(ctx context.Context, r *provider.Request) (*provider.Holder, error) {

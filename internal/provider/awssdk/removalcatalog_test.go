@@ -104,6 +104,10 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 				return joined(slices.DeleteFunc(rec.take(), func(s sentRequest) bool { return reading.MatchString(s.operation) })), err
 			}
 			row := catalog.Of(r.Type).Removals.For(path)
+			if c := row.Case; c != nil && c.Values != nil {
+				catalog.SetAt(sample, c.Path, c.Values[0])
+			}
+			row = row.Given(sample)
 			declared, byDefault := catalog.At(sample, path), row.Default.Value()
 			if declared == nil && path != name && row.Effect != catalog.Omit {
 				t.Errorf("%s: the sample lacks %s", r.Type, path)

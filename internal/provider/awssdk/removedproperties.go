@@ -12,15 +12,7 @@ import (
 
 // defaults returns a binding option that resets each property removed from the template to its
 // default value in package catalog.
-func defaults(typ string) provider.Clear {
-	values := provider.Clear{}
-	for path, row := range catalog.Of(typ).Removals {
-		if row.Default != "" {
-			values[path] = row.Default.Value()
-		}
-	}
-	return values
-}
+func defaults(typ string) provider.Option { return provider.Defaults(catalog.Of(typ).Removals) }
 
 func noticeKeptValues(r *provider.Request, names []string) {
 	if len(names) > 0 && r.Notice != nil {

@@ -22,7 +22,7 @@ const noValue = "\x00"
 // FilterPolicyScope comes first because it determines how FilterPolicy is interpreted, but Update
 // swaps the two unless the scope is MessageBody.
 var subscriptionDefaults = []attribute{
-	{"FilterPolicyScope", "MessageAttributes"}, {"FilterPolicy", "{}"}, {"DeliveryPolicy", ""}, {"RawMessageDelivery", "false"},
+	{"FilterPolicyScope", "MessageAttributes"}, {"FilterPolicy", "{}"}, {"DeliveryPolicy", noValue}, {"RawMessageDelivery", "false"},
 	{"RedrivePolicy", noValue}, {"ReplayPolicy", noValue}, {"SubscriptionRoleArn", ""},
 }
 

@@ -67,7 +67,7 @@ func TestEachDeployerHasItsOwnReplacementRules(t *testing.T) {
 		{"groups in a subnet", "EC2::Instance", `{"SubnetId":{"Ref":"S"},"SecurityGroupIds":["a"]}`, `{"SubnetId":{"Ref":"S"},"SecurityGroupIds":["b"]}`, ``, "mum"},
 		{"an API's user pool", "AppSync::GraphQLApi", `{"UserPoolConfig":{"UserPoolId":"a"}}`, `{"UserPoolConfig":{"UserPoolId":"b"}}`, ``, "mum"},
 		{"a subscription's region", "SNS::Subscription", `{}`, `{"Region":"eu-west-1"}`, ``, "mum"},
-		{"a launch type is removed", "ECS::Service", `{"LaunchType":"FARGATE"}`, `{}`, ``, "mum"},
+		{"a launch type is removed", "ECS::Service", `{"LaunchType":"FARGATE"}`, `{}`, ``, "uuu"},
 		{"another launch type", "ECS::Service", `{"LaunchType":"FARGATE"}`, `{"LaunchType":"EC2"}`, ``, "mrm"},
 		{"a cluster's user", "RDS::DBCluster", `{"MasterUsername":"a"}`, `{"MasterUsername":"b"}`, ``, "mum"},
 		{"another snapshot", "RDS::DBInstance", `{"DBSnapshotIdentifier":"a"}`, `{"DBSnapshotIdentifier":"b"}`, ``, "mrm"},

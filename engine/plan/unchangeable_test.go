@@ -15,7 +15,8 @@ func TestReplacementsThatCloudFormationWouldNotMakeAreFlagged(t *testing.T) {
 	documented := []string{
 		"AWS::DynamoDB::Table AttributeDefinitions",
 		"AWS::Budgets::Budget Budget", "AWS::Glue::Connection ConnectionInput", "AWS::SES::ReceiptRule Rule", // these properties contain the resource's name
-		"AWS::ECS::TaskDefinition TrustedExecutionConfiguration", // the ECS API reference says that revisions are immutable
+		"AWS::ECS::TaskDefinition TrustedExecutionConfiguration",              // the ECS API reference says that revisions are immutable
+		"AWS::Logs::LogGroup LogGroupClass", "AWS::WAFv2::RuleGroup Capacity", // measured in cdkd issues 8648 and 9049
 	}
 	for typ, entry := range catalog.All() {
 		shape, ok := schema.Lookup(typ)

@@ -107,34 +107,49 @@ func (d *Driver) validateAndSplit(r *Request, diff Diff) (changed []Satellite, r
 
 // withoutIgnoredRemovals handles the properties that keep their value in AWS when they are removed
 // from the template, as listed in package catalog. It drops them from Previous, so that the update
-// does not reset them, and tells the user. A rollback request is returned unchanged.
+// does not reset them, and tells the user.
 func withoutIgnoredRemovals(r *Request) *Request {
 	if r.Rollback {
-		return r
+		return withFixedValues(r)
 	}
 	update := *r
-	var kept, cleared []string
+	var kept []string
+	advice := ""
 	for path, row := range catalog.Of(r.Type).Removals.Between(r.Previous, r.Properties) {
 		old := catalog.At(update.Previous, path)
 		removal := row.InDeploy(old)
 		if r.RevertsDrift {
 			removal = row.InDriftRevert()
 		}
-		if removal.Effect == catalog.Clear {
-			cleared = append(cleared, path)
+		if !removal.Stays() || old == nil {
+			continue
 		}
-		if removal.Stays() && old != nil {
-			update.Previous = Without(update.Previous, []string{path})
-			goesWithParent := slices.ContainsFunc(cleared, func(parent string) bool { return strings.HasPrefix(path, parent+".") })
-			if !goesWithParent && !plan.Equal(nil, old, row.Default.Value()) {
-				kept = append(kept, path)
-			}
+		update.Previous = Without(update.Previous, []string{path})
+		isDefault := plan.WithoutDefaults(r.Type, value.NewObject(path, old)).Len() == 0
+		if (row.Fixed && isDefault) || plan.Equal(nil, old, row.Default.Value()) {
+			continue
+		}
+		kept = append(kept, path)
+		if !row.Fixed {
+			advice = "; declare the intended value"
 		}
 	}
 	if kept != nil && r.Notice != nil {
-		r.Notice(r.LogicalID + ": removed from the template but unchanged in AWS: " + strings.Join(kept, ", ") + "; declare the intended value")
+		r.Notice(r.LogicalID + ": removed from the template but unchanged in AWS: " + strings.Join(kept, ", ") + advice)
 	}
 	return &update
+}
+
+// withFixedValues handles a rollback that declares a property again whose value no update can set. AWS
+// kept that value, so it is added to Previous.
+func withFixedValues(r *Request) *Request {
+	rollback := *r
+	for name, row := range catalog.Of(r.Type).Removals.Between(r.Properties, r.Previous) {
+		if row.Fixed {
+			rollback.Previous = with(rollback.Previous, []string{name}, r.Properties.Value(name))
+		}
+	}
+	return &rollback
 }
 
 // removedInPlace lists the changed create-only properties that can be removed without replacing the

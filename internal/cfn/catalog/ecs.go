@@ -56,7 +56,7 @@ func init() {
 				"EnableExecuteCommand":                                                    resetTo(`false`, cdkd(8040)).differs(),
 				"ForceNewDeployment":                                                      omitted(Unverified),
 				"HealthCheckGracePeriodSeconds":                                           resetTo(`0`, cdkd(8040)).differs(),
-				"LaunchType":                                                              rejected(Unverified),
+				"LaunchType":                                                              fixed(cdkd(8040)).except(omitted(Documented), "CapacityProviderStrategy"),
 				"LoadBalancers":                                                           clearWith(`[]`, cdkd(8040)).differs(),
 				"NetworkConfiguration":                                                    omitted(Unverified),
 				"PlacementConstraints":                                                    clearWith(`[]`, cdkd(8040)).differs(),
@@ -69,6 +69,7 @@ func init() {
 				"VolumeConfigurations":                                                    clearWith(`[]`, Documented).differs(),
 				"VpcLatticeConfigurations":                                                clearWith(`[]`, Unverified),
 			},
+			Replacement: Replacement{NotOnRemoval: []string{"LaunchType"}},
 			PassedRoles: []string{"Role"},
 			// The logs are read to show why the service's containers stopped.
 			Permissions: []Permission{{Actions: "logs:GetLogEvents"}},

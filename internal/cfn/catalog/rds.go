@@ -54,7 +54,7 @@ func init() {
 				"MasterUserAuthenticationType":       omitted(Unverified),
 				"MasterUserPassword":                 omitted(Handler),
 				"MasterUserSecret":                   omitted(Handler),
-				"MasterUsername":                     rejected(Unverified),
+				"MasterUsername":                     fixed(cdkd(8040)),
 				"MonitoringInterval":                 resetTo(`0`, cdkd(8040)).differs(),
 				"MonitoringRoleArn":                  omitted(Handler),
 				"NetworkType":                        resetTo(`"IPV4"`, cdkd(8040)).differs(),
@@ -64,7 +64,7 @@ func init() {
 				"Port":                               kept(Unverified),
 				"PreferredBackupWindow":              kept(Handler),
 				"PreferredMaintenanceWindow":         kept(Handler),
-				"ReplicationSourceIdentifier":        rejected(Unverified),
+				"ReplicationSourceIdentifier":        fixed(cdkd(8040)),
 				"ScalingConfiguration":               kept(Unverified),
 				"ServerlessV2ScalingConfiguration":   kept(Handler),
 				"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": resetTo(`300`, cdkd(7697)).onlyIf("ServerlessV2ScalingConfiguration.MinCapacity", "0", "0.0"),
@@ -78,7 +78,7 @@ func init() {
 			FinalSnapshot: true,
 			Retention:     Retention{Property: "BackupRetentionPeriod", Default: 1},
 			// CloudFormation's handler accepts other AvailabilityZones, and leaves the cluster in its zones.
-			Replacement:       Replacement{Never: []string{"AvailabilityZones"}, NotOnRemoval: []string{"GlobalClusterIdentifier"}},
+			Replacement:       Replacement{Never: []string{"AvailabilityZones"}, NotOnRemoval: []string{"GlobalClusterIdentifier", "MasterUsername"}},
 			Credentials:       []string{"MasterUserPassword"},
 			SnapshotByDefault: true,
 

@@ -38,6 +38,9 @@ type Removal struct {
 	// Absent is set if an older resource may lack the setting, although a new one has Default. It is the
 	// value with the same effect as no setting. A rollback restores what AWS had, instead of Default.
 	Absent JSON
+	// Fixed marks an Irreversible top-level property whose value no update can change. A rollback
+	// that declares it again has nothing to send.
+	Fixed bool
 	// Case, if set, is an exception that depends on another property; see [Removal.Given].
 	Case *Case
 
@@ -144,6 +147,7 @@ func preset(v JSON, s Source) Removal    { return Removal{Effect: Preset, Defaul
 func keptOr(v JSON, s Source) Removal    { return Removal{Effect: Keep, Default: v, Source: s} }
 func kept(s Source) Removal              { return Removal{Effect: Keep, Source: s} }
 func irreversible(s Source) Removal      { return Removal{Effect: Irreversible, Source: s} }
+func fixed(s Source) Removal             { return Removal{Effect: Irreversible, Source: s, Fixed: true} }
 func omitted(s Source) Removal           { return Removal{Effect: Omit, Source: s} }
 func rejected(s Source) Removal          { return Removal{Effect: Reject, Source: s} }
 

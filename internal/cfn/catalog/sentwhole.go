@@ -23,8 +23,8 @@ func SentWhole(typ, property string) bool {
 // property that the request omits.
 func ClearedIfOmitted(typ, property string) bool {
 	removals := Of(typ).Removals
-	_, ownRule := removals[property]
-	return removals["*"].Effect == Clear && !ownRule && property != "UserPoolTags" && !UpdatedSeparately(typ, property)
+	row := removals.For(property)
+	return removals["*"].Effect == Clear && row.Effect == Clear && row.Default == "" && property != "UserPoolTags" && !UpdatedSeparately(typ, property)
 }
 
 // ClearedByUpdateOf reports whether an SDK provider's update of the changed properties clears another

@@ -114,25 +114,7 @@ func bucket() provider.Resource {
 			}
 			return provider.Created{PhysicalID: name}, nil
 		},
-		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			if text(r.Properties, "ObjectLockEnabled") != "true" {
-				return provider.Updated{}, &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: d.Properties()}
-			}
-			// Object Lock requires versioning. Enable versioning here, because the driver applies
-			// VersioningConfiguration only after Update returns.
-			if text(r.Properties.Object("VersioningConfiguration"), "Status") == "Enabled" {
-				_, err := S3Client(r.Session).PutBucketVersioning(ctx, &s3.PutBucketVersioningInput{
-					Bucket: &r.PhysicalID, VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
-				})
-				if err != nil {
-					return provider.Updated{}, err
-				}
-			}
-			_, err := S3Client(r.Session).PutObjectLockConfiguration(ctx, &s3.PutObjectLockConfigurationInput{
-				Bucket: &r.PhysicalID, ObjectLockConfiguration: &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled},
-			})
-			return provider.Updated{}, err
-		},
+		Update: updateObjectLock,
 		CheckUpdate: func(d provider.Diff) (warning string, err error) {
 			if d.Removed("PublicAccessBlockConfiguration") {
 				warning = "removing PublicAccessBlockConfiguration blocks all public access, as on a new bucket; to keep a bucket public, set its members to false"

@@ -78,10 +78,10 @@ func bucketParts() []provider.Satellite {
 		bucketPart("ReplicationConfiguration", (*s3.Client).PutBucketReplication,
 			resetTo((*s3.Client).DeleteBucketReplication, func(b *string) *s3.DeleteBucketReplicationInput { return &s3.DeleteBucketReplicationInput{Bucket: b} }),
 			provider.Rewrite[types.ReplicationConfiguration]("ReplicationConfiguration", replicationConfiguration)),
-		bucketPart("VersioningConfiguration", (*s3.Client).PutBucketVersioning,
+		outlastedByLock(bucketPart("VersioningConfiguration", (*s3.Client).PutBucketVersioning,
 			resetTo((*s3.Client).PutBucketVersioning, func(b *string) *s3.PutBucketVersioningInput {
 				return &s3.PutBucketVersioningInput{Bucket: b, VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusSuspended}}
-			})),
+			}))),
 		bucketPart("WebsiteConfiguration", (*s3.Client).PutBucketWebsite,
 			resetTo((*s3.Client).DeleteBucketWebsite, func(b *string) *s3.DeleteBucketWebsiteInput { return &s3.DeleteBucketWebsiteInput{Bucket: b} }),
 			provider.Rewrite[types.WebsiteConfiguration]("WebsiteConfiguration", websiteConfiguration)),

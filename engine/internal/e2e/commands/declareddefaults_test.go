@@ -9,10 +9,13 @@ import (
 )
 
 func TestDeclaredDefaultChangesNothingAndOtherValuesStayRefused(t *testing.T) {
-	for _, tt := range []struct{ typ, property, standard, other string }{
-		{"Logs::LogGroup", "LogGroupClass", `"STANDARD"`, `"INFREQUENT_ACCESS"`},
-		{"S3::Bucket", "ObjectLockEnabled", `false`, `true`},
-		{"S3::Bucket", "BucketNamespace", `"global"`, ""},
+	for _, tt := range []struct {
+		typ, property, standard, other string
+		removal                        result.Outcome // of the other value
+	}{
+		{"Logs::LogGroup", "LogGroupClass", `"STANDARD"`, `"INFREQUENT_ACCESS"`, result.Failed},
+		{"S3::Bucket", "ObjectLockEnabled", `false`, `true`, result.Success},
+		{"S3::Bucket", "BucketNamespace", `"global"`, "", result.NoChange},
 	} {
 		t.Run(tt.property, func(t *testing.T) {
 			t.Parallel()
@@ -31,10 +34,10 @@ func TestDeclaredDefaultChangesNothingAndOtherValuesStayRefused(t *testing.T) {
 			if tt.other == "" {
 				return
 			}
-			for _, v := range []string{"", tt.standard} {
-				s.Declare(unchanged, declare("Other", v))
-				s.Want(s.Process().Deploy(), result.Failed)
-			}
+			s.Declare(unchanged, declare("Other", tt.standard))
+			s.Want(s.Process().Deploy(), result.Failed)
+			s.Declare(unchanged, declare("Other", ""))
+			s.Want(s.Process().Deploy(), tt.removal)
 		})
 	}
 }

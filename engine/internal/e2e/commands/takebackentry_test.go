@@ -363,12 +363,17 @@ func TestAdviceForARefusedTakeBackWorks(t *testing.T) {
 	group := func(name, class string) string {
 		return retainedP("Logs::LogGroup", fmt.Sprintf(`"LogGroupName": %q, "LogGroupClass": %q`, name, class))
 	}
+	bus := func(name, more string) string {
+		return retainedP("Events::EventBus", fmt.Sprintf(`"Name": %q%s`, name, more))
+	}
+	const source = `, "EventSourceName": "aws.partner/example.com/orders"`
 	rekeyed := strings.ReplaceAll(tableByID, `"id"`, `"pk"`)
 	for name, c := range map[string]struct{ left, refused, advice, followed string }{
 		"Rename":  {table("one", tableByID), table("one", rekeyed), "change the declared TableName", table("two", rekeyed)},
 		"Replace": {table("three", tableByID), table("three", rekeyed), "set replace", table("three", rekeyed)},
-		"Revert":  {group("a", "STANDARD"), group("a", "INFREQUENT_ACCESS"), "revert the change to take a back", group("a", "STANDARD")},
-		"Declare": {group("b", "STANDARD"), group("b", "INFREQUENT_ACCESS"), "declare another LogGroupName", group("c", "INFREQUENT_ACCESS")},
+		"Class":   {group("a", "STANDARD"), group("a", "INFREQUENT_ACCESS"), "change the declared LogGroupName", group("b", "INFREQUENT_ACCESS")},
+		"Revert":  {bus("four", ""), bus("four", source), "revert the change to take four back", bus("four", "")},
+		"Declare": {bus("five", ""), bus("five", source), "declare another Name", bus("six", "")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := account.stack(t, name)

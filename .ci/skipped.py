@@ -8,7 +8,7 @@ import json
 import re
 import sys
 
-EXPECTED = re.compile(r"runs with (?:-tags (?:integration|full)|-released|CDKD_CORPUS_ALL)|(CDKD_(?:CORPUS|RECORDINGS|INTEROP|PRODUCTION|OCTOKIT))")
+EXPECTED = re.compile(r"runs with (?:-tags (?:integration|full)|-released|CDKD_CORPUS_ALL)|(CDKD_(?:CORPUS|RECORDINGS|INTEROP|MEASUREMENTS|PRODUCTION|OCTOKIT))")
 
 missing_data: dict[str, str | None] = {}
 unexpected: list[str] = []

@@ -25,7 +25,7 @@ func init() {
 			ARN:  ARN{Service: "cloudwatch", Prefix: "alarm:"},
 			Removals: Removals{
 				"*":              cleared(Documented),
-				"ActionsEnabled": omitted(Measured),
+				"ActionsEnabled": omitted(cdkd(8040)),
 			},
 		},
 		"AWS::CloudWatch::Dashboard": {

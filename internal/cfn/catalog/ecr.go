@@ -14,7 +14,7 @@ func init() {
 			Removals: Removals{
 				"EmptyOnDelete":                      omitted(Unverified),
 				"ImageScanningConfiguration":         keptOr(`{"ScanOnPush": false}`, Handler),
-				"ImageTagMutability":                 keptOr(`"MUTABLE"`, Measured),
+				"ImageTagMutability":                 keptOr(`"MUTABLE"`, cdkd(8040)),
 				"ImageTagMutabilityExclusionFilters": omitted(Unverified),
 				"LifecyclePolicy":                    cleared(Handler),
 				"RepositoryPolicyText":               cleared(Handler),

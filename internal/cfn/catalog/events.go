@@ -13,10 +13,10 @@ func init() {
 			DeletedAfter: []DeleteOrder{after(cdkdDeleteOrders, "AWS::Events::Rule")},
 			Removals: Removals{
 				"DeadLetterConfig": clearWith(`{"Arn": ""}`, cdkd(7773)),
-				"Description":      clearWith(`""`, Unverified),
+				"Description":      clearWith(`""`, cdkd(8040)),
 				"EventSourceName":  rejected(Unverified),
-				"KmsKeyIdentifier": clearWith(`""`, Unverified),
-				"LogConfig":        resetTo(`{"Level": "OFF", "IncludeDetail": "NONE"}`, Unverified),
+				"KmsKeyIdentifier": clearWith(`""`, cdkd(8040)),
+				"LogConfig":        resetTo(`{"Level": "OFF", "IncludeDetail": "NONE"}`, cdkd(8040)),
 				"Policy":           cleared(cdkd(8040)).differs(),
 			},
 		},

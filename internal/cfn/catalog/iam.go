@@ -20,9 +20,9 @@ func init() {
 			GlobalName:       true,
 			AttributeSources: map[string][]string{"Arn": {"Path"}},
 			Removals: Removals{
-				"ManagedPolicyArns": cleared(Unverified),
-				"Path":              resetTo(`"/"`, Unverified),
-				"Policies":          cleared(Unverified),
+				"ManagedPolicyArns": cleared(cdkd(8040)),
+				"Path":              resetTo(`"/"`, cdkd(8040)).differs(),
+				"Policies":          cleared(cdkd(8040)),
 			},
 		},
 		"AWS::IAM::InstanceProfile": {
@@ -41,9 +41,9 @@ func init() {
 			SearchProperties:    []string{"Path"},
 			UncheckedUniqueName: true,
 			Removals: Removals{
-				"Groups": cleared(Unverified),
-				"Roles":  cleared(Unverified),
-				"Users":  cleared(Unverified),
+				"Groups": cleared(cdkd(8040)),
+				"Roles":  cleared(cdkd(8040)),
+				"Users":  cleared(cdkd(8040)),
 			},
 			// The create adds a tag that marks the policy as owned by the stack.
 			Permissions: []Permission{{Actions: "iam:TagPolicy"}},
@@ -51,7 +51,7 @@ func init() {
 		"AWS::IAM::OIDCProvider": {
 			Keys: []Key{{Property: "Url", IsName: true}},
 			Removals: Removals{
-				"ClientIdList":   cleared(Unverified),
+				"ClientIdList":   cleared(cdkd(8040)),
 				"ThumbprintList": omitted(Unverified),
 			},
 		},
@@ -77,11 +77,11 @@ func init() {
 			// Duration here is the time that a new role takes to become usable by other services.
 			Duration: 10 * time.Second,
 			Removals: Removals{
-				"Description":         clearWith(`""`, Measured).differs(),
-				"ManagedPolicyArns":   cleared(Unverified),
+				"Description":         clearWith(`""`, cdkd(8040)),
+				"ManagedPolicyArns":   cleared(cdkd(8040)),
 				"MaxSessionDuration":  resetTo(`3600`, cdkd(8040)).differs(),
-				"PermissionsBoundary": cleared(Unverified),
-				"Policies":            cleared(Unverified),
+				"PermissionsBoundary": cleared(cdkd(8040)),
+				"Policies":            cleared(cdkd(8040)),
 			},
 			Replacement: Replacement{Always: []string{"RoleName"}},
 			Harmless:    []string{"MaxSessionDuration"},
@@ -89,7 +89,7 @@ func init() {
 		"AWS::IAM::ServiceLinkedRole": {
 			Unfindable: "service-linked roles have no ownership tag, and the service may have created this one",
 			Removals: Removals{
-				"Description": cleared(Unverified),
+				"Description": cleared(cdkd(8040)).differs(),
 			},
 		},
 		"AWS::IAM::User": {
@@ -97,12 +97,13 @@ func init() {
 			GlobalName:       true,
 			AttributeSources: map[string][]string{"Arn": {"Path"}},
 			Removals: Removals{
-				"Groups":              cleared(Unverified),
-				"LoginProfile":        cleared(Unverified),
-				"ManagedPolicyArns":   cleared(Unverified),
-				"Path":                resetTo(`"/"`, Unverified),
-				"PermissionsBoundary": cleared(Unverified),
-				"Policies":            cleared(Unverified),
+				"Groups":                             cleared(cdkd(8040)),
+				"LoginProfile":                       cleared(Unverified),
+				"LoginProfile.PasswordResetRequired": resetTo(`false`, cdkd(7898)).differs(),
+				"ManagedPolicyArns":                  cleared(cdkd(8040)),
+				"Path":                               resetTo(`"/"`, cdkd(8040)).differs(),
+				"PermissionsBoundary":                cleared(cdkd(8040)),
+				"Policies":                           cleared(cdkd(8040)),
 			},
 			Credentials: []string{"LoginProfile"},
 		},

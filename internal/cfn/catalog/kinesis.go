@@ -6,9 +6,9 @@ func init() {
 			Name: Name{Property: "Name", Max: 128},
 			ARN:  ARN{Service: "kinesis", Prefix: "stream/"},
 			Removals: Removals{
-				"DesiredShardLevelMetrics": cleared(Unverified),
-				"MaxRecordSizeInKiB":       resetTo(`1024`, Unverified),
-				"RetentionPeriodHours":     keptOr(`24`, Measured),
+				"DesiredShardLevelMetrics": cleared(cdkd(8040)).differs(),
+				"MaxRecordSizeInKiB":       resetTo(`1024`, cdkd(8040)),
+				"RetentionPeriodHours":     keptOr(`24`, cdkd(8040)),
 				"ShardCount":               clearWith(`1`, Unverified),
 				"StreamEncryption":         cleared(Documented),
 				"StreamModeDetails":        resetTo(`{"StreamMode": "PROVISIONED"}`, Unverified),

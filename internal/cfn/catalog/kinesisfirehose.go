@@ -8,7 +8,9 @@ func init() {
 			CreateDefaults: map[string]string{"DeliveryStreamType": "DirectPut"},
 			Removals: Removals{
 				"*": omitted(Handler),
-				"DeliveryStreamEncryptionConfigurationInput": cleared(Handler),
+				"DeliveryStreamEncryptionConfigurationInput":           cleared(Handler),
+				"ExtendedS3DestinationConfiguration.ErrorOutputPrefix": clearWith(`""`, Measured).differs(),
+				"ExtendedS3DestinationConfiguration.Prefix":            clearWith(`""`, Measured).differs(),
 			},
 		},
 	})

@@ -22,7 +22,7 @@ func init() {
 				"Description":                    cleared(Handler),
 				"EnableKeyRotation":              resetTo(`false`, Handler),
 				"Enabled":                        resetTo(`true`, Handler),
-				"KeyPolicy":                      cleared(Unverified),
+				"KeyPolicy":                      cleared(cdkd(8040)),
 				"KeySpec":                        rejected(Unverified),
 				"KeyUsage":                       rejected(Unverified),
 				"MultiRegion":                    rejected(Unverified),

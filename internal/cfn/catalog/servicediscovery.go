@@ -7,7 +7,7 @@ func init() {
 			ARN:         ARN{Service: "servicediscovery", Prefix: "namespace/"},
 			Resend:      ByToken,
 			Removals: Removals{
-				"Description": clearWith(`""`, Measured),
+				"Description": clearWith(`""`, cdkd(8040)),
 			},
 			Handover: Irreplaceable,
 		},
@@ -24,8 +24,8 @@ func init() {
 				{OnDelete: true, Actions: "route53:DeleteHostedZone"},
 			},
 			Removals: Removals{
-				"Description": clearWith(`""`, Measured),
-				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 15}}}`, Measured),
+				"Description": clearWith(`""`, cdkd(8040)),
+				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 15}}}`, cdkd(8040)),
 			},
 			Handover: Irreplaceable,
 		},
@@ -38,8 +38,8 @@ func init() {
 				{OnDelete: true, Actions: "route53:DeleteHostedZone"},
 			},
 			Removals: Removals{
-				"Description": clearWith(`""`, Measured),
-				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 60}}}`, Measured),
+				"Description": clearWith(`""`, cdkd(8040)),
+				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 60}}}`, cdkd(8040)),
 			},
 			Handover: Irreplaceable,
 		},
@@ -50,10 +50,10 @@ func init() {
 			NameAttribute: "Name",
 			Resend:        ByToken,
 			Removals: Removals{
-				"Description":       clearWith(`""`, Unverified),
+				"Description":       clearWith(`""`, cdkd(8559)),
 				"DnsConfig":         cleared(Documented),
 				"HealthCheckConfig": cleared(Documented),
-				"ServiceAttributes": cleared(Unverified),
+				"ServiceAttributes": cleared(cdkd(8040)),
 			},
 			Handover: Irreplaceable,
 		},

@@ -10,7 +10,7 @@ func init() {
 				"DefinitionS3Location":    omitted(Handler),
 				"DefinitionString":        omitted(Handler),
 				"DefinitionSubstitutions": cleared(Handler),
-				"EncryptionConfiguration": resetTo(`{"Type": "AWS_OWNED_KEY"}`, Unverified),
+				"EncryptionConfiguration": resetTo(`{"Type": "AWS_OWNED_KEY"}`, cdkd(8040)).differs(),
 				"LoggingConfiguration":    resetTo(`{"Level": "OFF"}`, cdkd(8040)).differs(),
 				"TracingConfiguration":    resetTo(`{"Enabled": false}`, cdkd(8040)).differs(),
 			},

@@ -56,6 +56,103 @@ func TestCatalogListsEveryRemovableProperty(t *testing.T) {
 	t.Logf("%d of %d removals have a source", sourced, total)
 }
 
+// replacedWhole lists the structures of which no removed member stays, besides those of [catalog.SentWhole].
+// Their call replaces the whole structure, or the provider patches each member that differs.
+var replacedWhole = []string{
+	"ApiGateway::Deployment StageDescription",
+	"ApiGateway::Method Integration",
+	"ApiGateway::RestApi BodyS3Location",
+	"ApiGatewayV2::Api BodyS3Location",
+	"AutoScaling::AutoScalingGroup NotificationConfiguration",
+	"DynamoDB::GlobalTable TimeToLiveSpecification",
+	"DynamoDB::Table TimeToLiveSpecification",
+	"ECR::Repository LifecyclePolicy",
+	"EFS::FileSystem ReplicationConfiguration",
+	"KinesisFirehose::DeliveryStream DeliveryStreamEncryptionConfigurationInput",
+	"Lambda::Function FunctionScalingConfig",
+	"Lambda::Function RuntimeManagementConfig",
+	"Lambda::Version FunctionScalingConfig",
+	"S3::Bucket MetadataTableConfiguration",
+	"S3::Bucket NotificationConfiguration",
+	"S3::Bucket ObjectLockConfiguration",
+	"S3::Bucket PublicAccessBlockConfiguration",
+}
+
+// requiredMembers lists the members that no template can remove. The embedded schemas do not say so.
+var requiredMembers = []string{
+	"DynamoDB::Table ContributorInsightsSpecification.Enabled",
+	"DynamoDB::Table KinesisStreamSpecification.StreamArn",
+	"DynamoDB::Table PointInTimeRecoverySpecification.PointInTimeRecoveryEnabled",
+	"EFS::FileSystem BackupPolicy.Status",
+	"ElasticLoadBalancingV2::LoadBalancer MinimumLoadBalancerCapacity.CapacityUnits",
+	"IAM::User LoginProfile.Password",
+	"Kinesis::Stream StreamEncryption.EncryptionType",
+	"Kinesis::Stream StreamEncryption.KeyId",
+	"Lambda::Alias ProvisionedConcurrencyConfig.ProvisionedConcurrentExecutions",
+	"Route53::HostedZone QueryLoggingConfig.CloudWatchLogsLogGroupArn",
+	"S3::Bucket AccelerateConfiguration.AccelerationStatus",
+	"S3::Bucket MetadataConfiguration.JournalTableConfiguration",
+	"S3::Bucket OwnershipControls.Rules",
+	"S3::Bucket VersioningConfiguration.Status",
+}
+
+// An API that merges a structure keeps a removed member, unless the provider resets it.
+func TestCatalogListsEveryMemberOfASatellite(t *testing.T) {
+	unused := slices.Concat(replacedWhole, requiredMembers)
+	isListed := func(list []string, typ, path string) bool {
+		key := strings.TrimPrefix(typ, "AWS::") + " " + path
+		unused = difference(unused, []string{key})
+		return slices.Contains(list, key)
+	}
+	for _, r := range Resources() {
+		typ, _ := schema.Lookup(r.Type)
+		unhandled := r.Coverage(typ).Unhandled
+		for _, name := range satelliteProperties(r) {
+			shape := typ.Properties[name]
+			replaces := typ.Replaces(name) == schema.Replaces || catalog.Of(r.Type).Replacement.Replaces(name)
+			if shape == nil || replaces || catalog.SentWhole(r.Type, name) || isListed(replacedWhole, r.Type, name) {
+				continue
+			}
+			for _, member := range sortedNames(shape.Properties) {
+				path := name + "." + member
+				_, hasRow := catalog.Of(r.Type).Removals[path]
+				settable := !slices.Contains(unhandled, path) && !slices.Contains(typ.ReadOnly, name+"/"+member)
+				if !hasRow && settable && !isListed(requiredMembers, r.Type, path) {
+					t.Errorf("%s: add %s to Removals in the catalog", r.Type, path)
+				}
+			}
+		}
+	}
+	if len(unused) > 0 {
+		t.Errorf("these exceptions are not needed: %q", unused)
+	}
+}
+
+func satelliteProperties(r provider.Resource) (names []string) {
+	for _, s := range r.Satellites {
+		names = append(names, s.Properties...)
+	}
+	return names
+}
+
+// seemsToOmit says why a type clears a value although [onlyOmits] holds for its sample.
+var seemsToOmit = map[string]string{
+	"AWS::EC2::LaunchTemplate":       "the sample has no tags for the template itself",
+	"AWS::Events::EventBus":          "the sample's policy has no statement",
+	"AWS::Lambda::EventInvokeConfig": "its call replaces the whole configuration",
+}
+
+// onlyOmits reports whether the requests for a removal have nothing that those for the declaration lack.
+func onlyOmits(removal, declaration string) bool {
+	parts := func(requests string) (all []string) {
+		for _, part := range strings.FieldsFunc(requests, func(r rune) bool { return strings.ContainsRune(" \n,&", r) }) {
+			all = append(all, strings.Trim(part, "{}"))
+		}
+		return all
+	}
+	return len(difference(parts(removal), parts(declaration))) == 0
+}
+
 // A plan says whether removing a property resets it or leaves it unchanged, based on package
 // catalog. The requests that each provider sends must have that same effect.
 func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
@@ -126,6 +223,15 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 			if row.Effect == catalog.Keep && byDefault != nil && !needsRead {
 				if sent, err := writes(nil, byDefault, false); sent == "" || err != nil {
 					t.Errorf("%s %s: declaring the default after a removal sends nothing: %v", r.Type, path, err)
+				}
+			}
+			// CloudFormation usually keeps a value because AWS ignores its omission.
+			byKey := path == catalog.Of(r.Type).AttributeList.Property
+			if row.Differs && row.Effect == catalog.Clear && !byKey && seemsToOmit[r.Type] == "" {
+				removal, _ := writes(declared, nil, false)
+				declaration, _ := writes(nil, declared, false)
+				if onlyOmits(removal, declaration) {
+					t.Errorf("plans say that %s %s is cleared, but the update only omits it: %s", r.Type, path, removal)
 				}
 			}
 			undoes := row.Effect == catalog.Reset || row.Effect == catalog.Keep || (row.Effect == catalog.Clear && path != name)

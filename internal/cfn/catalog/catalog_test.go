@@ -11,6 +11,12 @@ import (
 	"github.com/org/cdkd-action/internal/cfn/schema"
 )
 
+// declaresPath reports whether a type has a dotted path, whose first property may be a list.
+func declaresPath(shape *schema.Type, dotted string) bool {
+	path := strings.ReplaceAll(dotted, ".", "/")
+	return shape.At(path) != nil || shape.At(strings.Replace(path, "/", "/*/", 1)) != nil
+}
+
 // Without this test, a misspelled type or property name in the catalog would be silently ignored.
 func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 	for typ, entry := range catalog.All() {
@@ -32,11 +38,20 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 			}
 		}
 		for path, row := range entry.Removals {
-			if path != "*" && shape.At(strings.ReplaceAll(path, ".", "/")) == nil && shape.At(strings.ReplaceAll(path, ".", "/*/")) == nil {
+			if path != "*" && !declaresPath(shape, path) {
 				t.Errorf("%s has no property %s", typ, path)
 			}
-			if row.Default != "" && row.Default.Value() == nil {
-				t.Errorf("%s %s: invalid JSON %s", typ, path, row.Default)
+			defaults := []catalog.JSON{row.Default}
+			if row.Case != nil {
+				defaults = append(defaults, row.Case.Then.Default)
+				if !declaresPath(shape, row.Case.Path) {
+					t.Errorf("%s has no property %s", typ, row.Case.Path)
+				}
+			}
+			for _, text := range defaults {
+				if text != "" && text.Value() == nil {
+					t.Errorf("%s %s: invalid JSON %s", typ, path, text)
+				}
 			}
 		}
 		for _, path := range entry.OrderedLists {

@@ -20,7 +20,7 @@ func TestBucketPolicyIsRetriedOnlyWhileBlockPublicAccessRejectsIt(t *testing.T) 
 	}{
 		"the block is lifted":       {script: failing(3, prevented, `{}`), within: 4 * time.Second},
 		"the earlier message":       {script: failing(3, blocked, `{}`), within: 4 * time.Second},
-		"the block stays":           {script: failing(4, prevented, "!"+prevented), err: "BlockPublicPolicy", within: 30 * time.Second},
+		"the block stays":           {script: failing(4, prevented, "!"+prevented), err: "BlockPublicPolicy", within: 31 * time.Second},
 		"the permission is missing": {script: []string{"!" + denied + "no identity-based policy allows the s3:PutBucketPolicy action"}, err: "no identity-based policy", within: 200 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -90,13 +90,13 @@ func (r *Repairer) Cascade(ctx context.Context, logicalID, typ string) error {
 			}
 		}
 	}
-	r.recordRemoved(ids[1:], RemovedBy+logicalID)
+	r.recordRemoved(ids[1:], deleted, RemovedBy+logicalID)
 	return nil
 }
 
-// recordRemoved removes resources that AWS has deleted from state, and waits for the save.
-func (r *Repairer) recordRemoved(logicalIDs []string, reason string) {
-	rows := r.inventory.Rows()
+// recordRemoved removes resources that AWS has deleted from state, and waits for the save. rows has their
+// entries from before they were read, because a concurrent step may have removed them since.
+func (r *Repairer) recordRemoved(logicalIDs []string, rows map[string]*state.Resource, reason string) {
 	for _, id := range logicalIDs {
 		r.report.Observe(notice(id, rows[id], reason))
 		r.executor.RecordDetached(rows[id])

@@ -32,6 +32,7 @@ func (r *Repairer) dropDeletedResolvers(ctx context.Context, update *provider.Re
 		return
 	}
 	var deleted []string
+	rows := map[string]*state.Resource{}
 	for id, row := range r.inventory.All() {
 		c := r.planned(id)
 		dropped := c != nil && c.Gone()
@@ -39,10 +40,10 @@ func (r *Repairer) dropDeletedResolvers(ctx context.Context, update *provider.Re
 			continue
 		}
 		if _, err := r.cloud.Read(ctx, id, row); errors.Is(err, provider.ErrNotFound) {
-			deleted = append(deleted, id)
+			deleted, rows[id] = append(deleted, id), row
 		}
 	}
-	r.recordRemoved(deleted, "it was removed by the update of "+update.LogicalID)
+	r.recordRemoved(deleted, rows, "it was removed by the update of "+update.LogicalID)
 }
 
 // noteSchemaChange notes the API of a step that may restore the fields which an unfinished deploy removed.

@@ -246,3 +246,15 @@ func TestRollbackUpdatesACustomResourceOnlyIfItsNewIDNamesNoSecondObject(t *test
 		})
 	}
 }
+
+func TestBucketThatAHandlersNewIDNamesIsNotTakenForNew(t *testing.T) {
+	h := startRenamingHandler(t, "other", "uploads")
+	h.S3.AddBucket("uploads", "us-east-1", "")
+	h.S3.PutObject("uploads", "v1/photo", nil)
+	h.deploy(thingWithReader("Custom::Thing", "old", ""))
+	site := handled("Site", "CDKBucketDeployment", `"DestinationBucketName": {"Ref": "X"}, "DestinationBucketKeyPrefix": "v1"`)
+	h.Declare(append(thingWithReader("Custom::Thing", "new", ""), site)...)
+	if st := h.Process().Deploy(); !strings.Contains(fmt.Sprint(st.Failures), "did not upload") {
+		t.Errorf("failures %+v, want a refusal to prune\n%s", st.Failures, &h.Output)
+	}
+}

@@ -21,7 +21,9 @@ func (l *operationLog) add(op *state.Operation) {
 	if op.ChangeType == state.OpCreate {
 		l.created[op.LogicalID] = true
 	}
-	if (op.ChangeType == state.OpCreate || staterow.Replaced(op)) && staterow.Existing(op) == nil {
+	// A handler's new ID may name something that has long existed, such as a bucket with objects.
+	replaced := staterow.Replaced(op) && !staterow.ReturnedNewID(op)
+	if (op.ChangeType == state.OpCreate || replaced) && staterow.Existing(op) == nil {
 		l.fresh[op.PhysicalID] = true
 	}
 }

@@ -141,6 +141,20 @@ func TestStackTagsOfADeployedTableWithOneReplicaTakeOneCall(t *testing.T) {
 	s.deploy(`"team": "a", "cost": "b"`, result.NoChange)
 }
 
+func TestStackTagsReachASecretWithOrWithoutReplicas(t *testing.T) {
+	t.Parallel()
+	s := newTaggedStack(t, sandbox.Moto, resource("Plain", "SecretsManager::Secret", `"Name": "plain"`),
+		resource("Copied", "SecretsManager::Secret", `"Name": "copied", "ReplicaRegions": [{"Region": "eu-west-1"}]`))
+	if warnings := s.deploy(`"team": "a"`, result.Success).Warnings; warnings != nil {
+		t.Errorf("got the warnings %q", warnings)
+	}
+	for _, id := range []string{"Plain", "Copied"} {
+		if tags := s.SavedState().Row(id).Properties.List("Tags"); len(tags) != 1 {
+			t.Errorf("%s has the tags %v, want the stack's", id, tags)
+		}
+	}
+}
+
 func actionsOf(log []sandbox.Request, service string) (actions []string) {
 	for _, r := range log {
 		if r.Service == service {

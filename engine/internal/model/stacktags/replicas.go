@@ -12,6 +12,16 @@ import (
 // replicaTags is the member that holds a replica's tags. A global table has no tags of its own.
 const replicaTags = "Tags"
 
+// taggedReplicas returns the property that lists a type's replicas, or "" unless each has its own tags.
+// Those of a secret do not.
+func taggedReplicas(typ *schema.Type) string {
+	property := catalog.Of(typ.Name).Replicas
+	if property == "" || typ.At(property+"/*/"+replicaTags) == nil {
+		return ""
+	}
+	return property
+}
+
 // addToReplicas adds tags to each element of the list property, as CloudFormation does.
 func addToReplicas(typ *schema.Type, property string, properties *value.Object, tags map[string]string) *value.Object {
 	replicas := slices.Clone(properties.List(property))
@@ -28,10 +38,14 @@ func addToReplicas(typ *schema.Type, property string, properties *value.Object, 
 	return tagged
 }
 
-// OnlyOwnTags reports whether a type has replicas, and the recorded ones have no tag keys other than those
+// OnlyOwnTags reports whether a type has replicas with tags, and the recorded ones have no keys other than those
 // that the template declares for them. Such a resource was deployed or imported without stack tags.
 func OnlyOwnTags(typ string, recorded, declared *value.Object) bool {
-	property := catalog.Of(typ).Replicas
+	if catalog.Of(typ).Replicas == "" {
+		return false
+	}
+	shape, _ := schema.Lookup(typ)
+	property := taggedReplicas(shape)
 	own := map[string]map[string]string{}
 	for _, v := range declared.List(property) {
 		replica, _ := v.(*value.Object)
@@ -53,7 +67,7 @@ func Of(typ *schema.Type, properties *value.Object) (all []any) {
 	if typ.TagProperty != "" {
 		all = append(all, properties.Value(typ.TagProperty))
 	}
-	for _, v := range properties.List(catalog.Of(typ.Name).Replicas) {
+	for _, v := range properties.List(taggedReplicas(typ)) {
 		if replica, _ := v.(*value.Object); replica.Has("Region") { // an undecided Fn::If has none
 			all = append(all, replica.Value(replicaTags))
 		}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/cfn/remote"
 	"github.com/org/cdkd-action/internal/cfn/schema"
 	"github.com/org/cdkd-action/internal/provider"
@@ -38,7 +37,7 @@ func Validate(tags map[string]string) error {
 // Add returns a resource's properties with the stack's tags added. A tag that the resource declares
 // itself takes precedence. Add skips types for which changing the tags would replace the resource.
 func Add(typ *schema.Type, properties *value.Object, tags map[string]string) *value.Object {
-	if replicas := catalog.Of(typ.Name).Replicas; replicas != "" {
+	if replicas := taggedReplicas(typ); replicas != "" {
 		return addToReplicas(typ, replicas, properties, tags)
 	}
 	property := typ.TagProperty

@@ -92,7 +92,7 @@ func (r rebasing) afterSending(name string, visible, unchanged bool) {
 	byElement := name == "Tags" || (shared && catalog.ConcernOf(name).Grants())
 	if !r.row.Properties.Has(name) {
 		removal := catalog.Of(typ).Removals.For(name)
-		hasOldValue := plan.Equal(nil, was, r.baseline.Value(name)) || (unchanged && r.awaitsRemoval(name, removal))
+		hasOldValue := plan.Equal(nil, was, r.baseline.Value(name)) || (unchanged && r.awaitsRemoval(name, was, removal))
 		stale := r.row.ProvisionedBy == state.BySDK && hasOldValue && removal.InDeploy(was) == removal
 		_, isScalar := value.Text(was)
 		switch {
@@ -122,10 +122,11 @@ func (r rebasing) afterSending(name string, visible, unchanged bool) {
 }
 
 // awaitsRemoval reports whether a removed property will read differently once its removal is visible. It
-// will not if it already has the default.
-func (r rebasing) awaitsRemoval(name string, removal catalog.Removal) bool {
+// will not if it already has the default, which AWS may return as what it stands for.
+func (r rebasing) awaitsRemoval(name string, was any, removal catalog.Removal) bool {
 	if removal.Effect == catalog.Reset {
-		return !hasDeclared(r.row.ResourceType, name, removal.Default.Value(), r.baseline)
+		byDefault := removal.Default.Value()
+		return !plan.Equal(nil, was, byDefault) && !hasDeclared(r.row.ResourceType, name, byDefault, r.baseline)
 	}
 	return catalog.Vanishes(r.row.ResourceType, name)
 }

@@ -45,6 +45,7 @@ func TestReadAfterARemovalCausesNoDrift(t *testing.T) {
 		},
 		"the default log group":              {typ: "Lambda::Function", before: `{"LoggingConfig":{"LogGroup":"/aws/lambda/f"}}`, read: logging},
 		"a setting that AWS does not return": {typ: "DynamoDB::Table", before: `{"TableClass":"STANDARD"}`, read: `{}`},
+		"a default that AWS resolves":        {typ: "ECS::Service", before: `{"PlatformVersion":"LATEST"}`, read: `{"PlatformVersion":"1.4.0"}`},
 		"a setting that a deploy keeps": {
 			typ: "DynamoDB::Table", before: `{"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`,
 			read: `{"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true,"RecoveryPeriodInDays":35}}`,

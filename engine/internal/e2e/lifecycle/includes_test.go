@@ -110,12 +110,22 @@ func TestIncludeOfAnotherObjectIsLeftToCloudFormation(t *testing.T) {
 	}
 }
 
-func TestIncludedAssetThatCannotBeCopiedIsReadWhereItIsPublished(t *testing.T) {
+func TestPublishedIncludeIsNotCopied(t *testing.T) {
 	t.Parallel()
 	s := startIncluding(t, `"s3://`+includedBucket+`/`+includedKey+`"`)
 	s.S3.PutObject(includedBucket, includedKey, []byte(includedText))
+	if _, err := planOfSlow(s); err != nil || s.CountRequests("PutObject") > 0 {
+		t.Errorf("got %v after %d uploads, want a plan without any", err, s.CountRequests("PutObject"))
+	}
+}
+
+func TestIncludedAssetThatCannotBeCopiedMustBePublished(t *testing.T) {
+	t.Parallel()
+	s := startIncluding(t, `"s3://`+includedBucket+`/`+includedKey+`"`)
 	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "cdkd-macro-expand-", Status: 403, Code: "AccessDenied"})
-	s.Want(s.Process().Deploy(), result.Success)
+	if _, err := planOfSlow(s); err == nil || !strings.Contains(err.Error(), "no object "+includedBucket) {
+		t.Errorf("got %v, want CloudFormation's error", err)
+	}
 	if !strings.Contains(s.Output.String(), "must already be published") {
 		t.Errorf("the log lacks the warning:\n%s", &s.Output)
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/org/cdkd-action/internal/aws/asset"
 	"github.com/org/cdkd-action/internal/aws/macro"
 	"github.com/org/cdkd-action/internal/cfn/template"
-	"github.com/org/cdkd-action/internal/provider"
 )
 
 // includedCopies holds temporary copies, in the state bucket, of the file assets that AWS::Include
-// reads. Macros are expanded before any asset is published, and a plan publishes none. CloudFormation
-// still inserts the files, so it alone decides how their YAML is read.
+// reads. Macros are expanded before any asset is published, and a plan publishes none. The copies are
+// made only after an expansion failed, because published files need no state bucket and no write.
+// CloudFormation still inserts the files, so it alone decides how their YAML is read.
 type includedCopies struct {
 	env   *run.Env
 	store *state.Store
@@ -27,6 +27,7 @@ type includedCopies struct {
 }
 
 // lend copies the file assets that t includes, and returns t's template with the copies' locations.
+// It returns nil if there are none.
 func (c *includedCopies) lend(ctx context.Context, t *Target) (*template.Template, error) {
 	account, err := c.env.Account(ctx)
 	if err != nil {
@@ -45,14 +46,14 @@ func (c *includedCopies) lend(ctx context.Context, t *Target) (*template.Templat
 		}
 		location, err := c.lendFile(ctx, files[i])
 		if err != nil {
-			return nil, fmt.Errorf("copy %s for AWS::Include: %w", files[i], err)
+			return nil, fmt.Errorf("could not copy %s to the state bucket for AWS::Include, so it must already be published: %w", files[i], err)
 		}
 		if location != "" {
 			include.Set("Location", location)
 		}
 	}
 	if c.removals == nil {
-		return t.Template, nil
+		return nil, nil
 	}
 	return template.Parse(t.Template.Name, []byte(value.JSON(body)))
 }
@@ -64,10 +65,6 @@ func (c *includedCopies) lendFile(ctx context.Context, f *asset.File) (string, e
 		return "", err
 	}
 	address, remove, err := c.env.Lender(c.store, c.warn)(ctx, macro.TemporaryName(), content)
-	if provider.AccessDenied(err) {
-		c.warn(fmt.Sprintf("could not copy %s to the state bucket for AWS::Include, so it must already be published: %v", f, err))
-		return "", nil
-	}
 	if err != nil {
 		return "", err
 	}

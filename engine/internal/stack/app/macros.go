@@ -38,16 +38,6 @@ func (t *Target) expandMacros(ctx context.Context, env *run.Env, store *state.St
 	warn := func(text string) {
 		env.Observe(run.Event{Kind: run.Warning, Stack: t.Name, Region: t.Region, Text: text})
 	}
-	copies := &includedCopies{env: env, store: store, warn: warn}
-	defer copies.remove()
-	sent, err := copies.lend(ctx, t)
-	if err != nil {
-		return err
-	}
-	body, err := value.Marshal(sent.Body)
-	if err != nil {
-		return err
-	}
 	x := macro.Expander{
 		Client:  provider.Client(env.Session(t.Region), cloudformation.NewFromConfig),
 		Upload:  env.Lender(store, warn),
@@ -55,7 +45,23 @@ func (t *Target) expandMacros(ctx context.Context, env *run.Env, store *state.St
 		Cleanup: env.Config.Window.Cleanup, Warn: warn,
 	}
 	env.Observe(run.Event{Kind: run.Detail, Stack: t.Name, Region: t.Region, Text: "expanding macros with CloudFormation"})
-	expanded, err := x.Expand(ctx, sent, body, t.Parameters)
+	expand := func(sent *template.Template) (*template.Template, error) {
+		body, err := value.Marshal(sent.Body)
+		if err != nil {
+			return nil, err
+		}
+		return x.Expand(ctx, sent, body, t.Parameters)
+	}
+	expanded, err := expand(t.Template)
+	if err != nil && ctx.Err() == nil {
+		copies := &includedCopies{env: env, store: store, warn: warn}
+		defer copies.remove()
+		if lent, lendErr := copies.lend(ctx, t); lendErr != nil {
+			warn(lendErr.Error())
+		} else if lent != nil {
+			expanded, err = expand(lent)
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -34,9 +34,7 @@ func startIncluding(t *testing.T, location string) *enginetest.Stack {
 		"Assets": {"type": "cdk:asset-manifest", "properties": {"file": "assets.json"}},
 		"Slow": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region",
 			"dependencies": ["Assets"], "properties": {"templateFile": "Slow.template.json"}}}}`)
-	s.Write("assets.json", `{"version": "48.0.0", "files": {"0123abcd": {"source": {"path": "asset.yaml", "packaging": "file"},
-		"destinations": {"current": {"bucketName": "cdk-hnb659fds-assets-${AWS::AccountId}-${AWS::Region}", "objectKey": "`+includedKey+`"}}}}}`)
-	s.Write("asset.yaml", includedText)
+	writeIncluded(s, includedKey, includedText)
 	var processed, failure string
 	scriptedService(s, "cloudformation", func(form url.Values) string {
 		switch form.Get("Action") {
@@ -66,6 +64,12 @@ func startIncluding(t *testing.T, location string) *enginetest.Stack {
 	return s
 }
 
+func writeIncluded(s *enginetest.Stack, key, text string) {
+	s.Write("assets.json", `{"version": "48.0.0", "files": {"0123abcd": {"source": {"path": "asset.yaml", "packaging": "file"},
+		"destinations": {"current": {"bucketName": "cdk-hnb659fds-assets-${AWS::AccountId}-${AWS::Region}", "objectKey": "`+key+`"}}}}}`)
+	s.Write("asset.yaml", text)
+}
+
 func planOfSlow(s *enginetest.Stack) (*result.Run, error) {
 	selection := engine.Selection{Assembly: s.Dir, Selection: assembly.Selection{All: true}}
 	return s.Process().Engine.Diff(s.T.Context(), engine.DiffOptions{Selection: selection})
@@ -92,7 +96,9 @@ func TestIncludedFileAssetIsExpandedBeforeItIsPublished(t *testing.T) {
 			}
 			s.Want(s.Process().Deploy(), result.Success)
 			s.Want(s.Process().Deploy(), result.NoChange)
-			s.Write("asset.yaml", strings.Replace(includedText, "first", "second", 1))
+			const editedKey = "4567abcd.yaml" // the CDK's key is a hash of the content
+			writeIncluded(s, editedKey, strings.Replace(includedText, "first", "second", 1))
+			s.Edit(includedKey, editedKey)
 			s.Want(s.Process().Deploy(), result.Success)
 			if got := s.Parameter("It"); got != "second" {
 				t.Errorf("got the value %q, want that of the edited file", got)

@@ -50,3 +50,23 @@ func TestWriteToABusyDatabaseIsRepeated(t *testing.T) {
 		})
 	}
 }
+
+func TestReplicaDoesNotWaitForASourceThatStaysUnavailable(t *testing.T) {
+	const replica = `{"SourceDBInstanceIdentifier": "source"}`
+	refusal := scriptedRefusal(observed.ReplicaSourceBusy)
+	read := func(status string) string { return `{"DBInstances": [{"DBInstanceStatus": "` + status + `"}]}` }
+	lasting := func(status string) responses { return responses{"DescribeDBInstances": {read(status)}} }
+	passing := func(firstRead string) responses {
+		return responses{
+			"CreateDBInstanceReadReplica": {refusal, `{"DBInstance": {"DBInstanceIdentifier": "res"}}`},
+			"DescribeDBInstances":         {firstRead, read("available")},
+		}
+	}
+	unsent := []string{"CreateDBInstanceReadReplica"}
+	runExchanges(t, map[string]exchange{
+		"stopped":    {typ: "RDS::DBInstance", after: replica, responses: lasting("stopped"), lacks: unsent, err: "source is stopped"},
+		"failed":     {typ: "RDS::DBInstance", after: replica, responses: lasting("failed"), lacks: unsent, err: "source is failed"},
+		"backing up": {typ: "RDS::DBInstance", after: replica, responses: passing(read("backing-up"))},
+		"unreadable": {typ: "RDS::DBInstance", after: replica, responses: passing("!AccessDenied: no")},
+	})
+}

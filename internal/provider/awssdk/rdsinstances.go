@@ -2,6 +2,8 @@ package awssdk
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -146,6 +148,9 @@ func createReadReplica(ctx context.Context, r *provider.Request) (*types.DBInsta
 	if err != nil {
 		return nil, err
 	}
+	if err := checkReplicaSource(ctx, r); err != nil {
+		return nil, err
+	}
 	out, err := rdsOnce(r.Session).CreateDBInstanceReadReplica(ctx, in)
 	if invalidCombination(err, "parameter group can't be specified") {
 		in.DBParameterGroupName = nil
@@ -155,6 +160,21 @@ func createReadReplica(ctx context.Context, r *provider.Request) (*types.DBInsta
 		return nil, err
 	}
 	return out.DBInstance, nil
+}
+
+// checkReplicaSource fails if the source instance has a status that does not pass by itself. RDS refuses such a
+// source in the same words as a busy one, for which the create waits. A source that cannot be read passes.
+func checkReplicaSource(ctx context.Context, r *provider.Request) error {
+	source := *r
+	source.PhysicalID = text(r.Properties, "SourceDBInstanceIdentifier")
+	if source.PhysicalID == "" {
+		return nil
+	}
+	status, _, _ := databaseAvailable.Read(ctx, &source)
+	if status == "stopping" || status == "stopped" || slices.Contains(databaseFailed, status) {
+		return fmt.Errorf("the status of the source database %s is %s: make it available, then deploy again", source.PhysicalID, status)
+	}
+	return nil
 }
 
 // databaseDeleted waits for an instance to be gone.

@@ -254,6 +254,10 @@ func updateCache(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 		}
 	}
 	_, err = cacheClient(r.Session).ModifyCacheCluster(ctx, in)
+	movesNodes := d.Changed("PreferredAvailabilityZones") && d.New.Has("PreferredAvailabilityZones") && !d.Changed("NumCacheNodes")
+	if movesNodes && !r.Rollback { // the request has no zones for existing nodes, so AWS has not compared them
+		return provider.Updated{}, err
+	}
 	return provider.Updated{}, ignoreUnchanged(r, d, err)
 }
 

@@ -43,6 +43,11 @@ func TestUpdateSucceedsIfAWSAlreadyHasItsValues(t *testing.T) {
 			typ: "ElastiCache::CacheCluster", before: `{"VpcSecurityGroupIds": ["g"]}`, after: `{"VpcSecurityGroupIds": []}`,
 			responses: responses{"ModifyCacheCluster": {sameCache}}, err: "No modifications",
 		},
+		"other zones for a cache's existing nodes": {
+			typ: "ElastiCache::CacheCluster", before: `{"NumCacheNodes": 1, "PreferredAvailabilityZones": ["a"]}`,
+			after:     `{"NumCacheNodes": 1, "PreferredAvailabilityZones": ["b"]}`,
+			responses: responses{"ModifyCacheCluster": {sameCache}}, err: "No modifications",
+		},
 		"a database's class": {
 			typ: "RDS::DBInstance", before: `{"DBInstanceClass": "a"}`, after: `{"DBInstanceClass": "b"}`, wait: provider.WaitNone,
 			responses: responses{"ModifyDBInstance": {scriptedRefusal(observed.SameDBInstance)}, "DescribeDBInstances": {`{"DBInstances": [{}]}`}},

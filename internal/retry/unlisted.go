@@ -70,7 +70,7 @@ func (p Policy) mayLackRole(a attempt) bool {
 
 // mayBeHeld reports whether a delete may have been refused because AWS still counts a former user.
 func (p Policy) mayBeHeld(a attempt) bool {
-	if p.Released == nil || terminal(a.err) || !p.mayPass(a.err) {
+	if p.Released == nil || a.took > slowAttempt || terminal(a.err) || !p.mayPass(a.err) {
 		return false
 	}
 	lasting := slices.ContainsFunc(chain(a.err), func(l link) bool {

@@ -54,6 +54,7 @@ func TestUnlistedRefusalIsRetriedOnlySoonAfterTheChange(t *testing.T) {
 		"the engine's own failure": {refusal: create, err: errors.New("no"), attempts: 1},
 		"a terminal refusal":       {refusal: create, err: Terminal(errorOf(observed.ProjectCannotUseConnection)), attempts: 1},
 		"a delete after 59s":       {refusal: remove, after: 59 * time.Second, attempts: 4},
+		"a delete that takes 61s":  {refusal: remove, each: 61 * time.Second, attempts: 1},
 		"a delete after a minute":  {refusal: remove, after: time.Minute, attempts: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -68,7 +68,7 @@ func (o *outline) sumUp() {
 		o.sumUpResult()
 	}
 	if undoesNothing(o.run) {
-		o.notes = append(o.notes, "The failed deploy left nothing that a rollback can undo. A rollback does not undo a successful deploy: to return to an earlier release, deploy its commit.")
+		o.notes = append(o.notes, "The failed deploy left no reversible change. A rollback does not undo a successful deploy: to return to an earlier release, deploy its commit.")
 	}
 	o.noteSkipped()
 	if n := o.warningCount(); n > 0 {

@@ -41,7 +41,9 @@ func errorOf(r observed.Refusal) error {
 	return err
 }
 
-func deletes(r observed.Refusal) bool { return strings.HasPrefix(r.Operation, "Delete") }
+func deletes(r observed.Refusal) bool {
+	return strings.HasPrefix(r.Operation, "Delete") || strings.HasPrefix(r.Operation, "Remove")
+}
 
 func always() bool { return true }
 

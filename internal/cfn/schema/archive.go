@@ -95,6 +95,7 @@ func newType(full string, f *schemafile.Type) *Type {
 		ConditionalCreateOnly: f.ConditionalCreateOnly,
 		ReadOnly:              f.ReadOnly,
 		WriteOnly:             f.WriteOnly,
+		SentOnChange:          f.SentOnChange,
 		Attributes:            slices.Clone(f.Attributes),
 		Transforms:            f.Transforms,
 		TagProperty:           f.TagProperty,

@@ -9,6 +9,7 @@
 package schema
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -33,6 +34,7 @@ type Type struct {
 	ConditionalCreateOnly []string // properties whose change may replace the resource
 	ReadOnly              []string // properties that AWS sets
 	WriteOnly             []string // properties that cannot be read back
+	SentOnChange          []string // the write-only properties that a patch omits while they are unchanged
 	Attributes            []string // the sorted names that Fn::GetAtt accepts, such as Endpoint.Port
 	TagProperty           string   // "" when the type takes no tags
 
@@ -147,6 +149,11 @@ func (t *Type) Settable(property string) bool {
 		}
 	}
 	return true
+}
+
+// Resent reports whether a path is write-only, and must be in every patch.
+func (t *Type) Resent(path string) bool {
+	return slices.Contains(t.WriteOnly, path) && !slices.Contains(t.SentOnChange, path)
 }
 
 // At returns the shape at a path, nil when the type has none there. "*" steps

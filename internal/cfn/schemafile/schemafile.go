@@ -38,7 +38,8 @@ type Type struct {
 	ConditionalCreateOnly []string `json:"cc,omitempty"`
 	ReadOnly              []string `json:"ro,omitempty"`
 	WriteOnly             []string `json:"wo,omitempty"`
-	Attributes            []string `json:"a,omitempty"` // Fn::GetAtt names that are not in ReadOnly
+	SentOnChange          []string `json:"oc,omitempty"` // the write-only paths that a patch omits while they are unchanged
+	Attributes            []string `json:"a,omitempty"`  // Fn::GetAtt names that are not in ReadOnly
 	TagProperty           string   `json:"t,omitempty"`
 	TimeoutMinutes        int      `json:"m,omitempty"`
 	DeleteFirst           bool     `json:"df,omitempty"`

@@ -65,7 +65,7 @@ func (d *difference) object(path []string, old, want *value.Object) {
 }
 
 func (d *difference) writeOnly(path []string) bool {
-	return d.typ != nil && slices.Contains(d.typ.WriteOnly, strings.Join(path, "/"))
+	return d.typ != nil && d.typ.Resent(strings.Join(path, "/"))
 }
 
 // hasWriteOnly reports whether a value contains a write-only property that a patch can set.

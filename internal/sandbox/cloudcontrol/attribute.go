@@ -26,6 +26,9 @@ func (s *Server) fill(region string, t *schema.Type, model map[string]any) {
 	if target, _ := model["ScalingTargetId"].(string); strings.Count(target, "|") == 2 {
 		model["ScalableDimension"] = strings.Split(target, "|")[1]
 	}
+	if t.Name == "AWS::SageMaker::Endpoint" && model["EndpointName"] == nil { // the handler names it
+		m.set(model, "EndpointName")
+	}
 	// If the resource has a name, use it in the generated ARNs, URLs and host names.
 	if name, ok := nameOf(t, model); ok {
 		m.unique = name

@@ -79,7 +79,7 @@ func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 
 func TestMeasuredFactsNameOnlyPathsInTheSchemas(t *testing.T) {
 	for _, typ := range schema.Names() {
-		paths := slices.Clone(catalog.NowUpdatable(typ))
+		var paths []string
 		for _, refused := range catalog.RefusedReads(typ) {
 			paths = append(paths, refused.Property)
 		}

@@ -3,23 +3,6 @@ package catalog
 // This file has the facts about registry types that were measured on AWS and that the embedded schemas
 // lack. go-to-k/cdkd reports the measurements.
 
-// NowUpdatable returns the schema paths that the embedded schema of a type marks as create-only,
-// although AWS has since made them updatable.
-func NowUpdatable(typ string) []string { return nowUpdatable[typ] }
-
-var nowUpdatable = map[string][]string{
-	"AWS::Batch::JobQueue":                  {"Tags"},
-	"AWS::Batch::SchedulingPolicy":          {"Tags"},
-	"AWS::EC2::CapacityReservation":         {"TagSpecifications"},
-	"AWS::EC2::CapacityReservationFleet":    {"TagSpecifications"},
-	"AWS::EC2::SpotFleet":                   {"SpotFleetRequestConfigData/LaunchTemplateConfigs", "SpotFleetRequestConfigData/OnDemandTargetCapacity"},
-	"AWS::EMR::InstanceFleetConfig":         {"InstanceTypeConfigs"},
-	"AWS::ElastiCache::ReplicationGroup":    {"ReplicasPerNodeGroup"},
-	"AWS::HealthLake::FHIRDatastore":        {"DatastoreName", "IdentityProviderConfiguration"},
-	"AWS::OpenSearchServerless::Collection": {"Tags"},
-	"AWS::SageMaker::UserProfile":           {"Tags"},
-}
-
 // A RefusedRead is a top-level property whose value Cloud Control reads from the service, and which the
 // service then refuses in an update, with a message that does not name the property.
 type RefusedRead struct {

@@ -108,9 +108,6 @@ func newType(full string, f *schemafile.Type) *Type {
 			p.Unordered = false
 		}
 	}
-	if updatable := catalog.NowUpdatable(full); updatable != nil {
-		t.CreateOnly = slices.DeleteFunc(slices.Clone(t.CreateOnly), func(path string) bool { return slices.Contains(updatable, path) })
-	}
 	if t.RefIdentifier == nil {
 		t.RefIdentifier = t.PrimaryIdentifier
 	}

@@ -30,6 +30,12 @@ func TestPhysicalIDsAreConvertedToPrimaryIdentifiers(t *testing.T) {
 		{"AWS::ApiGateway::Resource", "abc", `{"RestApiId":"api"}`, `{"ResourceId":"{{resolve:secretsmanager:user}}"}`, "api|abc"},
 		{"AWS::Events::Rule", "admin", `{}`, `{"Arn":"arn:rule/{{resolve:secretsmanager:user}}"}`, "arn:aws:events:eu-west-1:1:rule/admin"},
 		{"AWS::Events::Rule", "admin", `{}`, `{"Arn":"***"}`, "arn:aws:events:eu-west-1:1:rule/admin"},
+		// Earlier releases recorded these under an identifier with fewer parts, and dropped InstanceId.
+		{"AWS::SES::ConfigurationSetEventDestination", "d|set", `{"ConfigurationSetName":"set"}`, `{"Id":"d"}`, "d|set"},
+		{"AWS::SES::ConfigurationSetEventDestination", "d", `{"ConfigurationSetName":"set"}`, `{"Id":"d"}`, "d|set"},
+		{"AWS::ServiceDiscovery::Instance", "srv|generated", `{"ServiceId":"srv","InstanceId":"dropped"}`, `{"InstanceId":"generated"}`, "srv|generated"},
+		{"AWS::ServiceDiscovery::Instance", "generated", `{"ServiceId":"srv","InstanceId":"dropped"}`, `{"InstanceId":"generated"}`, "srv|generated"},
+		{"AWS::DataZone::ProjectMembership", "d|m|USER|p", `{"DomainIdentifier":"d","ProjectIdentifier":"p"}`, `{}`, "d|m|USER|p"},
 		{"AWS::Brand::New", "x", `{}`, `{}`, "x"},
 	} {
 		r := &provider.Request{Type: c.typ, PhysicalID: c.id, Properties: object(t, c.props), Attributes: object(t, c.attributes),

@@ -20,12 +20,16 @@ func TestEachRefreshRecordsTheMembersThatItAdds(t *testing.T) {
 	}{
 		{`{"p": {"Rules": {"i": {"d": "Rule"}}, "Late": {}}, "y": ["Late"], "d": {"Rule": {"p": {"Not": {"d": "Rule"}}}}}`, nil},
 		{`{"p": {"Rules": {"i": {"d": "Rule"}}, "Late": {}}, "d": {"Rule": {"p": {"Not": {"d": "Rule"}, "Mode": {}}}}}`, []string{"Late", "Rules/*/Mode"}},
-		{`{"p": {"Rules": {}, "Late": {}, "Abac": {"p": {"Status": {}}}}}`, []string{"Abac", "Late", "Rules/*/Mode"}},
+		{`{"p": {"Rules": {}, "Late": {}, "Abac": {"p": {"Status": {}}}}, "ro": ["Rules"]}`, []string{"Abac", "Late", "Rules/*/Mode"}},
+		{`{"p": {"Rules": {}}}`, []string{"Abac", "Late", "Rules", "Rules/*/Mode"}},
 	} {
 		var typ schemafile.Type
 		var b bytes.Buffer
 		types := map[string]*schemafile.Type{"AWS::S3::Bucket": &typ}
-		for _, err := range []error{json.Unmarshal([]byte(refresh.schema), &typ), recordAdditions(types, archive), schemafile.Write(&b, types), os.WriteFile(archive, b.Bytes(), 0o600)} {
+		previous, err := readPrevious(archive)
+		parseErr := json.Unmarshal([]byte(refresh.schema), &typ)
+		recordAdditions(types, previous)
+		for _, err := range []error{err, parseErr, schemafile.Write(&b, types), os.WriteFile(archive, b.Bytes(), 0o600)} {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -116,11 +116,6 @@ func (r Row) ref() (ref, missing string) {
 		return r.firstRecorded(id, name)
 	}
 	switch r.Type {
-	case "AWS::S3Tables::Table":
-		if strings.Contains(id, "|") {
-			return id[strings.LastIndexByte(id, '|')+1:], ""
-		}
-		return r.firstRecorded(id, "TableName", "Name")
 	case "AWS::Events::Rule":
 		if _, rule, ok := strings.Cut(id, ":rule/"); ok && isARN(id) {
 			return strings.ReplaceAll(rule, "/", "|"), ""
@@ -195,15 +190,13 @@ func (r Row) refBySchema() (ref, missing string) {
 	return ref, missing
 }
 
-func (r Row) firstRecorded(otherwise string, names ...string) (text, missing string) {
+func (r Row) firstRecorded(otherwise, name string) (text, missing string) {
 	for _, from := range []*value.Object{r.Attributes, r.Properties} {
-		for _, name := range names {
-			if text := from.String(name); text != "" && !placeholderARN(text) {
-				return text, ""
-			}
+		if text := from.String(name); text != "" && !placeholderARN(text) {
+			return text, ""
 		}
 	}
-	return otherwise, names[0]
+	return otherwise, name
 }
 
 func isARN(id string) bool { return strings.HasPrefix(id, "arn:") }

@@ -50,8 +50,11 @@ func (r Row) derive(name string) (string, bool) {
 			return r.AccountID + ".dkr.ecr." + r.Region + "." + partition.URLSuffix(r.Region) + "/" + id, true
 		}
 	case "AWS::Logs::LogGroup":
-		if name == "Arn" {
+		switch name {
+		case "Arn":
 			return r.arn("logs", "log-group:"+id+":*"), true
+		case "LogGroupArn":
+			return r.arn("logs", "log-group:"+id), true
 		}
 	case "AWS::ECS::Service":
 		return r.service(name)

@@ -6,6 +6,7 @@ func init() {
 			Ref: LastPart,
 		},
 		"AWS::S3Tables::Table": {
+			RefAttribute: "TableARN", // the cdkd CLI's physical ID is not the ARN
 			Data:         Durable,
 			OrderedLists: []string{"IcebergMetadata/IcebergPartitionSpec/Fields", "IcebergMetadata/IcebergSortOrder/Fields"},
 		},

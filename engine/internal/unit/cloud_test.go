@@ -59,10 +59,13 @@ func TestResourceTimeoutFollowsOverridesAndTypeDefaults(t *testing.T) {
 		"AWS::RDS::DBCluster":                 5 * time.Minute, // TypeTimeouts applies even if it is shorter
 		"AWS::RDS::DBInstance":                time.Hour,       // types that are known to be slow get an hour
 		"AWS::ElastiCache::CacheCluster":      time.Hour,
-		"AWS::Elasticsearch::Domain":          time.Hour,
+		"AWS::Elasticsearch::Domain":          270 * time.Minute,
 		"AWS::OpenSearchService::Domain":      36 * time.Hour, // the timeout in the type's schema
 		"AWS::AppConfig::Deployment":          1445 * time.Minute,
-		"AWS::Backup::RestoreTestingPlan":     30 * time.Minute, // a shorter timeout in the schema is ignored
+		"AWS::Backup::RestoreTestingPlan":     90 * time.Minute, // a shorter timeout in the schema is ignored
+		"AWS::DirectoryService::MicrosoftAD":  210 * time.Minute,
+		"AWS::Brand::New":                     90 * time.Minute,
+		"AWS::Budgets::Budget":                time.Hour, // through CloudFormation
 		"Custom::Thing":                       time.Hour,
 		"AWS::CloudFormation::CustomResource": time.Hour,
 	} {

@@ -63,10 +63,14 @@ func (c *Client) RowRequest(logicalID string, row *state.Resource) *provider.Req
 // defaultTimeout is the default value of the resource-timeout input.
 const defaultTimeout = 30 * time.Minute
 
+// handlerTimeout is the least that a Cloud Control operation gets by default. CloudFormation allows
+// 120 minutes, which would leave a generated deploy job no time to roll back.
+const handlerTimeout = 90 * time.Minute
+
 // Timeout returns the time limit of an operation on a resource type. A limit that the user set for
 // the type is used as is. The general resource-timeout is raised to the minimum that the type is
 // known to need. If resource-timeout has its default value, a Cloud Control type also gets at least
-// the handler timeout from its schema.
+// [handlerTimeout], and the handler timeout from its schema.
 func (c *Client) Timeout(typ string) time.Duration { return c.TimeoutVia(typ, "") }
 
 // TimeoutVia is like [Client.Timeout] for a resource whose provider is known. A table also gets its
@@ -77,9 +81,16 @@ func (c *Client) TimeoutVia(typ, provisionedBy string) time.Duration {
 		return exact
 	}
 	limit := max(options.ResourceTimeout, restype.MinTimeout(c.router, typ))
+	if options.ResourceTimeout != defaultTimeout {
+		return limit
+	}
+	hasSDKProvider := c.router.Driver(typ) != nil
+	if !hasSDKProvider && c.router.CloudControlRefusal(typ) == "" {
+		limit = max(limit, handlerTimeout)
+	}
 	isTable := catalog.Of(typ).Indexes != ""
-	byHandler := c.router.Driver(typ) == nil || (isTable && provisionedBy == state.ByCloudControl)
-	if shape, ok := c.router.Schema(typ); ok && options.ResourceTimeout == defaultTimeout && byHandler {
+	byHandler := !hasSDKProvider || (isTable && provisionedBy == state.ByCloudControl)
+	if shape, ok := c.router.Schema(typ); ok && byHandler {
 		return max(limit, shape.Timeout)
 	}
 	return limit

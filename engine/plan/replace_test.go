@@ -59,7 +59,7 @@ func TestPropertyChangesArePlannedAsUpdatesOrReplacements(t *testing.T) {
 		{"a nested path that differs", "AWS::EKS::Cluster", `{"KubernetesNetworkConfig":{"IpFamily":"ipv4","ElasticLoadBalancing":{"Enabled":true}}}`, `{"KubernetesNetworkConfig":{"IpFamily":"ipv6","ElasticLoadBalancing":{"Enabled":true}}}`, Replace},
 		{"a sibling of a nested path", "AWS::EKS::Cluster", `{"KubernetesNetworkConfig":{"IpFamily":"ipv4","ElasticLoadBalancing":{"Enabled":true}}}`, `{"KubernetesNetworkConfig":{"IpFamily":"ipv4","ElasticLoadBalancing":{"Enabled":false}}}`, Update},
 		{"the object around a nested path appears", "AWS::EKS::Cluster", `{}`, `{"KubernetesNetworkConfig":{"IpFamily":"ipv6"}}`, Replace},
-		{"a path through * replaces", "AWS::SageMaker::Cluster", `{"InstanceGroups":[{"InstanceType":"a","InstanceCount":1}]}`, `{"InstanceGroups":[{"InstanceType":"a","InstanceCount":2}]}`, Replace},
+		{"a path through * replaces", "AWS::SSMQuickSetup::ConfigurationManager", `{"ConfigurationDefinitions":[{"Type":"a","LocalDeploymentExecutionRoleName":"a"}]}`, `{"ConfigurationDefinitions":[{"Type":"a","LocalDeploymentExecutionRoleName":"b"}]}`, Replace},
 		{"an unresolved path may replace", "AWS::EKS::Cluster", `{"KubernetesNetworkConfig":{"IpFamily":"ipv4"}}`, `{"KubernetesNetworkConfig":{"Ref":"P"}}`, MayReplace},
 		{"an unresolved create-only value may replace", "AWS::EC2::Subnet", `{"VpcId":"vpc-1"}`, `{"VpcId":{"Ref":"Vpc"}}`, MayReplace},
 		{"a layer version is replaced on change", "AWS::Lambda::LayerVersion", `{"Description":"a"}`, `{"Description":"b"}`, Replace},

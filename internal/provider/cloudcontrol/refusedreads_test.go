@@ -68,7 +68,7 @@ func TestUpdateCorrectsRefusedValuesThatTheErrorDoesNotName(t *testing.T) {
 func TestPropertiesThatBecameUpdatableArePatched(t *testing.T) {
 	const group, before = "AWS::ElastiCache::ReplicationGroup", `{"ReplicationGroupDescription":"d","ReplicasPerNodeGroup":1}`
 	patch, err := lastPatch(t, group, before, before, `{"ReplicationGroupDescription":"d","ReplicasPerNodeGroup":2}`, "")
-	if want := `[{"op":"add","path":"/ReplicasPerNodeGroup","value":2}]`; err != nil || patch != want {
+	if want := `[{"op":"replace","path":"/ReplicasPerNodeGroup","value":2}]`; err != nil || patch != want {
 		t.Errorf("got error %v after the patch %s, want %s", err, patch, want)
 	}
 }

@@ -2,8 +2,12 @@ package awssdk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/provider"
@@ -12,6 +16,9 @@ import (
 // replicaRegion is the property that holds the replica's region after asOrdinaryTable has converted a
 // global table to an ordinary one.
 const replicaRegion = "ReplicaRegion"
+
+// allReplicas likewise holds the replicas, if there are several.
+const allReplicas = "AllReplicas"
 
 // A global table whose only replica is in the stack's region is deployed with the same calls as an
 // ordinary table. Two kinds are left to Cloud Control: tables with several replicas, which take
@@ -47,7 +54,29 @@ func globalTable() provider.Resource {
 		}
 		return create(ctx, r)
 	}
+	unprotect := res.Unprotect
+	res.Unprotect = func(ctx context.Context, r *provider.Request) error {
+		return errors.Join(unprotectOtherReplicas(ctx, r), unprotect(ctx, r))
+	}
 	return res
+}
+
+// unprotectOtherReplicas disables deletion protection in the other regions, because each replica has its own.
+func unprotectOtherReplicas(ctx context.Context, r *provider.Request) error {
+	var failures []error
+	for _, v := range r.Properties.List(allReplicas) {
+		replica, _ := v.(*value.Object)
+		region := replica.String("Region")
+		if region == r.Stack.Region {
+			continue
+		}
+		in := &dynamodb.UpdateTableInput{TableName: &r.PhysicalID, DeletionProtectionEnabled: aws.Bool(false)}
+		_, err := dynamoClient(r.Session).UpdateTable(ctx, in, func(o *dynamodb.Options) { o.Region = region })
+		if err != nil && !provider.HasCode(err, "ResourceNotFoundException") {
+			failures = append(failures, fmt.Errorf("in %s: %w", region, err))
+		}
+	}
+	return errors.Join(failures...)
 }
 
 // asOrdinaryTable converts a single-replica global table's properties to those of an ordinary table.
@@ -67,6 +96,9 @@ func asOrdinaryTable(props *value.Object) *value.Object {
 	}
 	if replica.Has("Region") {
 		out.Set(replicaRegion, replica.Value("Region"))
+	}
+	if replicas := props.List("Replicas"); len(replicas) > 1 {
+		out.Set(allReplicas, replicas)
 	}
 	if sse := props.Object("SSESpecification"); sse != nil {
 		sse = sse.Clone()

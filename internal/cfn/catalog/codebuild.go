@@ -42,6 +42,7 @@ func init() {
 		},
 		"AWS::CodeBuild::ReportGroup": {
 			MayLackHandlers: true,
+			Permissions:     []Permission{{OnDelete: true, If: "DeleteReports", Actions: "codebuild:DeleteReportGroup"}},
 		},
 		"AWS::CodeBuild::SourceCredential": {
 			MayLackHandlers: true,

@@ -58,6 +58,9 @@ func init() {
 		"AWS::ElastiCache::ServerlessCache": {
 			RestoredFrom: []string{"SnapshotArnsToRestore"},
 			Data:         Durable,
+			Permissions: []Permission{
+				{OnDelete: true, If: "FinalSnapshotName", Actions: "elasticache:CreateServerlessCacheSnapshot elasticache:DeleteServerlessCache elasticache:DescribeServerlessCaches"},
+			},
 
 			Backups: []Safeguard{{Path: "SnapshotRetentionLimit"}},
 		},

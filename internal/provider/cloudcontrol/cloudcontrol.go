@@ -42,7 +42,8 @@ type Options struct {
 	Schema func(typeName string) (*schema.Type, bool)
 	// DeleteDirectly returns a function that deletes a resource of the type through the service's
 	// own API, or nil. It is the fallback when Cloud Control's delete handler fails. The handler's
-	// error stands if the function returns [errors.ErrUnsupported].
+	// error stands if the function returns [errors.ErrUnsupported]. A delete with a final snapshot
+	// calls it instead of the handler, which would take none.
 	DeleteDirectly func(typeName string) func(context.Context, *provider.Request) error
 	// UpdateDirectly updates a resource through the service's own API. It is the fallback for a
 	// change that no Cloud Control patch can make. If it cannot make the change either, it changes
@@ -98,11 +99,18 @@ func (p *Provider) Create(ctx context.Context, r *provider.Request) (provider.Cr
 
 func (p *Provider) create(ctx context.Context, r *provider.Request, want *value.Object) (*types.ProgressEvent, error) {
 	token := p.attempts.token(r.Token)
-	out, err := client(r).CreateResource(ctx, &cloudcontrol.CreateResourceInput{
-		TypeName:     &r.Type,
-		DesiredState: aws.String(value.JSON(want)),
-		ClientToken:  optional(token),
-	})
+	send := func(props *value.Object) (*cloudcontrol.CreateResourceOutput, error) {
+		return client(r).CreateResource(ctx, &cloudcontrol.CreateResourceInput{
+			TypeName:     &r.Type,
+			DesiredState: aws.String(value.JSON(props)),
+			ClientToken:  optional(token),
+		})
+	}
+	named, added := withCreateName(want, r, token)
+	out, err := send(named)
+	if added && provider.HasCode(err, "ClientTokenConflictException") {
+		out, err = send(want) // an earlier release sent this token without a name
+	}
 	if err != nil {
 		return nil, unsupported(r, fmt.Errorf("create %s (%s): %w", r.LogicalID, r.Type, err))
 	}
@@ -144,7 +152,7 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	remnant := *r
 	remnant.PhysicalID, remnant.Token = f.Identifier, ""
 	// Never empty it: a bucket or repository with contents did not come from this create.
-	remnant.Properties = provider.Without(r.Properties, []string{"Tags", "EmptyOnDelete"})
+	remnant.Properties = provider.Without(r.Properties, []string{"Tags", "EmptyOnDelete", "DeleteReports"})
 	if _, err := p.Delete(ctx, &remnant); err != nil {
 		f.Remnant = f.Identifier
 		notice(r, fmt.Sprintf("%s (%s): the failed create left %s behind, which could not be deleted: %v", r.LogicalID, r.Type, f.Identifier, err))
@@ -179,6 +187,11 @@ func (p *Provider) patch(ctx context.Context, r *provider.Request, ops []any, al
 func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.Deleted, error) {
 	if r.PhysicalID == "" {
 		return provider.Deleted{}, fmt.Errorf("delete %s (%s): no physical ID in state", r.LogicalID, r.Type)
+	}
+	if r.FinalSnapshot != "" && p.DeleteDirectly != nil {
+		if remove := p.DeleteDirectly(r.Type); remove != nil {
+			return provider.Deleted{}, remove(ctx, r)
+		}
 	}
 	token := p.attempts.token(r.Token)
 	out, err := client(r).DeleteResource(ctx, &cloudcontrol.DeleteResourceInput{

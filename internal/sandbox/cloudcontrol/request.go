@@ -94,6 +94,9 @@ func (s *Server) start(region, operation string, t *schema.Type, id string, in *
 			return nil, exceptionf("ConcurrentOperationException", "There is already a resource operation in progress for %s with identifier %s", t.Name, id)
 		}
 	}
+	if refusal := s.refuseHandlerName(t.Name, in.DesiredState); refusal != nil {
+		finish = func() *handlerError { return refusal }
+	}
 	q := &request{
 		token: rand.Text(), clientToken: in.ClientToken, input: string(text), started: now, due: now.Add(s.delay), finish: finish,
 		region: region, operation: operation, t: t, id: id, reportID: operation != "CREATE", status: "IN_PROGRESS", changed: now,

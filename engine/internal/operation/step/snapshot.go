@@ -14,7 +14,7 @@ import (
 )
 
 // A SnapshotError reports that a resource was not deleted because it lacks the final
-// snapshot that its policy requires.
+// snapshot that its policy or a property requires.
 type SnapshotError struct {
 	LogicalID, Type string
 	Err             error // nil if no snapshot can be taken at all

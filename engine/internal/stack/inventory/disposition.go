@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/model/restype"
+	"github.com/org/cdkd-action/engine/internal/model/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/cfn/catalog"
@@ -150,6 +151,8 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	case refused:
 		v.action = Refuse
 	case plan.DeletionPolicy(typ, in.Row.Properties, v.Policy) == "Snapshot" && !consent.SkipSnapshot:
+		v.action = Snapshot
+	case staterow.DeclaresSnapshot(in.Row) && !consent.SkipSnapshot:
 		v.action = Snapshot
 	default:
 		v.action = Delete

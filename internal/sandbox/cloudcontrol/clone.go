@@ -12,7 +12,7 @@ func (s *Server) Clone() (*Server, error) {
 	defer s.mu.Unlock()
 	s.completeDueOperations()
 	c := New(Options{AccountID: s.account, Region: s.region, Now: s.now, Types: s.types, Delay: s.delay, Elsewhere: s.elsewhere, Recordings: s.recordings, Registry: s.registry})
-	c.deleteElsewhere = s.deleteElsewhere
+	c.deleteElsewhere, c.measuredReads = s.deleteElsewhere, s.measuredReads
 	// A shallow copy is enough, because a stored resource is replaced and never modified.
 	c.resources = maps.Clone(s.resources)
 	for _, q := range s.requests {

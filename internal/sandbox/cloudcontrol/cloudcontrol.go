@@ -7,7 +7,7 @@
 //
 // The schema is enforced: property names, scalar types, and required,
 // create-only, read-only and write-only properties. ARNs, IDs and addresses are generated, and
-// service-specific rules are not checked.
+// only a few measured rules of services are checked.
 //
 // An operation takes effect after Options.Delay. There is no background work: due operations
 // complete on the next request.
@@ -65,6 +65,8 @@ type Server struct {
 	requests  []*request // in order of arrival
 	failures  []*Failure
 	extended  bool // see ExtendModels
+
+	measuredReads bool // see AddMeasuredReads
 }
 
 type resourceKey struct{ region, typeName, id string }

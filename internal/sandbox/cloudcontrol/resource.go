@@ -37,6 +37,7 @@ func (s *Server) create(region string, t *schema.Type, in *input) (any, error) {
 			return &handlerError{code: "AlreadyExists", message: fmt.Sprintf("Resource of type '%s' with identifier '%s' already exists.", t.Name, id)}
 		}
 		s.recordings.complete(t, model)
+		s.addMeasuredReads(t.Name, model)
 		s.resources[at] = &resource{model: model}
 		return nil
 	})
@@ -74,6 +75,10 @@ func (s *Server) update(region string, t *schema.Type, in *input) (any, error) {
 	if err != nil {
 		return nil, exceptionf("ValidationException", "Invalid patch update: %v", err)
 	}
+	err = refuseDroppedMember(r.model, model)
+	if err != nil {
+		return nil, err
+	}
 	return s.start(region, "UPDATE", t, in.Identifier, in, func() *handlerError {
 		if s.resources[at] == nil {
 			return missing(t, in.Identifier)
@@ -81,7 +86,11 @@ func (s *Server) update(region string, t *schema.Type, in *input) (any, error) {
 		if invalid := cmp.Or(check(t, model), s.registry.check(t.Name, model)); invalid != "" {
 			return &handlerError{code: "InvalidRequest", message: "Model validation failed (" + invalid + ")"}
 		}
+		if refused := s.refuseUpdate(t.Name, model); refused != nil {
+			return refused
+		}
 		s.recordings.complete(t, model)
+		s.addMeasuredReads(t.Name, model)
 		s.resources[at] = &resource{model: model, copied: r.copied}
 		return nil
 	})

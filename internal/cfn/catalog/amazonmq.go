@@ -5,8 +5,9 @@ import "time"
 func init() {
 	register(entries{
 		"AWS::AmazonMQ::Broker": {
-			Timeouts: Timeouts{Create: time.Hour, Update: time.Hour, Delete: time.Hour},
-			Data:     Durable,
+			Timeouts:    Timeouts{Create: time.Hour, Update: time.Hour, Delete: time.Hour},
+			Credentials: []string{"Users"},
+			Data:        Durable,
 		},
 	})
 }

@@ -237,6 +237,9 @@ func init() {
 				"VpnGatewayId":      cleared(Unverified),
 			},
 		},
+		"AWS::EC2::VPNConnection": {
+			Credentials: []string{"VpnTunnelOptionsSpecifications"},
+		},
 		"AWS::EC2::VPNGatewayRoutePropagation": {
 			MayLackHandlers: true,
 		},

@@ -165,6 +165,7 @@ func scaling() []Owner {
 
 		{Host: target, Path: "MinCapacity", Rule: Sets, Feature: "its scheduled actions", From: []string{action + "MinCapacity"}},
 		{Host: target, Path: "MaxCapacity", Rule: Sets, Feature: "its scheduled actions", From: []string{action + "MaxCapacity"}},
+		{Host: scheduled, Path: "StartTime", Rule: Controls, Feature: "its recurrence", If: Setting{Path: "Recurrence"}},
 		{Host: scalingASG, Path: "MinSize", Rule: Sets, Type: scheduled, Names: "AutoScalingGroupName", From: []string{"MinSize"}},
 		{Host: scalingASG, Path: "MaxSize", Rule: Sets, Type: scheduled, Names: "AutoScalingGroupName", From: []string{"MaxSize"}},
 		{Host: scalingASG, Path: "DesiredCapacity", Rule: Scales, Type: scheduled, Names: "AutoScalingGroupName", From: sizes},

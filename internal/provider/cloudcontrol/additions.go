@@ -18,7 +18,7 @@ import (
 // and so does every declared value, which may have been changed on purpose. It returns the rejection
 // if there is nothing to remove, or if the run will retry the update anyway.
 func (u *update) retryWithoutAdditions(ctx context.Context, live *value.Object, rejection error) error {
-	added := u.additions(live, u.inDeclaredObject)
+	added := u.additions(live, func(path []string, _ any) bool { return u.inDeclaredObject(path) })
 	if added == nil || retry.ClassifierOf(ctx).Of(rejection) != retry.Final {
 		return rejection
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/cfn/schema"
 )
 
@@ -24,12 +25,29 @@ type difference struct {
 // types.
 //
 // Cloud Control applies the patch to the properties that it reads from the service. Those lack the
-// write-only properties, so every patch adds them again. A patch must not contain create-only or
-// read-only properties, even as unchanged members of an object that it replaces.
+// write-only properties, so every patch adds them again, except for [catalog.SentOnChange]. A patch
+// must not contain create-only or read-only properties, even as unchanged members of an object that it
+// replaces.
 func compare(typ *schema.Type, old, want *value.Object) *difference {
 	d := &difference{typ: typ}
 	d.object(nil, old, want)
+	if typ == nil {
+		return d
+	}
+	for _, name := range catalog.SentOnChange(typ.Name, want) {
+		if value.Equal(old.Value(name), want.Value(name)) {
+			d.omit(name)
+		}
+	}
 	return d
+}
+
+// omit drops the operations on a top-level property and its members.
+func (d *difference) omit(name string) {
+	d.ops = slices.DeleteFunc(d.ops, func(op any) bool { return propertyOf(op) == name })
+	if len(d.ops) == 0 {
+		d.ops = nil
+	}
 }
 
 func (d *difference) object(path []string, old, want *value.Object) {
@@ -148,12 +166,17 @@ func (d *difference) opsWithValue(name string, v any) []any {
 func (d *difference) properties() []string {
 	var names []string
 	for _, op := range d.ops {
-		name, _, _ := strings.Cut(strings.TrimPrefix(op.(*value.Object).String("path"), "/"), "/")
-		if name = unescape.Replace(name); !slices.Contains(names, name) {
+		if name := propertyOf(op); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// propertyOf returns the top-level name that a patch operation touches.
+func propertyOf(op any) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(op.(*value.Object).String("path"), "/"), "/")
+	return unescape.Replace(name)
 }
 
 var (

@@ -1,17 +1,20 @@
 package cloudcontrol
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cfn/catalog"
+	"github.com/org/cdkd-action/internal/provider"
 )
 
 // correctRefusedReads adds corrections for the live values that the catalog says the service refuses.
 // Each property is set to its declared value, or removed if it has none. It reports whether it added any.
 func (u *update) correctRefusedReads(live *value.Object) (corrected bool) {
-	for _, refused := range catalog.RefusedReads(u.r.Type) {
+	for _, refused := range slices.Concat(catalog.RefusedReads(u.r.Type), catalog.RespelledReads(u.r.Type, u.want)) {
 		path := []string{refused.Property}
 		read, isLive := live.Get(refused.Property)
 		declared, isDeclared := u.want.Get(refused.Property)
@@ -28,6 +31,26 @@ func (u *update) correctRefusedReads(live *value.Object) (corrected bool) {
 		corrected = true
 	}
 	return corrected
+}
+
+// computedRemovals returns the operations that remove the live [catalog.ComputedReads] that the template
+// does not declare. If the resource is missing or may not be read, the patch is sent without them.
+func (u *update) computedRemovals(ctx context.Context) (ops []any, _ error) {
+	names := catalog.ComputedReads(u.r.Type)
+	if names == nil {
+		return nil, nil
+	}
+	live, err := read(ctx, u.r, Identifier(u.r))
+	if err != nil && !provider.AccessDenied(err) && !errors.Is(err, provider.ErrNotFound) {
+		return nil, err
+	}
+	for _, name := range names {
+		path := []string{name}
+		if live.Has(name) && !u.want.Has(name) && !u.patches(path) {
+			ops = append(ops, value.NewObject("op", "remove", "path", pointer(path)))
+		}
+	}
+	return ops, nil
 }
 
 // unused reports whether a value is empty or only turns features off.

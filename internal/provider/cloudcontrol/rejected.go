@@ -11,6 +11,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 )
 
 // This file handles updates that AWS rejects because of values that are not in the template. Cloud
@@ -40,20 +41,60 @@ var securitySetting = regexp.MustCompile(`(?i)polic|principal|permission|role|au
 
 // rejectedAdditions returns the additions that AWS's error message (reason) names.
 func (u *update) rejectedAdditions(live *value.Object, reason string) [][]string {
-	return u.additions(live, func(path []string) bool { return mentions(reason, path) })
+	otherForms := u.otherForms(live, reason)
+	if otherForms != nil {
+		return otherForms
+	}
+	return u.additions(live, func(path []string, v any) bool {
+		return mentions(reason, path) || mentionsInAnyCase(reason, path[len(path)-1], v)
+	})
+}
+
+// policyOrKey matches a member of a JSON text that may hold a policy or a key.
+var policyOrKey = regexp.MustCompile(`(?i)"\w*(polic|key|encrypt)\w*":`)
+
+// otherForms returns the undeclared top-level objects and lists that AWS's error message (reason) names
+// together with a write-only property of the patch. A read returns some write-only properties in such
+// a form, and the handler accepts only one of the two.
+func (u *update) otherForms(live *value.Object, reason string) (paths [][]string) {
+	namesWriteOnly := slices.ContainsFunc(u.diff.properties(), func(name string) bool {
+		return u.diff.writeOnly([]string{name}) && hasWord(reason, name)
+	})
+	if !namesWriteOnly {
+		return nil
+	}
+	for name, v := range live.All() {
+		path := []string{name}
+		_, scalar := value.Text(v)
+		_, shared := catalog.SharedList(u.r.Type, name)
+		declared := u.want.Has(name) || u.isCredential(path) || u.patches(path)
+		fixed := u.diff.fixed(path) || u.diff.fixedBelow(path)
+		protects := securitySetting.MatchString(name) || policyOrKey.MatchString(value.JSON(v))
+		stays := scalar || shared || declared || fixed || protects
+		if !stays && hasWord(reason, name) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// isCredential reports whether a path is a credential. An update omits an unchanged one, which then looks
+// undeclared.
+func (u *update) isCredential(path []string) bool {
+	return len(path) == 1 && catalog.Of(u.r.Type).IsCredential(path[0])
 }
 
 // additions returns the selected paths of the removable live values that the template does not
 // declare. It skips paths that the patch already sets or removes.
-func (u *update) additions(live *value.Object, selected func(path []string) bool) (paths [][]string) {
+func (u *update) additions(live *value.Object, selected func(path []string, v any) bool) (paths [][]string) {
 	// declared holds every template value that may correspond to the live value v. AWS reorders
 	// lists, so any element of a list may be the match.
 	var visit func(at, inSchema []string, v any, declared []any)
 	visit = func(at, inSchema []string, v any, declared []any) {
-		if u.diff.fixed(inSchema) || u.patches(at) {
+		if u.diff.fixed(inSchema) || u.patches(at) || u.isCredential(at) {
 			return
 		}
-		if len(at) > 0 && inSchema[len(at)-1] != "*" && removable(at, v, declared) && selected(at) {
+		if len(at) > 0 && inSchema[len(at)-1] != "*" && removable(at, v, declared) && selected(at, v) {
 			paths = append(paths, at)
 			return
 		}
@@ -121,7 +162,7 @@ var wordBreak = regexp.MustCompile(`([a-z])([A-Z])`)
 // "kubernetesVersion" for Version.
 func mentions(reason string, path []string) bool {
 	parent, name := path[:len(path)-1], path[len(path)-1]
-	if strings.Contains(reason, "#/") || strings.Contains(reason, "#:") {
+	if fromValidator(reason) {
 		return strings.Contains(reason, "#"+pointer(path)+":") || strings.Contains(reason, "#"+pointer(parent)+": extraneous key ["+name+"]")
 	}
 	pattern := regexp.QuoteMeta(name)
@@ -129,6 +170,25 @@ func mentions(reason string, path []string) bool {
 		pattern = "(?i)" + spaced
 	}
 	found, _ := regexp.MatchString(pattern+`\b`, reason)
+	return found
+}
+
+func fromValidator(reason string) bool {
+	return strings.Contains(reason, "#/") || strings.Contains(reason, "#:")
+}
+
+// mentionsInAnyCase reports whether an AWS error message has the name of a property with the live value v,
+// in any case. A word such as "state" can occur by chance, so a value with content must be called a
+// parameter.
+func mentionsInAnyCase(reason, name string, v any) bool {
+	if !empty(v) {
+		name = "parameter " + name
+	}
+	return !fromValidator(reason) && hasWord(strings.ToLower(reason), strings.ToLower(name))
+}
+
+func hasWord(text, word string) bool {
+	found, _ := regexp.MatchString(`\b`+regexp.QuoteMeta(word)+`\b`, text)
 	return found
 }
 

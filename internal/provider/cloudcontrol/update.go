@@ -92,7 +92,7 @@ func (u *update) apply(ctx context.Context) error {
 			return err
 		}
 	}
-	err := u.send(ctx)
+	err := u.sendKeepingFixed(ctx)
 	if isPatchMismatch(err) {
 		live, readErr := u.p.Read(ctx, u.r)
 		if readErr != nil {
@@ -104,7 +104,7 @@ func (u *update) apply(ctx context.Context) error {
 			// are read again.
 			u.done = &types.ProgressEvent{}
 		}
-		err = u.send(ctx)
+		err = u.sendKeepingFixed(ctx)
 	}
 	return u.correct(ctx, err)
 }
@@ -153,7 +153,11 @@ func (u *update) send(ctx context.Context) (err error) {
 	if ops, err = u.keepingOthersEntries(ctx, ops); err != nil {
 		return err
 	}
-	u.done, err = u.p.patch(ctx, u.r, slices.Concat(u.corrections, ops), cmp.Or(u.allowance, outageAllowance))
+	computed, err := u.computedRemovals(ctx)
+	if err != nil {
+		return err
+	}
+	u.done, err = u.p.patch(ctx, u.r, slices.Concat(computed, u.corrections, ops), cmp.Or(u.allowance, outageAllowance))
 	return err
 }
 

@@ -33,6 +33,7 @@ const (
 	Commands           Link = "docs/reference/inputs.md#commands"
 	Providers          Link = "docs/reference/providers.md"
 	RoutingAnnotations Link = "docs/reference/providers.md#routing-annotations"
+	CloudControlLimits Link = "docs/reference/providers.md#changes-that-cloud-control-cannot-make"
 	State              Link = "docs/reference/state.md"
 )
 

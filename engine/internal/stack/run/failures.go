@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aws/smithy-go"
+
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -74,7 +76,14 @@ func Stopped(err error) bool {
 // rejectionRemedy returns the advice for an operation that AWS rejected, or "". The error's
 // page covers the rare case that the provider is at fault.
 func (r *Reporter) rejectionRemedy(c *plan.Change, err error) string {
-	switch page := r.env.Page(err); {
+	page := r.env.Page(err)
+	mayBeLimit := page == guide.AWSRefused && fromCloudControl(err)
+	limits := guide.CloudControlLimits.URL(r.env.Config.Version)
+	switch {
+	case mayBeLimit && c.Gone():
+		return "if the error persists, see " + limits
+	case mayBeLimit && c.Action == plan.Update:
+		return "check the properties, then deploy again; if CloudFormation accepts them, see " + limits
 	case c.Gone() && r.destroys():
 		return r.DenialRemedy(err) // the destroy adds its own next step
 	case c.Gone():
@@ -89,6 +98,12 @@ func (r *Reporter) rejectionRemedy(c *plan.Change, err error) string {
 		return "correct the name of the AWS managed policy; it must include the policy's path, such as service-role/"
 	}
 	return "check the properties, then deploy again; if CloudFormation accepts them, the linked page has a workaround"
+}
+
+// fromCloudControl reports whether Cloud Control, or one of its resource handlers, returned an error.
+func fromCloudControl(err error) bool {
+	call, ok := errors.AsType[*smithy.OperationError](err)
+	return Is[retry.HandlerError](err) || (ok && call.ServiceID == "CloudControl")
 }
 
 // OnFailure sets a function that [Reporter.Fail] calls to stop the work in progress; nil removes

@@ -32,6 +32,10 @@ func (e *evidence) isResent(u unplanned) bool {
 	if u.property == "PolicyDocument" && strings.HasSuffix(u.typ, "Policy") {
 		return true
 	}
+	// These handlers refuse the value that they read, so a corrected patch has the declared one.
+	if slices.Contains([]string{"AWS::Amplify::App CustomHeaders", "AWS::GuardDuty::Detector Features"}, u.typ+" "+u.property) {
+		return true
+	}
 	return u.property != "" && u.call.Service != "cloudcontrol" && inResentColumn(u.typ, u.property)
 }
 

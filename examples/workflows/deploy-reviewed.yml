@@ -40,7 +40,7 @@ jobs:
     concurrency:
       group: deploy-production
       queue: max # otherwise GitHub cancels all but one waiting job
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:

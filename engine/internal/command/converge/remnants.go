@@ -12,7 +12,6 @@ import (
 	"github.com/org/cdkd-action/engine/internal/operation/repair"
 	"github.com/org/cdkd-action/engine/internal/operation/step"
 	"github.com/org/cdkd-action/engine/internal/stack/checkpoint"
-	"github.com/org/cdkd-action/engine/internal/stack/inventory"
 	"github.com/org/cdkd-action/engine/internal/stack/ownership"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 	"github.com/org/cdkd-action/engine/plan"
@@ -181,7 +180,7 @@ func (r *Remnants) deleteIfOwned(ctx context.Context, op *state.Operation, runSt
 			"check its owner and delete it manually if it is not needed; it is no longer in the rollback journal")
 		return nil
 	}
-	verdict := step.Decide(r.stack, inventory.CurrentOf(op.LogicalID, row), inventory.OnRollback)
+	verdict := step.DecideFailedCreate(r.stack, op.LogicalID, row)
 	return r.repairer.Apply(ctx, step.Delete{Cause: step.Deploy, Instance: step.Untracked, LogicalID: op.LogicalID, Row: row, Verdict: verdict}).Failure()
 }
 

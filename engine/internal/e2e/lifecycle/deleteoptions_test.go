@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,6 +34,8 @@ func peekBody(r *http.Request) string {
 	return string(body)
 }
 
+var snapshotTime = regexp.MustCompile(`-\d{8}-\d{6}$`)
+
 // serverlessCaches answers ElastiCache's calls for the caches in the sandbox's Cloud Control.
 type serverlessCaches struct {
 	s        *enginetest.Stack
@@ -50,6 +53,7 @@ func (c *serverlessCaches) answer(r *http.Request) *http.Response {
 	defer c.s.Mu.Unlock()
 	form := enginetest.Must(url.ParseQuery(peekBody(r)))
 	action, name, status := form.Get("Action"), form.Get("ServerlessCacheName"), "available"
+	snapshot := snapshotTime.ReplaceAllString(form.Get("FinalSnapshotName"), "")
 	refuse := func(code string) *http.Response {
 		return scriptedResponse(r, 400, "<ErrorResponse><Error><Code>"+code+"</Code></Error></ErrorResponse>")
 	}
@@ -63,8 +67,10 @@ func (c *serverlessCaches) answer(r *http.Request) *http.Response {
 		return refuse("ServerlessCacheNotFoundFault")
 	case deletes && c.refusal != "":
 		return refuse(c.refusal)
+	case deletes && slices.Contains(c.deletes, name+" "+snapshot):
+		return refuse("ServerlessCacheSnapshotAlreadyExistsFault")
 	case deletes:
-		c.deletes, c.deleting = append(c.deletes, name+" "+form.Get("FinalSnapshotName")), 1
+		c.deletes, c.deleting = append(c.deletes, name+" "+snapshot), 1
 		c.s.CloudControl.Remove("us-east-1", typ, name)
 	}
 	return scriptedResponse(r, 200, fmt.Sprintf(
@@ -130,6 +136,8 @@ func TestDeclaredFinalSnapshotIsTakenOrTheDeleteIsRefused(t *testing.T) {
 						s.WantOnce("DeleteResource")
 					case s.CountRequests("DeleteResource") > 0:
 						t.Fatal("deleted through Cloud Control, without the snapshot")
+					case kind == "cache" && cause == "rollback":
+						want = []string{"one one-final"}
 					case kind == "cache":
 						want = []string{"one last"}
 					case !strings.Contains(text, "requires a final snapshot, which cannot be taken"), st.Outcome == result.Success:
@@ -143,6 +151,35 @@ func TestDeclaredFinalSnapshotIsTakenOrTheDeleteIsRefused(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+func TestRollbackLeavesTheDeclaredSnapshotNameToTheCacheWithData(t *testing.T) {
+	t.Parallel()
+	s, caches := startCaches(t)
+	s.Declare(enginetest.ThenQueue(fmt.Sprintf(serverlessCache, lastSnapshot))...)
+	s.FailAndRollBack()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Want(destroyWith(s, engine.DestroyOptions{}), result.Success)
+	if diff := cmp.Diff([]string{"one one-final", "one last"}, caches.deletes); diff != "" {
+		t.Errorf("deletes (-want +got):\n%s", diff)
+	}
+}
+
+func TestResourceLeftByFailedCreateNeedsNoDeclaredSnapshot(t *testing.T) {
+	t.Parallel()
+	for name, noRollback := range map[string]bool{"the rollback deletes it": false, "the next deploy deletes it": true} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := startCaches(t)
+			s.Declare(`"It": {"Type": "AWS::RedshiftServerless::Namespace", "Properties": {"NamespaceName": "one"` + lastSnapshot + `}}`)
+			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "NotStabilized", Remnant: true})
+			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "DELETE", Code: "AccessDenied"})
+			st := s.Process().DeployWith(engine.DeployOptions{NoRollback: noRollback})
+			if st.Outcome != result.Failed || st.RolledBack == noRollback {
+				t.Fatalf("got %+v, want a failure, and any rollback to finish", st)
+			}
+			s.Want(s.Process().Deploy(), result.Success)
+		})
 	}
 }
 

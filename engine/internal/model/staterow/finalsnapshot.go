@@ -15,9 +15,10 @@ func DeclaresSnapshot(row *state.Resource) bool {
 }
 
 // FinalSnapshotName returns the name of the final snapshot for a delete at the given time. That is the
-// declared name, unless it is a secret, which state does not have.
-func FinalSnapshotName(row *state.Resource, at time.Time) string {
-	if name := declaredSnapshot(row); name != "" && !HasSecret(name) {
+// declared name, unless it is a secret, which state does not have. A rollback does not use it either,
+// because only one snapshot can have it, and that must be of the resource that had the data.
+func FinalSnapshotName(row *state.Resource, rollback bool, at time.Time) string {
+	if name := declaredSnapshot(row); name != "" && !HasSecret(name) && !rollback {
 		return name
 	}
 	return plan.FinalSnapshotName(row.ResourceType, row.PhysicalID, at)

@@ -47,7 +47,7 @@ func (r *Repairer) DeleteFirst(ctx context.Context, c *plan.Change, old *state.R
 // DeletionPolicy keeps it.
 func (r *Repairer) DeleteFailedCreate(ctx context.Context, op *state.Operation) error {
 	row := &state.Resource{PhysicalID: op.PhysicalID, ResourceType: op.ResourceType, Properties: op.Properties, ProvisionedBy: op.ProvisionedBy, DeletionPolicy: op.DeletionPolicy}
-	verdict := step.Decide(r.stack, inventory.CurrentOf(op.LogicalID, row), inventory.OnRollback)
+	verdict := step.DecideFailedCreate(r.stack, op.LogicalID, row)
 	current := r.inventory.Row(op.LogicalID)
 	// A resource with the Snapshot policy is kept, because no snapshot can be taken after a failed
 	// create.

@@ -198,7 +198,7 @@ func (s Delete) request(ctx context.Context, x *Executor, effects SideEffects, p
 		return nil, err
 	}
 	if s.needsSnapshot() {
-		req.FinalSnapshot = staterow.FinalSnapshotName(s.Row, time.Now())
+		req.FinalSnapshot = staterow.FinalSnapshotName(s.Row, req.Rollback, time.Now())
 	}
 	return req, nil
 }

@@ -35,7 +35,7 @@ var deleteRemedies = []struct {
 	{[]string{"BucketNotEmpty"}, "empty the bucket, including all object versions (Empty in the S3 console)"},
 	{[]string{"RepositoryNotEmptyException"}, "delete its images, or force-delete the repository (`aws ecr delete-repository --force --repository-name NAME`)"},
 	{[]string{"HostedZoneNotEmpty"}, "delete all records in the zone, including delegations to subdomains, except the NS and SOA records of its own name"},
-	{[]string{"ServerlessCacheSnapshotAlreadyExistsFault"}, "delete the earlier snapshot that has the declared FinalSnapshotName; or take a snapshot manually and set skip-final-snapshot"},
+	{[]string{"ServerlessCacheSnapshotAlreadyExistsFault"}, "an earlier snapshot has the declared FinalSnapshotName: take one manually under another name and set skip-final-snapshot"},
 	{[]string{"DependencyViolation", "DeleteConflict", "DeleteConflictException", "ResourceInUse", "ResourceInUseException", "ResourceInUseFault", "InUseException"},
 		"remove the dependent resource outside this stack"},
 }

@@ -3,6 +3,7 @@ package step
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/model/staterow"
 	"github.com/org/cdkd-action/engine/internal/stack/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/stack/inventory"
 	"github.com/org/cdkd-action/engine/plan"
@@ -62,6 +63,16 @@ func DecideRollback(s *checkpoint.Stack, in inventory.Instance) inventory.Verdic
 		return Decide(s, in, inventory.OnLiveRollback)
 	}
 	return Decide(s, in, inventory.OnRollback)
+}
+
+// DecideFailedCreate determines whether the resource that a failed create left is deleted or kept. It has
+// no data, so a property that asks for a final snapshot does not apply.
+func DecideFailedCreate(s *checkpoint.Stack, logicalID string, row *state.Resource) inventory.Verdict {
+	if staterow.DeclaresSnapshot(row) {
+		row = row.Clone()
+		row.Properties = provider.Without(row.Properties, []string{catalog.FinalSnapshotProperty(row.ResourceType)})
+	}
+	return Decide(s, inventory.CurrentOf(logicalID, row), inventory.OnRollback)
 }
 
 // DecideDeposed determines whether the cleanup phase of plan p deletes or keeps a replaced

@@ -74,6 +74,8 @@ func (d *difference) object(path []string, old, want *value.Object) {
 		// not cleared this way, because an empty object could switch a feature on.
 		case d.writeOnly(p) && old.List(name) != nil:
 			d.ops, d.emptied = append(d.ops, operation("add", pointer(p), []any{})), append(d.emptied, p)
+		// Only a delete reads the name of a final snapshot, so AWS has nothing to remove.
+		case d.typ != nil && slices.Equal(p, []string{catalog.FinalSnapshotProperty(d.typ.Name)}):
 		case d.writeOnly(p):
 			d.removed = append(d.removed, strings.Join(p, "."))
 		default:

@@ -140,7 +140,7 @@ func TestDeclaredFinalSnapshotIsTakenOrTheDeleteIsRefused(t *testing.T) {
 						want = []string{"one one-final"}
 					case kind == "cache":
 						want = []string{"one last"}
-					case !strings.Contains(text, "requires a final snapshot, which cannot be taken"), st.Outcome == result.Success:
+					case !strings.Contains(text, "its FinalSnapshotName requires a final snapshot, which cannot be taken"), st.Outcome == result.Success:
 						t.Errorf("got %s, want a refusal:\n%s", st.Outcome, text)
 					case s.CountRequests("CreateResource") != 1:
 						t.Error("created a replacement before the refusal")
@@ -152,6 +152,19 @@ func TestDeclaredFinalSnapshotIsTakenOrTheDeleteIsRefused(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestRemovedFinalSnapshotNameNoLongerStopsTheDelete(t *testing.T) {
+	t.Parallel()
+	const namespace = `"It": {"Type": "AWS::RedshiftServerless::Namespace", "Properties": {"NamespaceName": "one"%s}}`
+	s, _ := startCaches(t)
+	for _, option := range []string{lastSnapshot, ""} {
+		s.Declare(fmt.Sprintf(namespace, option))
+		s.Want(s.Process().Deploy(), result.Success)
+	}
+	s.Want(s.Process().Deploy(), result.NoChange)
+	s.Want(destroyWith(s, engine.DestroyOptions{}), result.Success)
+	s.WantOnce("DeleteResource")
 }
 
 func TestRollbackLeavesTheDeclaredSnapshotNameToTheCacheWithData(t *testing.T) {

@@ -123,7 +123,7 @@ func (s Delete) admit(ctx context.Context, x *Executor, effects SideEffects) (wi
 func (s Delete) delete(ctx context.Context, x *Executor, effects SideEffects) (skipped string, err error) {
 	id, row := s.LogicalID, s.Row
 	if s.needsSnapshot() && !x.cloud.TakesSnapshot(row) {
-		return "", &SnapshotError{LogicalID: id, Type: row.ResourceType}
+		return "", cannotSnapshot(id, row)
 	}
 	decision, err := x.router.Recorded(id, row.ResourceType, row.ProvisionedBy)
 	if err != nil {

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/org/cdkd-action/engine/internal/model/staterow"
 	"github.com/org/cdkd-action/engine/internal/stack/inventory"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/provider"
 )
 
@@ -17,14 +19,19 @@ import (
 // snapshot that its policy or a property requires.
 type SnapshotError struct {
 	LogicalID, Type string
-	Err             error // nil if no snapshot can be taken at all
+	Property        string // the property that requires the snapshot, or "" if the policy does
+	Err             error  // nil if no snapshot can be taken at all
 }
 
 func (e *SnapshotError) Error() string {
 	if e.Err != nil {
 		return fmt.Sprintf("%s (%s) was not deleted because its final snapshot did not complete: %v", e.LogicalID, e.Type, e.Err)
 	}
-	return fmt.Sprintf("%s (%s) was not deleted: it requires a final snapshot, which cannot be taken", e.LogicalID, e.Type)
+	cause := "it"
+	if e.Property != "" {
+		cause = "its " + e.Property
+	}
+	return fmt.Sprintf("%s (%s) was not deleted: %s requires a final snapshot, which cannot be taken", e.LogicalID, e.Type, cause)
 }
 
 func (e *SnapshotError) Unwrap() error { return e.Err }
@@ -34,7 +41,19 @@ func (e *SnapshotError) Remedy() string {
 	if e.Err != nil {
 		return "rerun the command to wait for a snapshot in progress; or take one manually and set skip-final-snapshot"
 	}
+	if e.Property != "" {
+		return "take the snapshot manually and set skip-final-snapshot, which skips every final snapshot of that run"
+	}
 	return "take the snapshot manually and set skip-final-snapshot, or set the policy to Retain to keep the resource"
+}
+
+// cannotSnapshot returns the error for a resource whose provider cannot take its final snapshot.
+func cannotSnapshot(logicalID string, row *state.Resource) *SnapshotError {
+	err := &SnapshotError{LogicalID: logicalID, Type: row.ResourceType}
+	if staterow.DeclaresSnapshot(row) {
+		err.Property = catalog.FinalSnapshotProperty(row.ResourceType)
+	}
+	return err
 }
 
 func (s Delete) needsSnapshot() bool { return s.Verdict.Action() == inventory.Snapshot }

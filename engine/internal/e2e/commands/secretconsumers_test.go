@@ -50,7 +50,7 @@ func TestReplacedAccessKeyIsKeptWhileAnotherResourceUsesItsSecret(t *testing.T) 
 			step(s.Process().Deploy(), result.Success, 0)
 			step(s.Process().Deploy(), result.NoChange, 0)
 			write("2", `, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Holder"}`)
-			s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
+			s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "AccessDeniedException", Count: 1})
 			step(s.Process().Deploy(), result.Failed, 0)
 			// A retry fails too, because the new access key's secret was known only to the run that
 			// created the key.

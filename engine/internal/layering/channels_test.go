@@ -129,7 +129,7 @@ func TestRepairsAfterARevertNeedNoRevertMode(t *testing.T) {
 	readers := map[string]string{
 		"awssdk/ecsrollouts.go": "AWS::ECS::Service", "awssdk/ecsservices.go": "AWS::ECS::Service",
 		"awssdk/lambda.go": "AWS::Lambda::Function", "awssdk/lambdapublish.go": "AWS::Lambda::Function",
-		"awssdk/secretrollback.go": "AWS::SecretsManager::Secret",
+		"awssdk/s3lock.go": "AWS::S3::Bucket", "awssdk/secretrollback.go": "AWS::SecretsManager::Secret",
 	}
 	for _, form := range catalog.InlineForms() {
 		if slices.Contains(slices.Collect(maps.Values(readers)), form.Type) {

@@ -57,9 +57,10 @@ func TestRefAndAttributesOfEveryTypeIdentifyOnlyTheirResource(t *testing.T) {
 			}
 		}
 	}
-	want := strings.Fields(`AvailabilityZone AvailabilityZoneId AvailabilityZoneName CAIdentifier CanonicalHostedZoneID
+	want := strings.Fields(`AvailabilityZone AvailabilityZoneId AvailabilityZoneName AvailabilityZones CAIdentifier CanonicalHostedZoneID
 		CustomerEncryptionKeyArn DefaultIamRoleArn EncryptionConfigKeyArn EncryptionKey ExecutionRoleArn HostedZoneId
-		KmsKeyArn KmsKeyId LoadBalancerArns SecondaryAvailabilityZone SnsTopicArn SubnetId VpcId`)
+		KmsKeyArn KmsKeyId KmsKeyIdentifier LoadBalancerArns PreferredAvailabilityZone SecondaryAvailabilityZone SnsTopicArn
+		SubnetId SubnetIds VpcId VpcSubnetIds`)
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(ignored))); diff != "" {
 		t.Errorf("attributes that identify no resource (-want +got):\n%s", diff)
 	}

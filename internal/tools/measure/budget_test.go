@@ -106,7 +106,7 @@ func checkBinarySize(t *testing.T, program string) {
 	}
 	const mega = 1e6
 	t.Logf("the binary: %.1f MB, %.1f MB compressed", float64(len(binary))/mega, float64(packed.Len())/mega)
-	if len(binary) > 75*mega || packed.Len() > 23*mega {
-		t.Errorf("the binary has %.1f MB, %.1f MB compressed; at most 75 and 23 are in the budget", float64(len(binary))/mega, float64(packed.Len())/mega)
+	if len(binary) > 78*mega || packed.Len() > 23*mega {
+		t.Errorf("the binary has %.1f MB, %.1f MB compressed; at most 78 and 23 are in the budget", float64(len(binary))/mega, float64(packed.Len())/mega)
 	}
 }

@@ -32,6 +32,7 @@ func TestWaitingIsOptionalOnlyForSpecificResourceTypes(t *testing.T) {
 	want := map[string]provider.WaitMode{
 		"AWS::CloudFront::Distribution":             provider.WaitFull,
 		"AWS::AutoScaling::AutoScalingGroup":        provider.WaitFull,
+		"AWS::Lambda::EventSourceMapping":           provider.WaitFull,
 		"AWS::ECS::Service":                         provider.WaitRollouts,
 		"AWS::RDS::DBInstance":                      provider.WaitDefault,
 		"AWS::RDS::DBCluster":                       provider.WaitDefault,

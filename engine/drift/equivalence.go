@@ -202,7 +202,11 @@ func (c *comparer) unset(at place, v any) bool {
 	if members, ok := v.(*value.Object); ok {
 		return !slices.ContainsFunc(members.Keys(), func(name string) bool { return !c.unset(at.member(name), members.Value(name)) })
 	}
-	return v == nil || (meansUnset(v) && !c.zeroIsSet(at)) || c.suspended(at, v) || isRemovedLimit(at, v)
+	if v == nil {
+		return true
+	}
+	isEmpty := meansUnset(v) && !c.zeroIsSet(at)
+	return isEmpty || c.suspended(at, v) || isRemovedLimit(at, v)
 }
 
 // isRemovedLimit reports whether v is the -1 that removes a table's on-demand limit, and that DynamoDB

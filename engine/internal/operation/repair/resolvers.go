@@ -64,7 +64,8 @@ func (r *Repairer) noteSchemaChange(s step.Step) {
 
 func (r *Repairer) followsUnfinishedRun() bool {
 	found := r.stack.Presence()
-	return found.Journal || found.Pending || (r.parent != nil && r.parent.followsUnfinishedRun())
+	unfinished := found.Journal || found.Pending
+	return unfinished || (r.parent != nil && r.parent.followsUnfinishedRun())
 }
 
 // RecreatesLast reports whether a missing resource may return to state as it is. If so, [Repairer.RepairFamily]

@@ -13,22 +13,92 @@ const NOT_SECRET = [
   'accesscontrolallowcredentials',
 ];
 
+const ENVIRONMENT_WORDS = [
+  'prod', 'production', 'prd', 'live', 'preprod', 'nonprod', 'staging', 'stage', 'stg', 'dev', 'development', 'test', 'testing', 'qa', 'uat',
+  'sandbox', 'preview', 'demo',
+];
+
+// The shapes of engine/secret/shape.go. If a shape has a group, the credential is that part of the match.
+const CREDENTIALS = [
+  /-----BEGIN [A-Z ]*PRIVATE KEY-----/g,
+  /\b(?:AKIA|ASIA)[0-9A-Z]{16}\b/g,
+  /\bghs_[\w.-]{35,}[\w-]/g,
+  /\bgh[pousr]_[0-9A-Za-z]{20,}/g,
+  /\bgithub_pat_\w{20,}/g,
+  /\bglpat-[\w-]{20,}/g,
+  /\bnpm_[0-9A-Za-z]{30,}/g,
+  /\bxox[abeoprs]-[0-9A-Za-z-]{10,}/g,
+  /\bAIza[\w-]{35}/g,
+  /\b[rs]k_(?:live|test)_[0-9A-Za-z]{10,}/g,
+  /\bsk-[\w-]{20,}/g,
+  /\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g,
+  /\bbearer\s+([\w.~+/=-]{16,})/gi,
+  /\bBasic ([0-9A-Za-z+/]+[0-9A-Z][0-9A-Za-z+/=]{9,})/g,
+  /(?:hooks\.slack\.com\/[a-z]+\/|discord\.com\/api\/webhooks\/)([\w/-]{20,})/g,
+  /--password +["']?([^\s"'$({\\-][^\s"'\\]*)/g,
+  /:\/\/(?<=[A-Za-z][A-Za-z0-9+.-]*:\/\/)[^/\s:@]*:([^/\s@]+)@/g,
+  /(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*[=:]\s*("[^"]*"|'[^']*')/gi,
+  /(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*(?:=\s*|:\s+)([^\s"',;&)}\]{([]{4,})/gi,
+];
+
+const STAND_IN = /\{\{resolve:[^}]*\}\}|\$\{\w+\}|\barn:aws[^\s"',]*/g;
+
+const wordsOf = (name) => name.split(/[^\p{L}\p{Nd}]+|(?<=\p{Ll})(?=\p{Lu})|(?=\p{Lu}\p{Ll})/u).filter(Boolean).map((word) => word.toLowerCase());
+
+const isExempt = (name) => name === 'PWD' || name.startsWith('INPUT_') || wordsOf(name).some((word) => word === 'public' || word === 'publishable');
+
+function withoutEnvironment(name) {
+  const last = wordsOf(name).at(-1);
+  if (!ENVIRONMENT_WORDS.includes(last) || !name.toLowerCase().endsWith(last)) return name;
+  return name.slice(0, -last.length).replace(/[_.-]+$/, '');
+}
+
 function isSecretVariableName(name) {
-  if (name === 'PWD' || name.startsWith('INPUT_')) return false;
-  const words = name.split(/[^\p{L}\p{Nd}]+|(?<=\p{Ll})(?=\p{Lu})|(?=\p{Lu}\p{Ll})/u).filter(Boolean).map((word) => word.toLowerCase());
-  if (words.includes('public') || words.includes('publishable')) return false;
+  if (isExempt(name)) return false;
+  const stem = withoutEnvironment(name);
+  const words = wordsOf(stem);
   const endings = words.map((_, index) => words.slice(index).join(''));
   const endsIn = (list) => endings.some((ending) => list.includes(ending));
-  return /_KEY$/i.test(name) || (endsIn(SECRET_WORDS) && !endsIn(NOT_SECRET));
+  return /_KEY$/i.test(stem) || (endsIn(SECRET_WORDS) && !endsIn(NOT_SECRET));
+}
+
+function looksRandom(text) {
+  const longest = text.split(/[-_]/).reduce((a, b) => (b.length > a.length ? b : a));
+  const classChanges = [...longest.matchAll(/[A-Z]+|[a-z]+|\d+|[^A-Za-z\d]+/g)].length - 1;
+  return longest.length >= 16 && 2 * classChanges >= longest.length && /\d/.test(longest);
+}
+
+function isPath(text) {
+  const words = (text.match(/[A-Z]?[a-z]{2,}/g) ?? []).filter((word) => /[aeiouy]/i.test(word));
+  const slashes = text.split('/').length - 1;
+  return slashes > 0 && !text.includes('+') && 4 * (slashes + words.join('').length) >= 3 * text.length;
+}
+
+function isSecretAccessKey(text) {
+  const isIdOrHash = /^[0-9A-Za-z]*[0-9A-F]{8}$|^[0-9a-f]+$|\/[0-9a-f]{16}$/.test(text);
+  return /^[0-9A-Za-z/+]{40}$/.test(text) && !isIdOrHash && !isPath(text) && looksRandom(text);
+}
+
+function isCredential([match, part = match]) {
+  const text = part.replace(/^["']+|["']+$/g, '');
+  const length = Buffer.byteLength(text);
+  const isDistinctive = length >= 16 || (length >= 8 && /\d/.test(text));
+  return match.startsWith('sk-') ? looksRandom(match) : isDistinctive;
+}
+
+function hasCredential(value) {
+  const text = value.replace(STAND_IN, '{}');
+  return isSecretAccessKey(text) || CREDENTIALS.some((shape) => [...text.matchAll(shape)].some(isCredential));
 }
 
 const isReference = (value) => value.startsWith('{{resolve:') && value.indexOf('}}') === value.length - 2;
 
 function isSecretVariable(name, value) {
-  if (!isSecretVariableName(name) || value.startsWith('arn:') || isReference(value)) return false;
+  if (isExempt(name) || value.startsWith('arn:') || isReference(value)) return false;
   const { length } = [...value];
   const isMixed = /\d/.test(value) && /\p{L}/u.test(value);
-  return length >= 16 || (length >= 8 && isMixed);
+  const isLongEnough = length >= 16 || (length >= 8 && isMixed);
+  return (isSecretVariableName(name) && isLongEnough) || hasCredential(value);
 }
 
 module.exports = { isReference, isSecretVariable, isSecretVariableName };

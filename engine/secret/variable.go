@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,26 +11,82 @@ import (
 // The synth action has the same definitions in synth/secret-variables.cjs. Both are tested against
 // testdata/variables.json.
 
-// IsSecretVariable reports whether an environment variable of a job holds a secret, judging by its
-// name and value. Short values, ARNs and dynamic references are not secrets.
+// IsSecretVariable reports whether an environment variable holds a secret: its name suggests one and its value
+// is not short, or its value contains a credential, such as a URL's password. ARNs, dynamic references and
+// the variables that are named as public are not secrets.
 func IsSecretVariable(name, value string) bool {
-	if !IsSecretVariableName(name) || strings.HasPrefix(value, "arn:") || IsExpression(value) {
+	if isExemptVariable(name) || strings.HasPrefix(value, "arn:") || IsExpression(value) {
 		return false
 	}
 	length := utf8.RuneCountInString(value)
 	isMixed := strings.ContainsAny(value, "0123456789") && strings.ContainsFunc(value, unicode.IsLetter)
-	return length >= 16 || (length >= 8 && isMixed)
+	isLongEnough := length >= 16 || (length >= 8 && isMixed)
+	return (IsSecretVariableName(name) && isLongEnough) || hasCredential(value)
 }
 
 // IsSecretVariableName reports whether the name of an environment variable suggests a secret.
 func IsSecretVariableName(name string) bool {
+	if isExemptVariable(name) {
+		return false
+	}
+	stem := withoutEnvironment(name)
+	return SensitiveName(stem) || strings.HasSuffix(strings.ToUpper(stem), "_KEY")
+}
+
+func isExemptVariable(name string) bool {
 	// The shell sets PWD, and the runner passes an action's inputs as INPUT_NAME.
 	if name == "PWD" || strings.HasPrefix(name, "INPUT_") {
-		return false
+		return true
 	}
 	parts := words(name)
-	if slices.Contains(parts, "public") || slices.Contains(parts, "publishable") {
-		return false
+	return slices.Contains(parts, "public") || slices.Contains(parts, "publishable")
+}
+
+// One job synthesizes every environment, so their secrets get names such as API_TOKEN_PROD.
+var environmentWords = []string{
+	"prod", "production", "prd", "live", "preprod", "nonprod", "staging", "stage", "stg", "dev", "development", "test", "testing", "qa", "uat",
+	"sandbox", "preview", "demo",
+}
+
+// withoutEnvironment removes the last word of a name if that is an environment.
+func withoutEnvironment(name string) string {
+	parts := words(name)
+	if len(parts) == 0 {
+		return name
 	}
-	return SensitiveName(name) || strings.HasSuffix(strings.ToUpper(name), "_KEY")
+	last := parts[len(parts)-1]
+	if !slices.Contains(environmentWords, last) || !strings.HasSuffix(strings.ToLower(name), last) {
+		return name
+	}
+	return strings.TrimRight(name[:len(name)-len(last)], "_.-")
+}
+
+// standIn matches what a value may have in place of a credential: a dynamic reference, a placeholder or an ARN.
+var standIn = regexp.MustCompile(`\{\{resolve:[^}]*\}\}|\$\{\w+\}|\barn:aws[^\s"',]*`)
+
+// hasCredential matches more cautiously than [Discreet], because a false match fails a synthesis.
+func hasCredential(value string) bool {
+	text := standIn.ReplaceAllLiteralString(value, "{}")
+	if len(text) == 40 && secretKey.MatchString(text) && isRandomKey(text) && looksRandom(text) {
+		return true
+	}
+	return slices.ContainsFunc(credentials, func(c credential) bool { return c.isIn(text) })
+}
+
+// isIn reports whether text has a match whose secret part is distinctive, unlike that of postgres://me:postgres@localhost.
+func (c credential) isIn(text string) bool {
+	for _, match := range c.shape.FindAllStringSubmatch(text, -1) {
+		part := match[0]
+		if i := c.shape.SubexpIndex("keep"); i > 0 {
+			part = strings.TrimPrefix(part, match[i])
+		}
+		if i := c.shape.SubexpIndex("after"); i > 0 {
+			part = strings.TrimSuffix(part, match[i])
+		}
+		isOrdinaryName := slices.Contains(c.signs, "sk-") && !looksRandom(part) // such as the branch sk-123-fix-the-login-page
+		if !isOrdinaryName && IsDistinctive(strings.Trim(part, `"'`)) {
+			return true
+		}
+	}
+	return false
 }

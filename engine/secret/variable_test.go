@@ -3,6 +3,7 @@ package secret
 import (
 	"encoding/json"
 	"os"
+	"slices"
 	"testing"
 )
 
@@ -11,10 +12,11 @@ func TestSecretVariablesAreJudgedByNameAndValue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var cases []struct {
+	type variable struct {
 		Name, Value        string
 		SecretName, Secret bool
 	}
+	var cases []variable
 	if err := json.Unmarshal(data, &cases); err != nil {
 		t.Fatal(err)
 	}
@@ -24,6 +26,12 @@ func TestSecretVariablesAreJudgedByNameAndValue(t *testing.T) {
 		}
 		if got := IsSecretVariable(c.Name, c.Value); got != c.Secret {
 			t.Errorf("IsSecretVariable(%q, %q) = %t", c.Name, c.Value, got)
+		}
+	}
+	// The synth action has a copy of each shape, which only these cases hold to the original.
+	for _, c := range credentials {
+		if !slices.ContainsFunc(cases, func(v variable) bool { return v.Secret && !v.SecretName && c.shape.MatchString(v.Value) }) {
+			t.Errorf("no case is a secret because of the shape %s", c.shape)
 		}
 	}
 }

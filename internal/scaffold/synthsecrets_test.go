@@ -29,15 +29,17 @@ func TestTheActionJudgesVariablesAsTheProgramDoes(t *testing.T) {
 		}`)
 
 	// No table of cases would notice a word that only one list has.
-	lists, word := regexp.MustCompile(`(?s)(?:secretWords|notSecret|SECRET_WORDS|NOT_SECRET) = \[(?:\]string\{)?([^}\]]*)`), regexp.MustCompile(`\w+`)
-	wordsIn := func(file string) string {
+	lists, word := regexp.MustCompile(`(?s)(?:secretWords|notSecret|environmentWords|SECRET_WORDS|NOT_SECRET|ENVIRONMENT_WORDS) = \[(?:\]string\{)?([^}\]]*)`), regexp.MustCompile(`\w+`)
+	wordsIn := func(source string) string {
 		var all []string
-		for _, list := range lists.FindAllStringSubmatch(readText(t, file), -1) {
+		for _, list := range lists.FindAllStringSubmatch(source, -1) {
 			all = append(all, fmt.Sprint(word.FindAllString(list[1], -1)))
 		}
 		return fmt.Sprint(all)
 	}
-	if program, action := wordsIn("../../engine/secret/sensitive.go"), wordsIn("../../synth/secret-variables.cjs"); program != action || program == "[]" {
+	program := wordsIn(readText(t, "../../engine/secret/sensitive.go") + readText(t, "../../engine/secret/variable.go"))
+	action := wordsIn(readText(t, "../../synth/secret-variables.cjs"))
+	if program != action || program == "[]" {
 		t.Errorf("the program has the words\n%s\nand the action\n%s", program, action)
 	}
 }

@@ -23,11 +23,7 @@ func (s *step) checksPullRequest() bool {
 // checksFork reports whether that pull request is from a fork. A private repository can give forks a token
 // that could assume a role and comment, so the check does not rely on failures.
 func (s *step) checksFork() bool {
-	if !s.checksPullRequest() {
-		return false
-	}
-	pr, _, _ := github.PullRequestFromEnv(s.surface.Getenv) // the comment reports an unreadable event
-	return pr.Fork
+	return s.checksPullRequest() && isFork(s.surface)
 }
 
 // checkedPullRequest plans a pull request against state and its base branch. An error becomes the

@@ -140,6 +140,7 @@ func TestInitUsesAnExistingFileOfEnvironments(t *testing.T) {
 	wantText(t, printed, "Read the environments from cdkd-environments.json", true)
 	wantText(t, printed, "  test: test/** in account "+devAccount+", eu-west-1\n  live: live/** in account "+prodAccount+", us-east-1\n", true)
 	wantText(t, printed, "\n\n     gh variable set LIVE_ACCOUNT\n     gh variable set TEST_URL\n\n   Logs show these values.", true)
+	wantText(t, printed, "GitHub gives forks no variables", true)
 	for _, name := range []string{"synth", "manual"} {
 		if got := readJobs(t, opt.Dir, name).Env["TEST_URL"]; got != "${{ vars.TEST_URL }}" {
 			t.Errorf("%s sets TEST_URL to %q", name, got)

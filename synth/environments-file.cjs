@@ -4,6 +4,7 @@ const { Failure } = require('./annotations.cjs');
 
 const FILE = 'cdkd-environments.json';
 const MEMBERS = ['name', 'account', 'region', 'context', 'variables'];
+const MEMBER_THAT_SETS = { CDK_DEFAULT_ACCOUNT: 'account', CDK_DEFAULT_REGION: 'region', AWS_REGION: 'region', AWS_DEFAULT_REGION: 'region' };
 const REFERENCE = /^\$\{([A-Za-z_]\w*)\}$/;
 
 const quote = JSON.stringify;
@@ -86,7 +87,10 @@ function checkValues(environment) {
   demand(isEmptyOr(/^\d{12}$/, account), `the account ${quote(account)} must have 12 digits`);
   demand(isEmptyOr(/^[a-z]+(-[a-z]+)+-\d+$/, region), `the region ${quote(region)} must be a name such as us-east-1`);
   for (const [key] of context) demand(key !== '' && !key.includes('='), `${quote(key)} is not a context key`);
-  for (const [name] of variables) demand(/^[A-Za-z_]\w*$/.test(name), `${quote(name)} is not the name of a variable`);
+  for (const [name] of variables) {
+    demand(/^[A-Za-z_]\w*$/.test(name), `${quote(name)} is not the name of a variable`);
+    demand(!Object.hasOwn(MEMBER_THAT_SETS, name), `remove the variable ${name}, and set ${quote(MEMBER_THAT_SETS[name])} beside "name" instead`);
+  }
   return environment;
 }
 

@@ -40,6 +40,11 @@ var (
 	reference     = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)\}$`)
 )
 
+// memberThatSets lists the variables that only a member may set, so that every way to run the app agrees on them.
+var memberThatSets = map[string]string{
+	"CDK_DEFAULT_ACCOUNT": "account", "CDK_DEFAULT_REGION": "region", "AWS_REGION": "region", "AWS_DEFAULT_REGION": "region",
+}
+
 // Parse returns the environments in the file's order. The text may be in any encoding that
 // [userfile.Decode] accepts.
 func Parse(body []byte) ([]Environment, error) {
@@ -160,6 +165,9 @@ func (e Environment) checkValues() error {
 	for _, name := range slices.Sorted(maps.Keys(e.Variables)) {
 		if !validVariable.MatchString(name) {
 			return fmt.Errorf("%q is not the name of a variable", name)
+		}
+		if member := memberThatSets[name]; member != "" {
+			return fmt.Errorf("remove the variable %s, and set %q beside \"name\" instead", name, member)
 		}
 	}
 	return nil

@@ -52,6 +52,19 @@ func TestInvalidFilesAreRejected(t *testing.T) {
 	}
 }
 
+// The synth action would pass such a variable on, and a terminal's synthesis would replace it.
+func TestVariablesCannotSetTheAccountOrRegion(t *testing.T) {
+	for variable, member := range map[string]string{"CDK_DEFAULT_ACCOUNT": "account", "CDK_DEFAULT_REGION": "region", "AWS_REGION": "region", "AWS_DEFAULT_REGION": "region"} {
+		_, err := Parse([]byte(`{"environments": [{"name": "dev", "variables": {"` + variable + `": "${VALUE}"}}]}`))
+		if err == nil || !strings.Contains(err.Error(), `set "`+member+`"`) {
+			t.Errorf("%s: got %v, want the advice to set %s", variable, err, member)
+		}
+		if _, err := Parse([]byte(`{"environments": [{"name": "dev", "` + member + `": "${VALUE}"}]}`)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestOnlyAWholeValueReadsAVariable(t *testing.T) {
 	e := Environment{Name: "dev", Region: "${REGION}", Context: map[string]string{"whole": "${A}", "part": "x${A}"}}
 	job := map[string]string{"REGION": "eu-west-1", "A": "a"}

@@ -336,6 +336,7 @@ func TestTheActionReadsTheSameFilesAsTheProgram(t *testing.T) {
 		`"account": 111111111111`, `"account": "1"`, `"account": "${ACCOUNT}"`, `"account": "${DEV_API_URL}"`, `"account": "${EMPTY}"`,
 		`"context": null`, `"context": []`, `"context": {"a": true}`, `"context": {"a": "1", "a": "2"}`, `"context": {"a=b": ""}`, `"context": {"": ""}`,
 		`"context": {"a": "${toString}"}`, `"variables": {"A-B": ""}`, `"variables": {"A": "${NOT_SET_ANYWHERE}"}`, `"variables": {"AWS_REGION": "eu-west-1"}`,
+		`"variables": {"AWS_DEFAULT_REGION": ""}`, `"variables": {"CDK_DEFAULT_REGION": ""}`, `"variables": {"CDK_DEFAULT_ACCOUNT": ""}`, `"variables": {"constructor": ""}`,
 	} {
 		texts = append(texts, one(", "+members))
 	}

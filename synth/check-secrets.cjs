@@ -1,11 +1,16 @@
-// Fails if cdk.out has the value of a secret variable, or if an asset has a dynamic reference that a variable gave
-// the app. It runs with the app's variables, and its arguments are the app's context flags.
+// Fails if cdk.out has the value of a secret variable, or has a variable's dynamic reference where nothing would
+// resolve it. It runs with the app's variables, and its arguments are the app's context flags.
 const fs = require('node:fs');
 const zlib = require('node:zlib');
 const { printError } = require('./annotations.cjs');
-const { isReference, isSecretVariable } = require('./secret-variables.cjs');
+const { hasCredential, isReference, isSecretVariable } = require('./secret-variables.cjs');
 
 const CHUNK = 4 << 20;
+
+// Matches text that ends inside a dynamic reference or an ARN. The CDK joins an ARN from pieces, so its string may begin
+// after the partition or the account.
+const OPEN_NAME = /(\{\{resolve:|\barn:aws|:\d{12}:|["}]:(secret:|parameter))[\w:/.-]*$/;
+const MAX_OPEN_NAME = 512;
 
 const inJSON = (text) => JSON.stringify(text).slice(1, -1);
 
@@ -45,6 +50,8 @@ function secretSearch(label, name, value) {
     texts: spellings(value.trim().length >= 8 ? value.trim() : value),
     appliesTo: (file) => isDistinctive || !mayBeInPackage(file),
     counts: () => true,
+    // A variable such as DB_SECRET often has the name of a secret.
+    mayBeName: !hasCredential(value),
     message: (file) =>
       `The value of the ${label} is in ${file}. The assembly was not uploaded, because everyone who can read this repository could download it. ` +
       `Store the value in Secrets Manager and set ${name} to a reference such as {{resolve:secretsmanager:NAME}}, ` +
@@ -63,6 +70,21 @@ function referenceSearch(label, name, reference) {
   };
 }
 
+function encodedReferenceSearch(label, name, reference) {
+  const inURL = encodeURIComponent(reference);
+  return {
+    texts: [...inBase64(reference), inURL, inURL.replaceAll('%2F', '/')],
+    appliesTo: (file) => !isInArchive(file),
+    counts: () => true,
+    message: (file) =>
+      `The ${label} is a dynamic reference, and the app encoded it in ${file}. An encoded reference is not resolved, so its text would be used as the secret. ` +
+      `Store the encoded value in Secrets Manager and remove the encoding from the app, or read the secret at run time. If the text is intended, add ${name} to this action's public-variables input.`,
+  };
+}
+
+// The CDK's stack traces have the workspace's path, and with it the repository's name.
+const isInWorkspacePath = (value) => (process.env.GITHUB_WORKSPACE ?? '').includes(value);
+
 function searches() {
   const exempt = (process.env.SYNTH_PUBLIC_VARIABLES ?? '').replace(/#.*/g, '').split(/[\s,"'[\]]+/);
   const context = process.argv.slice(2).filter((flag) => flag.includes('=')).map((flag) => flag.split(/=(.*)/s));
@@ -72,8 +94,8 @@ function searches() {
   ];
   const all = [];
   for (const [label, name, value] of settings.filter(([, name]) => !exempt.includes(name))) {
-    if (isSecretVariable(name, value)) all.push(secretSearch(label, name, value));
-    if (isReference(value)) all.push(referenceSearch(label, name, value));
+    if (isSecretVariable(name, value) && !isInWorkspacePath(value)) all.push(secretSearch(label, name, value));
+    if (isReference(value)) all.push(referenceSearch(label, name, value), encodedReferenceSearch(label, name, value));
   }
   return all.map((search) => ({ ...search, needles: [...new Set(search.texts)].map((text) => Buffer.from(text)) }));
 }
@@ -87,9 +109,17 @@ function* files(directory) {
   }
 }
 
-const isIn = (bytes, search) => search.needles.some((needle) => bytes.includes(needle));
+function isIn(bytes, search, from = 0) {
+  const isName = (at) => search.mayBeName && OPEN_NAME.test(bytes.toString('latin1', Math.max(0, at - MAX_OPEN_NAME), at));
+  return search.needles.some((needle) => {
+    let at = bytes.indexOf(needle, from);
+    while (at >= 0 && isName(at)) at = bytes.indexOf(needle, at + 1);
+    return at >= 0;
+  });
+}
 
-// matches returns the searches that a file meets. Each chunk repeats the end of the previous one.
+// matches returns the searches that a file meets. Each chunk repeats the end of the previous one, which has already
+// searched the first MAX_OPEN_NAME bytes and knew what precedes them.
 function matches(file, wanted, buffer) {
   const found = new Set();
   const descriptor = fs.openSync(file, 'r');
@@ -97,7 +127,7 @@ function matches(file, wanted, buffer) {
     length = fs.readSync(descriptor, buffer, 0, buffer.length, position);
     const chunk = buffer.subarray(0, length);
     for (const search of wanted) {
-      if (isIn(chunk, search)) found.add(search);
+      if (isIn(chunk, search, position === 0 ? 0 : MAX_OPEN_NAME)) found.add(search);
     }
   }
   fs.closeSync(descriptor);
@@ -123,7 +153,7 @@ function* compressedFiles(archive, bytes) {
 function main() {
   const all = searches();
   if (all.length === 0) return;
-  const buffer = Buffer.alloc(CHUNK + Math.max(...all.flatMap(({ needles }) => needles.map(({ length }) => length))));
+  const buffer = Buffer.alloc(CHUNK + MAX_OPEN_NAME + Math.max(...all.flatMap(({ needles }) => needles.map(({ length }) => length))));
   const withoutSecrets = (text) => all.reduce((rest, { secret }) => (secret ? rest.replaceAll(secret, '***') : rest), text);
   const pending = new Set(all);
   const wantedIn = (file) => (isDeclaration(file) ? [] : [...pending].filter((search) => search.appliesTo(file)));

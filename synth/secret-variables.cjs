@@ -101,4 +101,4 @@ function isSecretVariable(name, value) {
   return (isSecretVariableName(name) && isLongEnough) || hasCredential(value);
 }
 
-module.exports = { isReference, isSecretVariable, isSecretVariableName };
+module.exports = { hasCredential, isReference, isSecretVariable, isSecretVariableName };

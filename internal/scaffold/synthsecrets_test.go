@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
@@ -68,7 +69,27 @@ func zipped(t *testing.T, name, text string) string {
 func TestAnAssemblyWithAJobsSecretIsNotUploaded(t *testing.T) {
 	const template, code, library = "Shop.template.json", "asset.1/index.js", "asset.1/node_modules/a/index.js"
 	const leak, unresolved = "The value of the variable API_KEY is in cdk.out/", "The variable API_KEY is a dynamic reference"
+	const encoded, secretName = "is a dynamic reference, and the app encoded it", "prod/shop/database"
+	const databaseURL, token = "postgres://shop:" + partnerKey + "@db.example.com/shop", "ghp_" + partnerKey
+	basicAuth := base64.StdEncoding.EncodeToString([]byte("user:" + keyReference))
 	for _, c := range []struct{ name, variable, inputs, file, text, want string }{
+		{"named for an environment", "API_TOKEN_PROD=" + partnerKey, "", template, partnerKey, "The value of the variable API_TOKEN_PROD"},
+		{"a URL with a password", "DATABASE_URL=" + databaseURL, "", template, databaseURL, "The value of the variable DATABASE_URL"},
+		{"a secret's name for an environment", "DB_SECRET_NAME_PROD=" + secretName, "", template, secretName, ""},
+		{"a secret's name in a reference", "API_KEY=" + secretName, "", template, "{{resolve:secretsmanager:" + secretName + ":SecretString:::}}", ""},
+		{"a secret's name in an ARN", "API_KEY=" + secretName, "", template, "arn:aws:secretsmanager:eu-west-1:111111111111:secret:" + secretName, ""},
+		{"a secret's name in an ARN after the partition", "API_KEY=" + secretName, "", template, `},":secretsmanager:eu-west-1:111111111111:secret:` + secretName, ""},
+		{"a secret's name in an ARN after the account", "API_KEY=" + secretName, "", template, `{"Ref":"AWS::AccountId"},":secret:` + secretName + "-??????", ""},
+		{"a secret's name in an ARN across two chunks", "API_KEY=" + secretName, "", code, strings.Repeat(" ", 4<<20-10) + "{{resolve:secretsmanager:" + secretName + strings.Repeat(" ", 1<<16), ""},
+		{"in a reference and elsewhere", "API_KEY=" + secretName, "", template, "{{resolve:secretsmanager:" + secretName + "}}" + secretName, leak},
+		{"after an ARN", "API_KEY=" + partnerKey, "", template, "arn:aws:sns:eu-west-1:111111111111:jobs," + partnerKey, leak},
+		{"after a reference to a user's name", "API_KEY=" + partnerKey, "", template, `{"Ref":"User"},":` + partnerKey, leak},
+		{"a token in place of a secret's name", "API_KEY=" + token, "", template, "{{resolve:secretsmanager:" + token + "}}", leak},
+		{"a reference in Base64", "API_KEY=" + keyReference, "", template, basicAuth, encoded},
+		{"a reference in Base64 in a bundle", "API_KEY=" + keyReference, "", code, basicAuth, encoded},
+		{"a reference in a URL's encoding", "API_KEY=" + keyReference, "", template, url.QueryEscape(keyReference), encoded},
+		{"an intended reference in Base64", "API_KEY=" + keyReference, "public-variables: API_KEY", template, basicAuth, ""},
+		{"a reference that only another environment uses", "API_KEY=" + keyReference, "", template, "{}", ""},
 		{"in a template", "API_KEY=" + partnerKey, "", template, partnerKey, leak + template},
 		{"in a Stage", "API_KEY=" + partnerKey + "\n", "", "assembly-Prod/" + template, partnerKey, leak},
 		{"in a bundle", "API_KEY=" + partnerKey, "", code, partnerKey, leak},
@@ -112,6 +133,14 @@ func TestAnAssemblyWithAJobsSecretIsNotUploaded(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The CDK's stack traces have the workspace's path, which has the repository's name.
+func TestAValueInTheWorkspacesPathIsNoSecret(t *testing.T) {
+	r := withApp(t, `echo "at $GITHUB_WORKSPACE/app.js" >cdk.out/Shop.metadata.json`)
+	r.Env = append(r.Env, "SONAR_PROJECT_KEY="+t.Name()) // a temporary directory is named for its test
+	r.run(synthJob("install: false"), "push")
+	wantText(t, r.uploaded()["Shop.metadata.json"], t.Name(), true)
 }
 
 func TestAnEnvironmentsSecretIsNotUploadedUntilItIsAReference(t *testing.T) {

@@ -38,6 +38,8 @@ type Selection struct {
 	anyParameters       bool // see WithAnyParameters
 	anyRegion           bool // see InAnyRegion
 	applyingTags        bool // see ApplyingTags
+
+	besideFailedAccounts bool // see BesideFailedAccounts
 }
 
 // ApplyingTags marks the selection of a command that deploys stack tags, or predicts such a deploy. It
@@ -117,6 +119,9 @@ func Open(ctx context.Context, env *run.Env, s Selection, parameters map[string]
 		}
 	}
 	wg.Wait()
+	if s.besideFailedAccounts {
+		stacks.setAsideFailedAccounts(ctx, storeErr)
+	}
 	if storeErr != nil && stacks.account(env) != nil {
 		return nil, storeErr
 	}

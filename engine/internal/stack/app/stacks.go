@@ -30,6 +30,7 @@ type Stacks struct {
 	accounts      []*AccountStacks
 	// references holds the references between all stacks of the assembly, selected or not.
 	references []assembly.Reference
+	unopened   error // see [Stacks.Unopened]
 
 	mu       sync.Mutex
 	reversed refgraph.Graph // see [AccountStacks.Reverse]

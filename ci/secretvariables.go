@@ -18,13 +18,15 @@ var notInLogicalID = regexp.MustCompile(`[^A-Za-z0-9]`)
 func (s *Surface) HideSecretVariables(variables, public []string) {
 	for _, variable := range variables {
 		name, v, _ := strings.Cut(variable, "=")
-		if !secret.IsSecretVariable(name, v) || slices.Contains(public, name) {
+		if slices.Contains(public, name) {
 			continue
 		}
-		s.secretVariables.AddDerived(v)
-		// The CDK builds some logical IDs from values, such as a subscription's from its URL.
-		if inID := notInLogicalID.ReplaceAllString(v, ""); secret.IsSecretVariable(name, inID) {
-			s.secretVariables.AddDerived(inID)
+		for _, text := range secret.InVariable(name, v) {
+			s.secretVariables.AddDerived(text)
+			// The CDK builds some logical IDs from values, such as a subscription's from its URL.
+			if inID := notInLogicalID.ReplaceAllString(text, ""); secret.IsDistinctive(inID) {
+				s.secretVariables.AddDerived(inID)
+			}
 		}
 	}
 }
@@ -33,6 +35,10 @@ func (s *Surface) HideSecretVariables(variables, public []string) {
 func (s *Surface) HideJobSecrets(in *Inputs) {
 	s.HideSecretVariables(slices.Concat(s.environ, in.Context), in.PublicVariables)
 }
+
+// ShowStackNames stops hiding the values of variables that are part of these names. In a command that a
+// report advises, a mask would be a wildcard that selects other stacks.
+func (s *Surface) ShowStackNames(names ...string) { s.secretVariables.AddPublic(names...) }
 
 // scrubReport is like scrub, but also hides the values of secret variables.
 func (s *Surface) scrubReport(text string) string { return s.secretVariables.Mask(s.scrub(text)) }

@@ -14,14 +14,21 @@ import (
 // IsSecretVariable reports whether an environment variable holds a secret: its name suggests one and its value
 // is not short, or its value contains a credential, such as a URL's password. ARNs, dynamic references and
 // the variables that are named as public are not secrets.
-func IsSecretVariable(name, value string) bool {
+func IsSecretVariable(name, value string) bool { return InVariable(name, value) != nil }
+
+// InVariable returns the secrets for which [IsSecretVariable] holds: the whole value if the name suggests a
+// secret, and otherwise only the credentials, because the rest may be ordinary settings.
+func InVariable(name, value string) []string {
 	if isExemptVariable(name) || strings.HasPrefix(value, "arn:") || IsExpression(value) {
-		return false
+		return nil
 	}
 	length := utf8.RuneCountInString(value)
 	isMixed := strings.ContainsAny(value, "0123456789") && strings.ContainsFunc(value, unicode.IsLetter)
 	isLongEnough := length >= 16 || (length >= 8 && isMixed)
-	return (IsSecretVariableName(name) && isLongEnough) || hasCredential(value)
+	if IsSecretVariableName(name) && isLongEnough {
+		return []string{value}
+	}
+	return credentialsIn(value)
 }
 
 // IsSecretVariableName reports whether the name of an environment variable suggests a secret.
@@ -64,17 +71,20 @@ func withoutEnvironment(name string) string {
 // standIn matches what a value may have in place of a credential: a dynamic reference, a placeholder or an ARN.
 var standIn = regexp.MustCompile(`\{\{resolve:[^}]*\}\}|\$\{\w+\}|\barn:aws[^\s"',]*`)
 
-// hasCredential matches more cautiously than [Discreet], because a false match fails a synthesis.
-func hasCredential(value string) bool {
+// credentialsIn matches more cautiously than [Discreet], because a false match fails a synthesis.
+func credentialsIn(value string) (found []string) {
 	text := standIn.ReplaceAllLiteralString(value, "{}")
 	if len(text) == 40 && secretKey.MatchString(text) && isRandomKey(text) && looksRandom(text) {
-		return true
+		return []string{text}
 	}
-	return slices.ContainsFunc(credentials, func(c credential) bool { return c.isIn(text) })
+	for _, c := range credentials {
+		found = append(found, c.distinctiveIn(text)...)
+	}
+	return found
 }
 
-// isIn reports whether text has a match whose secret part is distinctive, unlike that of postgres://me:postgres@localhost.
-func (c credential) isIn(text string) bool {
+// distinctiveIn returns the secret part of each match, unless it is as ordinary as that of postgres://me:postgres@localhost.
+func (c credential) distinctiveIn(text string) (found []string) {
 	for _, match := range c.shape.FindAllStringSubmatch(text, -1) {
 		part := match[0]
 		if i := c.shape.SubexpIndex("keep"); i > 0 {
@@ -83,10 +93,11 @@ func (c credential) isIn(text string) bool {
 		if i := c.shape.SubexpIndex("after"); i > 0 {
 			part = strings.TrimSuffix(part, match[i])
 		}
+		part = strings.Trim(part, `"'`)
 		isOrdinaryName := slices.Contains(c.signs, "sk-") && !looksRandom(part) // such as the branch sk-123-fix-the-login-page
-		if !isOrdinaryName && IsDistinctive(strings.Trim(part, `"'`)) {
-			return true
+		if !isOrdinaryName && IsDistinctive(part) {
+			found = append(found, part)
 		}
 	}
-	return false
+	return found
 }

@@ -183,6 +183,7 @@ func (s *step) reportCleanup(kept postState, message, remedy string, left []engi
 	news := left == nil && len(kept.stacks) > 0
 	for _, ref := range kept.stacks {
 		st := &result.Stack{Name: ref.Stack, Region: ref.Region, Account: ref.Account, DisplayName: ref.Stack, Outcome: result.Cancelled, Message: message, Remedy: remedy, Page: guide.Interrupted.URL(version)}
+		s.surface.ShowStackNames(ref.Stack)
 		wasLocked := false
 		for _, a := range left {
 			if a.Locked == ref {

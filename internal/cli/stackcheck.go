@@ -39,6 +39,7 @@ func (s *step) runs(commands ...ci.Name) bool { return slices.Contains(commands,
 // then the stack's record of past deploys: for example, whether another repository deployed the
 // stack, or its state file has gone missing.
 func (s *step) checkStack(status engine.StackStatus) (warnings []error, refusal error) {
+	s.surface.ShowStackNames(status.Stack) // before the log or a prompt names the stack
 	checkAllowed := s.checkAllowed
 	if status.Successor.Name != "" {
 		checkAllowed = s.checkRenamed

@@ -19,6 +19,7 @@ import (
 type outlook struct {
 	stores        []located // the data stores that the rollback deletes
 	deleted       []located // the resources that the deploys deleted
+	snapshots     []located // the renewed snapshots, such as an API's deployment, whose originals are gone
 	partlyApplied []located // the failed updates that need revert-failed
 	pending       []located // the operations whose outcome is unknown, in stacks read without a lock
 	failedUpdates []string  // the paths of all updates that are known to have failed
@@ -111,6 +112,12 @@ func (s *Stack) deletesStore(c *plan.Change, row *state.Resource) bool {
 // refuseBrokenReferences reports each resource that the rollback would point at a deleted one, and
 // returns whether there is any. The release is complete once its deploy deletes resources.
 func (o *outlook) refuseBrokenReferences(report *run.Reporter) (refused bool) {
+	const finishFirst = "deploy the same version again to finish the release, then deploy the version that you want"
+	if o.snapshots != nil {
+		report.StackSkipped("the new release stays: a rollback would return to the previous "+list(o.snapshots)+
+			", which is already deleted, and a new one would capture the new release", finishFirst)
+		return true
+	}
 	if o.deleted == nil {
 		return false
 	}
@@ -126,7 +133,7 @@ func (o *outlook) refuseBrokenReferences(report *run.Reporter) (refused bool) {
 			refused = true
 			report.StackSkipped(
 				"the new release stays: a rollback would point "+r.String()+" at "+list(missing)+", which the deploy has already deleted",
-				"deploy the same version again to finish the release, then deploy the version that you want")
+				finishFirst)
 		}
 	}
 	return refused

@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/analysis/refmatch"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/graph"
 	"github.com/org/cdkd-action/internal/guide"
 	"github.com/org/cdkd-action/internal/provider"
@@ -86,6 +87,9 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 			refuse(op, "the replaced resource %s was deleted, and only the replacement has data", op.Previous.PhysicalID)
 		default:
 			gone = append(gone, op)
+			if wouldCaptureRelease(op, journal) {
+				s.family.outlook.snapshots = append(s.family.outlook.snapshots, located{s, op.LogicalID, op.Previous})
+			}
 		}
 	}
 	for _, op := range gone {
@@ -95,6 +99,18 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 		}
 	}
 	return run.Join(errs)
+}
+
+// wouldCaptureRelease reports whether op replaced a snapshot that cannot be recreated with its old content, because
+// its API or function is reverted only afterwards. One that was replaced too is restored first.
+func wouldCaptureRelease(op *state.Operation, journal *state.Journal) bool {
+	host := catalog.Of(op.ResourceType).Captures.Host
+	if host == "" || !value.Equal(op.Properties.Value(host), op.Previous.Properties.Value(host)) {
+		return false
+	}
+	return !slices.ContainsFunc(staterow.Undoable(journal.Segments), func(other *state.Operation) bool {
+		return other.OldDeletedFirst && other.PhysicalID == op.Properties.String(host)
+	})
 }
 
 // A lookup is the result of originalExists.

@@ -46,3 +46,58 @@ func TestSnapshotOfAStateMachineIsCompleteAfterARollback(t *testing.T) {
 		t.Errorf("got %v; want a complete rollback to the same version\n%s", st.Unaddressed, &s.Output)
 	}
 }
+
+func TestRollbackOfARenewalNeedsTheOldSnapshot(t *testing.T) {
+	t.Parallel()
+	const slowDelete = `"Topic": {"Type": "AWS::SNS::Topic"}`
+	api := apiWithMethod("", hostURL)
+	for name, app := range map[string]string{
+		"a stage": api + "," + stagedDeployment(hashedSnapshot, ""),
+		"a deployment that names its stage": api + "," +
+			strings.Replace(apiDeployment(hashedSnapshot, ""), `"Properties": {`, `"Properties": {"StageName": "prod", `, 1),
+	} {
+		t.Run(name+", after the cleanup deleted it", func(t *testing.T) {
+			a := newSnapshotApp(t)
+			a.declare(app, slowDelete)
+			a.deploy(result.Success)
+			a.setHost("new")
+			a.declare(app)
+			a.ClearLog()
+			held := a.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true, Drop: true, Optional: true})
+			process := a.ProcessWithoutDeadline()
+			a.OnEvent = func(ev engine.Event) {
+				if ev.Kind == engine.ResourceSucceeded && ev.LogicalID == hashedSnapshot && a.CountRequests("DeleteDeployment") > 0 {
+					process.Interrupt()
+				}
+			}
+			a.Want(process.DeployWith(a.options), result.Cancelled)
+			a.OnEvent = nil
+			a.RemoveFault(held)
+
+			st := a.Rollback()
+			if !strings.Contains(fmt.Sprint(st.Unaddressed), "the new release stays") || a.CountRequests("CreateDeployment") != 1 {
+				t.Errorf("got %s, %v; want a refusal\n%s", st.Outcome, st.Unaddressed, &a.Output)
+			}
+			a.Want(a.Process().DeployWith(a.options), result.Success)
+			a.setHost("old")
+			a.deploy(result.Success)
+			a.wantServed("old.example.com")
+		})
+		t.Run(name+", before the cleanup", func(t *testing.T) {
+			a := newSnapshotApp(t)
+			a.declare(app)
+			a.deploy(result.Success)
+			a.setHost("new")
+			last := hashedSnapshot
+			if name == "a stage" {
+				last = "Stage"
+			}
+			a.declare(app, failingAfter(last))
+			a.options.NoRollback = true
+			a.deploy(result.Failed)
+			a.wantServed("new.example.com")
+			a.Want(a.Rollback(), result.Success)
+			a.wantServed("old.example.com")
+		})
+	}
+}

@@ -42,6 +42,9 @@ type Segment struct {
 
 	Operations []*Operation // in order of completion
 	Failed     []*Operation
+	// UsedStores lists the data stores, as ID or Nested/ID, that this run created and that a later run
+	// pointed a resource at. It outlasts the later run's operations.
+	UsedStores []string
 
 	// PreviousOutputs and PreviousReads hold a nested stack's outputs and cross-stack references
 	// from before the run. They are set if Reason is PendingParent. A top-level stack has only

@@ -48,6 +48,7 @@ func parseSegment(in reader) *Segment {
 		EngineVersion:   in.text("cdkdVersion"),
 		PreviousOutputs: in.object("previousOutputs"),
 		PreviousReads:   in.object("previousCrossStackReads"),
+		UsedStores:      in.texts("usedStores"),
 		Superseded:      in.texts("supersededLogicalIds"),
 		read:            in.from,
 	}
@@ -125,6 +126,7 @@ func (g *Segment) object() *value.Object {
 	w.text("cdkdVersion", g.EngineVersion)
 	w.o.Set("operations", operations(g.Operations, "properties"))
 	w.list("failedOperations", operations(g.Failed, "attemptedProperties"))
+	w.texts("usedStores", g.UsedStores)
 	w.object("previousOutputs", g.PreviousOutputs)
 	w.object("previousCrossStackReads", g.PreviousReads)
 	w.texts("supersededLogicalIds", g.Superseded)

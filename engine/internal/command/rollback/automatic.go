@@ -52,7 +52,8 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 	s.report.Edit(func(r *result.Stack) { r.RollbackIncomplete = true })
 	// Update the create-token ledger before the journal; finishClean explains why.
 	s.stack.Ledger.SettleAtEnd()
-	if len(remaining) < len(completed) || len(s.inv.Failed()) < len(failed) {
+	shrinks := len(remaining) < len(completed) || len(s.inv.Failed()) < len(failed)
+	if shrinks && s.saveUsedStores() {
 		s.inv.Apply(inventory.RolledBack{Remaining: remaining})
 		s.stack.Journal.Append(state.RollbackStarted)
 	}
@@ -85,8 +86,10 @@ func (s *Stack) finishClean() {
 	// journal tells a later run which idempotency tokens belong to deleted resources and must not
 	// be sent again.
 	s.stack.Ledger.SettleAtEnd()
-	if err := s.stack.Journal.EndRollback(ctx); err != nil {
-		s.report.Warn("%v", err)
+	if s.saveUsedStores() {
+		if err := s.stack.Journal.EndRollback(ctx); err != nil {
+			s.report.Warn("%v", err)
+		}
 	}
 	s.warnOfEarlierRuns(ctx)
 	for _, op := range s.inv.Failed() {

@@ -63,7 +63,9 @@ func (s *Stack) undoSegment(ctx context.Context, g *goal, journal *state.Journal
 	before := &state.Record{}
 	segment.Restore(before)
 	s.inv.Apply(inventory.ReferencesAdded{Reads: before.OutputReads})
-	g.older = staterow.Undoable(journal.Segments[:max(slices.Index(journal.Segments, segment), 0)])
+	earlier := journal.Segments[:max(slices.Index(journal.Segments, segment), 0)]
+	g.older = staterow.Undoable(earlier)
+	g.scope.usedStores = slices.Concat(g.scope.usedStores, segment.UsedStores)
 	if !g.sameRun() {
 		s.keepProtectivePolicies(journal, segment)
 	}
@@ -86,6 +88,9 @@ func (s *Stack) undoSegment(ctx context.Context, g *goal, journal *state.Journal
 		return cmp.Or(s.stack.StopCause(), error(&checkpoint.RecordError{Err: err}))
 	}
 	s.dropLedgerEntries(ctx, segment.Operations)
+	if _, err := s.markUsedStores(ctx, earlier); err != nil {
+		return err
+	}
 	if g.progress.failed > 0 {
 		segment.Operations = remaining
 		if err := s.stack.Journal.Write(journal); err != nil {

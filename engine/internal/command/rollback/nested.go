@@ -112,7 +112,7 @@ func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bo
 	segment := journal.Segment(g.scope.runID)
 	createdAll := segment != nil && segment.InitialDeploy && !slices.ContainsFunc(segment.Operations, mayHaveAdopted)
 	keepsSome := retains || g.scope.within(id).orphan != nil || g.mayHoldStoresOf(id)
-	if createdAll && !keepsSome && !g.stack.Journal.Live() {
+	if createdAll && !keepsSome && len(segment.UsedStores) == 0 && !g.stack.Journal.Live() {
 		return true, nil
 	}
 	if _, err := g.undoNested(ctx, g.owner.nested(id)); err != nil {

@@ -148,6 +148,21 @@ func (j *Journal) EndRollback(ctx context.Context) error {
 	return j.lock.held.Load().AppendSegment(ctx, g)
 }
 
+// Amend calls edit with the stored rollback journal, if there is one, and writes it if edit changed it.
+func (j *Journal) Amend(ctx context.Context, edit func(*state.Journal) (changed bool, _ error)) error {
+	j.appending.Lock()
+	defer j.appending.Unlock()
+	journal, err := j.objects.ReadJournal(ctx)
+	if journal == nil {
+		return err
+	}
+	changed, err := edit(journal)
+	if err != nil || !changed {
+		return err
+	}
+	return j.Write(journal)
+}
+
 // Pop removes this run's operations from the rollback journal.
 func (j *Journal) Pop(ctx context.Context) error { return j.objects.PopSegment(ctx, j.runID) }
 

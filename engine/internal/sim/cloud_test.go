@@ -30,6 +30,7 @@ type resource struct {
 	typ, id   string
 	props     properties
 	tags      map[string]string
+	items     int    // what the application has written to a stream or queue
 	requestID string // for a custom resource, the ID of the request that created it
 	// replaced is the custom resource whose Update created this one, or nil.
 	replaced  *resource

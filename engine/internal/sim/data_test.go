@@ -23,6 +23,8 @@ type contents struct {
 	replacement bool
 	// inService is set if the resource was part of a successful deploy.
 	inService bool
+	// named is set if an update has made an existing resource refer to it, so that its items are the users'.
+	named bool
 
 	// deletable is set if DeletionPolicy allows deleting the resource, and replaceable if
 	// UpdateReplacePolicy does.
@@ -48,6 +50,10 @@ func (c *contents) allow(s store) {
 
 func (m *team) observe(e effect, r *resource) {
 	switch id := storeOfType[r.typ]; {
+	case id == "" && e == updated:
+		for store, c := range m.contents {
+			c.named = c.named || r.uses(store)
+		}
 	case id == "":
 	case e == created:
 		s := m.tree.stores[id]
@@ -101,6 +107,7 @@ func topStack(location string) string { return location[:strings.IndexAny(locati
 func (m *team) writeItems(p *process) {
 	for r, c := range m.contents {
 		c.items++
+		r.items = c.items
 		s, locations := m.tree.stores[storeOfType[r.typ]], m.bucket.locations(r)
 		c.moved = c.moved || len(locations) > 0 && !slices.Contains(locations, c.location()) && m.tree.next(c.location()) != ""
 		if slices.Contains(locations, s.location) {
@@ -146,6 +153,8 @@ func (m *team) checkLoss(r *resource, c *contents, p *process) {
 	case p.command == "rollback":
 		if !ofFailedDeploy {
 			reason = "the failed deploy did not create it"
+		} else if c.named && !c.replacement {
+			reason = "a release pointed the app at it"
 		}
 	case declared && s.variant[0] == c.name && !c.superseded && (c.inService || r.creator.killed()):
 		reason = "the app declares it"

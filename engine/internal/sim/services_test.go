@@ -209,6 +209,9 @@ func (c *cloud) serveQueues(input any) (any, error) {
 	case *sqs.GetQueueAttributesInput:
 		return c.with(queueType, *in.QueueUrl, func(r *resource) (any, error) {
 			attributes := maps.Clone(r.props)
+			if r.items > 0 {
+				attributes["ApproximateNumberOfMessages"] = fmt.Sprint(r.items)
+			}
 			attributes["CreatedTimestamp"] = fmt.Sprint(r.created.Unix())
 			attributes["QueueArn"] = "arn:aws:sqs:" + region + ":" + accountID + ":" + path.Base(r.id)
 			return &sqs.GetQueueAttributesOutput{Attributes: attributes}, nil

@@ -2,9 +2,12 @@ package lifecycle_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
@@ -230,4 +233,65 @@ func TestRevertDoesNotWaitForTheFunctionThatItDeletes(t *testing.T) {
 			})
 		}
 	}
+}
+
+// killDuringStartup kills a deploy of version 1 while its functions are Pending, and removes its lock.
+func (a *timedAccount) killDuringStartup(resources ...string) {
+	a.t.Helper()
+	alive := a.answers
+	a.answers = append([]func(any) any{func(any) any {
+		if a.elapsed() > 30*time.Second {
+			return &smithy.GenericAPIError{Code: "Killed"}
+		}
+		return nil
+	}}, alive...)
+	enginetest.WriteApp(a.t, a.dir, map[string]string{"Shop": strings.Join(inVersion(1, resources), ",")})
+	_, _ = a.engine().Deploy(a.t.Context(), a.options)
+	a.answers = alive
+	enginetest.Must(a.engine().ForceUnlock(a.t.Context(), []string{"Shop"}, "us-east-1"))
+}
+
+// Neither first run marks the function as unready.
+func TestRerunDeletesAFunctionOnlyOnceItsSuccessorIsActive(t *testing.T) {
+	t.Parallel()
+	app := []string{lambdaRole, renamedFunction, functionNamed("Bystander", "bystander", "0", inSubnet)}
+	for name, stop := range map[string]func(*timedAccount){
+		"a run that ended before the wait": func(a *timedAccount) {
+			a.options.NoRollback = true
+			a.release(result.Failed, 1, append(slices.Clone(app), resource("Queue", "AWS::SQS::Queue", "", "New"))...)
+			a.options.NoRollback = false
+		},
+		"a kill during the wait": func(a *timedAccount) { a.killDuringStartup(app...) },
+	} {
+		t.Run(name+", and a function that starts", func(t *testing.T) {
+			withTimed(t, func(a *timedAccount) {
+				a.serve(app...)
+				a.fails["bystander"] = true
+				stop(a)
+				a.release(result.Success, 1, app...)
+				left := functionStartup - a.started.Sub(a.created["new"])
+				a.wantSent(left, left+onePoll, "DeleteFunction")
+			})
+		})
+		t.Run(name+", and a function that fails", func(t *testing.T) {
+			withTimed(t, func(a *timedAccount) {
+				a.serve(app...)
+				a.fails["new"] = true
+				stop(a)
+				a.wantText(fmt.Sprint(a.release(result.Failed, 1, app...).Failures), "function new", "no free addresses")
+				if _, serves := a.created["old"]; !serves || !a.savedRow("New").Unready {
+					t.Errorf("got the functions %v; want the old one, and the new one marked to be recreated", a.created)
+				}
+			})
+		})
+	}
+}
+
+func TestDeployAfterAFinishedOneDoesNotWaitForItsFunctions(t *testing.T) {
+	withTimed(t, func(a *timedAccount) {
+		app := []string{lambdaRole, removed(functionNamed("Old", "old", "0", "")), functionNamed("Bystander", "bystander", "0", inSubnet)}
+		a.release(result.Success, 0, app...)
+		a.release(result.Success, 1, app...)
+		a.wantSent(0, onePoll, "DeleteFunction")
+	})
 }

@@ -38,6 +38,8 @@ type ExistsError struct {
 	// or removes, or the key to another resource in state.
 	own   string
 	taken *NameTakenError // nil unless a stack in the state bucket manages the resource
+	// handler is nil unless a custom resource may delete the resource.
+	handler *HandlerOwner
 }
 
 func (e *ExistsError) Error() string {
@@ -78,7 +80,7 @@ func (e *ExistsError) Remedy() string {
 }
 
 func (e *ExistsError) renameOrImport() string {
-	importing := state.ImportAdvice(e.Stack, e.LogicalID, e.PhysicalID, e.Recorded)
+	importing := e.importAdvice()
 	const rename = "rename the resource"
 	switch {
 	case e.NotAsked != nil:
@@ -89,6 +91,14 @@ func (e *ExistsError) renameOrImport() string {
 		return fmt.Sprintf("import the stack: %s. Or %s", MigrationAdvice(e.Fresh), rename)
 	}
 	return rename + ": the existing one belongs to CloudFormation stack " + e.Owner.Stack
+}
+
+func (e *ExistsError) importAdvice() string {
+	importing := state.ImportAdvice(e.Stack, e.LogicalID, e.PhysicalID, e.Recorded)
+	if e.handler == nil {
+		return importing
+	}
+	return "first keep a custom resource from deleting it: " + e.handler.Release() + ". Then " + importing
 }
 
 const importCondition = "only if no other deployment uses the existing one, since this stack may then delete it"
@@ -154,6 +164,7 @@ func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, res
 		return e
 	}
 	e.Owner, e.NotAsked = p.cloudFormationOwner(ctx, logicalID, typ, e.PhysicalID)
+	e.handler = p.handlerOwnerOf(ctx, logicalID, typ, e.PhysicalID)
 	return e
 }
 

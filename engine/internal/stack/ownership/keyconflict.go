@@ -91,7 +91,7 @@ func (p *Prover) ExplainKeyTaken(ctx context.Context, req *provider.Request, phy
 	if err != nil || !complete {
 		return nil
 	}
-	e.keyed = true
+	e.keyed, e.handler = true, p.handlerOwnerOf(ctx, req.LogicalID, req.Type, physicalID)
 	e.Owner, e.NotAsked = p.cloudFormationOwner(ctx, req.LogicalID, req.Type, physicalID)
 	if e.Owner == nil && e.NotAsked == nil { // CloudFormation may know it by another ID
 		e.Owner, e.NotAsked = p.cloudFormationOwner(ctx, req.LogicalID, req.Type, "")
@@ -170,5 +170,5 @@ func (e *ExistsError) importAfterMerge() string {
 		condition += fmt.Sprintf(" (the check for a CloudFormation stack failed: %s)", run.DescribeFailedRead(e.NotAsked))
 	}
 	return "an import takes over the existing resource, whatever uses it, and a deploy of any commit that does not declare it then deletes it. " +
-		"So this change must be merged first. Then, " + condition + ", " + state.ImportAdvice(e.Stack, e.LogicalID, e.PhysicalID, "")
+		"So this change must be merged first. Then, " + condition + ", " + e.importAdvice()
 }

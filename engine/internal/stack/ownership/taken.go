@@ -40,6 +40,7 @@ func (p *Prover) ExplainTaken(ctx context.Context, logicalID, typ, physicalID st
 		e.Fresh = top.Target.Name
 	}
 	e.Owner, e.NotAsked = p.cloudFormationOwner(ctx, logicalID, typ, physicalID)
+	e.handler = p.handlerOwnerOf(ctx, logicalID, typ, physicalID)
 	return e
 }
 

@@ -71,3 +71,18 @@ func TestDeploymentsCaptureEveryPartOfTheirAPI(t *testing.T) {
 		}
 	}
 }
+
+// API Gateway's guides require a deployment after these changes, and the CDK publishes a version after those of a
+// function. Reserved concurrency belongs to no version.
+func TestSnapshotsCaptureWhatNeedsANewOne(t *testing.T) {
+	for _, property := range strings.Fields("EndpointAccessMode EndpointConfiguration Policy SecurityPolicy") {
+		if !catalog.Of("AWS::ApiGateway::Deployment").Captures.Has("AWS::ApiGateway::RestApi", property) {
+			t.Errorf("a deployment does not capture %s", property)
+		}
+	}
+	for property, want := range map[string]bool{"CapacityProviderConfig": true, "DurableConfig": true, "RuntimeManagementConfig": true, "ReservedConcurrentExecutions": false} {
+		if got := catalog.Of("AWS::Lambda::Version").Captures.Has("AWS::Lambda::Function", property); got != want {
+			t.Errorf("%s: captured is %t, want %t", property, got, want)
+		}
+	}
+}

@@ -98,6 +98,22 @@ func TestNewSizeStartsNoInstanceRefreshAndSendsNoOtherSize(t *testing.T) {
 	}
 }
 
+// CloudFormation's reference of UpdatePolicy lists these triggers, besides the launch template.
+func TestNewPlacementRefreshesEveryInstance(t *testing.T) {
+	t.Parallel()
+	for _, property := range []string{`"AvailabilityZones": ["old"]`, `"AvailabilityZoneIds": ["old"]`, `"VPCZoneIdentifier": ["old"]`, `"PlacementGroup": "old"`} {
+		t.Run(property, func(t *testing.T) {
+			t.Parallel()
+			s, f := deployGroup(t, groupWith(", "+property, refreshPolicy("")), "")
+			s.Edit(`"old"`, `"new"`)
+			s.Want(deployQuickly(s), result.Success)
+			if got := f.refreshes(); len(got) != 1 || !strings.Contains(got[0], "SkipMatching=false") {
+				t.Errorf("got the refreshes %q, want one that skips no instance", got)
+			}
+		})
+	}
+}
+
 func TestRollbackRefreshesInstancesWithoutAlarmsOrPauses(t *testing.T) {
 	t.Parallel()
 	s, f := deployGroup(t, groupWith("", refreshPolicy(everyPreference)), "")

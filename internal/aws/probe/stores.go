@@ -20,7 +20,8 @@ import (
 // ScanAction counts a table's items. It is always sent with Select set to COUNT.
 const ScanAction = "dynamodb:Scan"
 
-// QueueCountLag is how long SQS may take to count a message, according to the reference of GetQueueAttributes.
+// QueueCountLag is the least time that SQS needs to settle its counts after the last message, according to the
+// reference of GetQueueAttributes. It gives no upper limit.
 const QueueCountLag = time.Minute
 
 // A Store is a type whose content can be counted without reading it.

@@ -55,7 +55,7 @@ func init() {
 			Ref:             LastPart,
 			CapturesContent: true,
 			Revision:        true,
-			// The CDK's HTTP and WebSocket stages deploy automatically, so only an app's own deployment is renewed.
+			// The CDK declares no deployment for an HTTP or WebSocket API, so only an app's own is renewed.
 			Captures: Captures{Host: "ApiId", Properties: map[string][]string{
 				"AWS::ApiGatewayV2::Api": {"ApiKeySelectionExpression", "Body", "BodyS3Location", "CorsConfiguration", "CredentialsArn",
 					"DisableExecuteApiEndpoint", "RouteKey", "RouteSelectionExpression", "Target"},

@@ -46,6 +46,7 @@ func init() {
 			}},
 			Unchangeable: Unchangeable{Properties: []string{"Schema"}},
 			Restated:     []string{"AdminCreateUserConfig/UnusedAccountValidityDays"},
+			Preserved:    "LambdaConfig",
 		},
 		"AWS::Cognito::UserPoolClient": {
 			Ref:              LastPart,

@@ -32,6 +32,7 @@ func init() {
 			ZeroIsSet:   []string{"Targets.*.RetryPolicy.MaximumRetryAttempts"},
 			Replacement: Replacement{Always: []string{"Name", "EventBusName"}},
 			ID:          ARNOrPair,
+			Preserved:   "State",
 		},
 	})
 }

@@ -15,6 +15,7 @@ func init() {
 				"GroupName": rejected(Unverified),
 			},
 			OrderedLists: []string{"Target/EcsParameters/PlacementStrategy"},
+			Preserved:    "State",
 		},
 		"AWS::Scheduler::ScheduleGroup": {
 			Keys:   []Key{{Property: "Name", IsName: true}},

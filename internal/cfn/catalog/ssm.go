@@ -29,8 +29,8 @@ func init() {
 			Data:        Reproducible,
 			Replacement: Replacement{Always: []string{"Name"}},
 
-			// PutParameter requires the value, and only tags have a call of their own.
-			ValueProperties: []string{"Value", "AllowedPattern", "DataType", "Description", "Policies", "Tier", "Type"},
+			ValueProperties: []string{"Value"},
+			Preserved:       "Value",
 		},
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/cfn/schema"
 )
 
@@ -36,7 +37,9 @@ func (e *evidence) isResent(u unplanned) bool {
 	if slices.Contains([]string{"AWS::Amplify::App CustomHeaders", "AWS::GuardDuty::Detector Features"}, u.typ+" "+u.property) {
 		return true
 	}
-	return u.property != "" && u.call.Service != "cloudcontrol" && inResentColumn(u.typ, u.property)
+	// A preserved property is resent with the value in AWS, which is usually the declared one.
+	isResent := inResentColumn(u.typ, u.property) || u.property == catalog.Of(u.typ).Preserved
+	return u.property != "" && u.call.Service != "cloudcontrol" && isResent
 }
 
 func (e *evidence) isWriteOnly(u unplanned) bool {

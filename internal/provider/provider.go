@@ -129,6 +129,8 @@ type Request struct {
 	// LastCompleted holds the properties in state if the type has [Resource.Inspect] and an earlier
 	// update is unfinished. Previous then lacks whatever that update may have removed.
 	LastCompleted *value.Object
+	// FromSecrets lists the properties that refer to a secret, whose value may have changed although they have not.
+	FromSecrets []string
 	// Revert says how a rollback wants an update reverted.
 	Revert RevertMode
 	// RevertsDrift means that Previous has the values in AWS, and not those of an earlier template.

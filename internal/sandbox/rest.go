@@ -111,6 +111,8 @@ var routes = []route{
 	r("scheduler", "GET", "/schedule-groups/{}", "GetScheduleGroup"),
 	r("scheduler", "GET", "/tags/(.+)", "ListTagsForResource"),
 	r("scheduler", "POST", "/schedules/{}", "CreateSchedule"),
+	r("scheduler", "GET", "/schedules/{}", "GetSchedule"),
+	r("scheduler", "GET", "/schedules", "ListSchedules"),
 }
 
 func restAction(service string, req *http.Request) (action, resource string) {

@@ -84,11 +84,11 @@ func TestCognitoLambdaAndOtherCallsAreSentInRequiredOrder(t *testing.T) {
 		// aws-cloudformation/cloudformation-coverage-roadmap#1176.
 		"cognitoidp/user_pool.go: MFA becomes required through its own call": {
 			typ: "Cognito::UserPool", before: f(totp, "OPTIONAL"), after: f(totp, "ON"),
-			calls: "UpdateUserPool SetUserPoolMfaConfig", has: []string{`"OPTIONAL"`, `"ON","SoftwareTokenMfaConfiguration"`},
+			calls: "DescribeUserPool UpdateUserPool SetUserPoolMfaConfig", has: []string{`"OPTIONAL"`, `"ON","SoftwareTokenMfaConfiguration"`},
 		},
 		"cognitoidp/user_pool.go: required SMS MFA is set through its own call": {
 			typ: "Cognito::UserPool", before: f(sms, "OFF"), after: f(sms, "ON"),
-			calls: "UpdateUserPool SetUserPoolMfaConfig", has: []string{`"OFF"`, `"ON","SmsMfaConfiguration"`},
+			calls: "DescribeUserPool UpdateUserPool SetUserPoolMfaConfig", has: []string{`"OFF"`, `"ON","SmsMfaConfiguration"`},
 		},
 		"cognitoidp/user_pool.go: required MFA is set after the create": {
 			typ: "Cognito::UserPool", after: f(totp, "ON"), responses: responses{"CreateUserPool": {`{"UserPool": {"Id": "p"}}`}},

@@ -119,6 +119,10 @@ func userPool() provider.Resource {
 
 // updatePoolSettings updates the pool and then its MFA factors, which depend on its messaging settings.
 func updatePoolSettings(ctx context.Context, r *provider.Request) error {
+	r, err := withOthersTriggers(ctx, r)
+	if err != nil {
+		return err
+	}
 	in, err := updatePoolInput.Input(r)
 	if err != nil {
 		return err
@@ -134,6 +138,37 @@ func updatePoolSettings(ctx context.Context, r *provider.Request) error {
 		err = putPoolFactors(ctx, r)
 	}
 	return err
+}
+
+// withOthersTriggers adds to an update the pool's triggers that neither its old nor its new properties name.
+func withOthersTriggers(ctx context.Context, r *provider.Request) (*provider.Request, error) {
+	if r.RevertsDrift {
+		return r, nil
+	}
+	pool, err := describePool(ctx, r, r.PhysicalID)
+	if err != nil || pool == nil {
+		return r, tolerateUnread(r, err)
+	}
+	shape, _ := schema.Lookup(r.Type)
+	declared, previous := r.Properties.Object("LambdaConfig"), r.Previous.Object("LambdaConfig")
+	named := slices.Concat(declared.Keys(), previous.Keys())
+	triggers := value.NewObject()
+	for name, live := range provider.Unbind(&types.UserPoolType{LambdaConfig: pool.LambdaConfig}, shape).Object("LambdaConfig").All() {
+		// PreTokenGeneration and PreTokenGenerationConfig are one trigger.
+		isSame := func(other string) bool {
+			return strings.TrimSuffix(other, "Config") == strings.TrimSuffix(name, "Config")
+		}
+		if !slices.ContainsFunc(named, isSame) {
+			triggers.Set(name, live)
+		}
+	}
+	if triggers.Len() == 0 {
+		return r, nil
+	}
+	for name, v := range declared.All() {
+		triggers.Set(name, v)
+	}
+	return withPreserved(r, triggers), nil
 }
 
 func sendPoolUpdate(ctx context.Context, r *provider.Request, in *cognito.UpdateUserPoolInput) error {

@@ -88,7 +88,7 @@ func rule() provider.Resource {
 		Tags:       eventsTags(),
 		OnExisting: provider.Adopts,
 		Create:     createBy(eventsClient, (*eventbridge.Client).PutRule, putRuleInput, func(o *eventbridge.PutRuleOutput) *string { return o.RuleArn }),
-		Update:     updateBy(eventsClient, (*eventbridge.Client).PutRule, putRuleAgainInput),
+		Update:     preserving(ruleState, "ENABLED", updateBy(eventsClient, (*eventbridge.Client).PutRule, putRuleAgainInput)),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			name, bus := ruleOf(r)
 			return deleteRule(ctx, r, name, bus)
@@ -126,6 +126,15 @@ func rule() provider.Resource {
 			return value.NewObject("Arn", id, "RuleName", name)
 		},
 	}
+}
+
+func ruleState(ctx context.Context, r *provider.Request) (string, error) {
+	name, bus := ruleOf(r)
+	out, err := eventsClient(r.Session).DescribeRule(ctx, &eventbridge.DescribeRuleInput{Name: name, EventBusName: bus})
+	if err != nil {
+		return "", err
+	}
+	return string(out.State), nil
 }
 
 func eventsTags() provider.Tags {

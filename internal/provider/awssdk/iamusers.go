@@ -3,12 +3,13 @@ package awssdk
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
 	"github.com/org/cdkd-action/engine/value"
-	"github.com/org/cdkd-action/internal/paging"
 	"github.com/org/cdkd-action/internal/provider"
 )
 
@@ -193,25 +194,7 @@ func group() provider.Resource {
 			_, err := iamClient(r.Session).UpdateGroup(ctx, &iam.UpdateGroupInput{GroupName: &r.PhysicalID, NewPath: &path})
 			return provider.Updated{}, err
 		},
-		Delete: func(ctx context.Context, r *provider.Request) error {
-			c := iamClient(r.Session)
-			if err := groups.removeAllPolicies(ctx, r); err != nil {
-				return err
-			}
-			for page, err := range paging.All(ctx, iam.NewGetGroupPaginator(c, &iam.GetGroupInput{GroupName: &r.PhysicalID})) {
-				if err != nil {
-					return err
-				}
-				for _, u := range page.Users {
-					_, err := c.RemoveUserFromGroup(ctx, &iam.RemoveUserFromGroupInput{GroupName: &r.PhysicalID, UserName: u.UserName})
-					if ignoreIAMNotFound(err) != nil {
-						return err
-					}
-				}
-			}
-			_, err := c.DeleteGroup(ctx, &iam.DeleteGroupInput{GroupName: &r.PhysicalID})
-			return err
-		},
+		Delete:     deleteGroup,
 		Candidates: iamGroups,
 		Gone:       iamGone,
 		Known:      knownARN("group"),
@@ -226,6 +209,61 @@ func group() provider.Resource {
 		},
 		KeyLookup: groupNamed,
 	}
+}
+
+// deleteGroup removes a group's policies even if others' members keep the group, because the app has revoked that
+// access. A group that is to be recreated must keep them.
+func deleteGroup(ctx context.Context, r *provider.Request) error {
+	refuse := func(ctx context.Context, r *provider.Request) error {
+		return refuseOthersMembers(ctx, r, "users", othersUsers)
+	}
+	steps := []func(context.Context, *provider.Request) error{groups.removeAllPolicies, refuse}
+	if r.Recreates {
+		slices.Reverse(steps)
+	}
+	for _, step := range steps {
+		if err := step(ctx, r); err != nil {
+			return err
+		}
+	}
+	users, err := usersOfGroup(ctx, r)
+	if err != nil {
+		return err
+	}
+	c := iamClient(r.Session)
+	for _, user := range users {
+		_, err := c.RemoveUserFromGroup(ctx, &iam.RemoveUserFromGroupInput{GroupName: &r.PhysicalID, UserName: &user})
+		if ignoreIAMNotFound(err) != nil {
+			return err
+		}
+	}
+	_, err = c.DeleteGroup(ctx, &iam.DeleteGroupInput{GroupName: &r.PhysicalID})
+	return err
+}
+
+func usersOfGroup(ctx context.Context, r *provider.Request) ([]string, error) {
+	pages := iam.NewGetGroupPaginator(iamClient(r.Session), &iam.GetGroupInput{GroupName: &r.PhysicalID})
+	return everyPage(ctx, pages, func(page *iam.GetGroupOutput) (names []string) {
+		for _, u := range page.Users {
+			names = append(names, aws.ToString(u.UserName))
+		}
+		return names
+	})
+}
+
+// othersUsers returns the members of a group that the stack did not add. IAM's names ignore case.
+func othersUsers(ctx context.Context, r *provider.Request) ([]string, error) {
+	var declared []string
+	for _, user := range trackedIn(r, "AWS::IAM::User", "Groups") {
+		declared = append(declared, user.PhysicalID)
+	}
+	for _, addition := range trackedIn(r, "AWS::IAM::UserToGroupAddition", "GroupName") {
+		declared = append(declared, texts(addition.Properties, "Users")...)
+	}
+	users, err := usersOfGroup(ctx, r)
+	return slices.DeleteFunc(users, func(user string) bool {
+		return slices.ContainsFunc(declared, func(own string) bool { return strings.EqualFold(own, user) })
+	}), err
 }
 
 func groupNamed(ctx context.Context, r *provider.Request) (*provider.Holder, error) {

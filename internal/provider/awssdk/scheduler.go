@@ -3,6 +3,8 @@ package awssdk
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cfn/schema"
+	"github.com/org/cdkd-action/internal/paging"
 	"github.com/org/cdkd-action/internal/provider"
 )
 
@@ -35,6 +38,14 @@ func schedule() provider.Resource {
 	get := func(ctx context.Context, r *provider.Request) (*scheduler.GetScheduleOutput, error) {
 		return schedulerClient(r.Session).GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &r.PhysicalID, GroupName: group(r)})
 	}
+	state := func(ctx context.Context, r *provider.Request) (string, error) {
+		out, err := get(ctx, r)
+		if err != nil {
+			return "", err
+		}
+		return string(out.State), nil
+	}
+	update := preserving(state, "ENABLED", updateBy(schedulerClient, (*scheduler.Client).UpdateSchedule, updateScheduleInput))
 	return provider.Resource{
 		Type:       "AWS::Scheduler::Schedule",
 		Inputs:     []provider.Input{createScheduleInput},
@@ -55,12 +66,11 @@ func schedule() provider.Resource {
 			}
 			return provider.Created{PhysicalID: *in.Name, Attributes: value.NewObject("Arn", aws.ToString(out.ScheduleArn))}, nil
 		},
-		Update: func(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
+		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			if cmp.Or(text(r.Previous, "GroupName"), "default") != cmp.Or(text(r.Properties, "GroupName"), "default") {
 				return provider.Updated{}, &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"GroupName"}}
 			}
-			_, err := provider.Invoke(ctx, r, schedulerClient, (*scheduler.Client).UpdateSchedule, updateScheduleInput)
-			return provider.Updated{}, err
+			return update(ctx, r, d)
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := schedulerClient(r.Session).DeleteSchedule(ctx, &scheduler.DeleteScheduleInput{Name: &r.PhysicalID, GroupName: group(r)})
@@ -116,7 +126,7 @@ func scheduleGroup() provider.Resource {
 		},
 		OnExisting: provider.Fails,
 		Create:     k.creator(provider.Call(schedulerClient, (*scheduler.Client).CreateScheduleGroup, createScheduleGroupInput)),
-		Delete:     provider.Call(schedulerClient, (*scheduler.Client).DeleteScheduleGroup, byID[scheduler.DeleteScheduleGroupInput]("Name")),
+		Delete:     deleteScheduleGroup,
 		DeleteWait: &provider.Waiter{What: "the schedule group to be deleted", Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			out, err := get(ctx, r)
 			if err != nil {
@@ -156,4 +166,34 @@ func scheduleGroup() provider.Resource {
 			return props, nil
 		},
 	})
+}
+
+func deleteScheduleGroup(ctx context.Context, r *provider.Request) error {
+	if err := refuseOthersMembers(ctx, r, "schedules", othersSchedules); provider.AccessDenied(err) {
+		warn(r, fmt.Sprintf("could not check for schedules that others added, which are deleted with the group: %v", err))
+	} else if err != nil {
+		return err
+	}
+	_, err := schedulerClient(r.Session).DeleteScheduleGroup(ctx, &scheduler.DeleteScheduleGroupInput{Name: &r.PhysicalID})
+	return err
+}
+
+// othersSchedules returns the first schedules of a group that the stack does not declare. An app may have added millions.
+func othersSchedules(ctx context.Context, r *provider.Request) (others []string, _ error) {
+	declared := trackedIn(r, "AWS::Scheduler::Schedule", "GroupName")
+	pages := scheduler.NewListSchedulesPaginator(schedulerClient(r.Session), &scheduler.ListSchedulesInput{GroupName: &r.PhysicalID})
+	for page, err := range paging.All(ctx, pages) {
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range page.Schedules {
+			if name := aws.ToString(s.Name); !slices.ContainsFunc(declared, func(own *provider.Request) bool { return own.PhysicalID == name }) {
+				others = append(others, name)
+			}
+		}
+		if others != nil {
+			break
+		}
+	}
+	return others, nil
 }

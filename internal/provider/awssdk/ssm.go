@@ -1,9 +1,8 @@
 package awssdk
 
 import (
-	"cmp"
 	"context"
-	"slices"
+	"errors"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -87,8 +86,7 @@ func parameter() provider.Resource {
 			}
 			return provider.Created{PhysicalID: text(r.Properties, "Name")}, nil
 		},
-		CheckUpdate: warnOfResentValue,
-		Update:      updateBy(ssmClient, (*ssm.Client).PutParameter, updateParameterInput),
+		Update: preserving(parameterValue, "", updateBy(ssmClient, (*ssm.Client).PutParameter, updateParameterInput)),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ssmClient(r.Session).DeleteParameter(ctx, &ssm.DeleteParameterInput{Name: &r.PhysicalID})
 			return err
@@ -108,16 +106,23 @@ func parameter() provider.Resource {
 	}
 }
 
-// warnOfResentValue warns of an update that writes a parameter's value although the plan lists no
-// change to it. PutParameter requires the value, and only tags have a call of their own.
-func warnOfResentValue(d provider.Diff) (warning string, err error) {
-	settings := slices.DeleteFunc(d.Properties(), func(name string) bool { return name == "Tags" })
-	if len(settings) == 0 || d.Changed("Value") {
-		return "", nil
+// parameterValue reads a parameter without decrypting it. It uses the action that drift detection needs too.
+func parameterValue(ctx context.Context, r *provider.Request) (string, error) {
+	out, err := ssmClient(r.Session).GetParameters(ctx, &ssm.GetParametersInput{Names: []string{r.PhysicalID}})
+	switch {
+	case err != nil, len(out.Parameters) == 0:
+		return "", err
+	case out.Parameters[0].Type == types.ParameterTypeSecureString && text(r.Properties, "Type") != "SecureString":
+		return "", errSecureString
+	case out.Parameters[0].Type == types.ParameterTypeSecureString:
+		return "", errEncrypted
 	}
-	return "changing " + strings.Join(settings, ", ") + " also writes the app's Value, as in CloudFormation. " +
-		"If the value was set outside the app, set it again afterwards, even after a rollback, and then deploy the stacks that read it. " +
-		"To find it, run `aws ssm get-parameter-history --name " + cmp.Or(text(d.Old, "Name"), "NAME") + "`", nil
+	return aws.ToString(out.Parameters[0].Value), nil
+}
+
+var errSecureString = &advisedError{
+	errors.New("the parameter was changed to a SecureString outside the app, and this update would overwrite it"),
+	"revert this change, or change the parameter's Value in the app to overwrite it",
 }
 
 var associationInput = provider.Shape[ssm.CreateAssociationInput](func(v any) any {

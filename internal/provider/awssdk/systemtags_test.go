@@ -20,7 +20,7 @@ func TestUpdateOfAMigratedResourceKeepsItsSystemTags(t *testing.T) {
 		poolTags      = `"UserPoolTags": {"a": "1", "b": "2"}`
 		projectTags   = `"Tags": [{"Key": "a", "Value": "1"}]`
 		systemTag     = `{"key":"aws:cloudformation:stack-name","value":"Shop"}`
-		resendsPool   = "UpdateUserPool DescribeUserPool UpdateUserPool"
+		resendsPool   = "DescribeUserPool UpdateUserPool DescribeUserPool UpdateUserPool"
 		resends       = "UpdateProject BatchGetProjects UpdateProject"
 	)
 	poolScript := func(answers ...string) responses {
@@ -42,7 +42,7 @@ func TestUpdateOfAMigratedResourceKeepsItsSystemTags(t *testing.T) {
 			calls: resends, sent: []string{`"tags":[{"key":"a","value":"1"},` + systemTag + "]"}},
 		"a project loses its tags": {typ: project, old: "{" + projectTags + "}", new: `{}`, responses: projectScript(),
 			calls: resends, sent: []string{`"tags":[` + systemTag + "]"}},
-		"a pool that was not migrated is not read":    {typ: pool, old: `{}`, new: "{" + poolTags + "}", calls: "UpdateUserPool"},
+		"a pool that was not migrated is sent once":   {typ: pool, old: `{}`, new: "{" + poolTags + "}", calls: "DescribeUserPool UpdateUserPool"},
 		"a project that was not migrated is not read": {typ: project, old: `{}`, new: "{" + projectTags + "}", calls: "UpdateProject"},
 	})
 }

@@ -256,7 +256,7 @@ func TestUserPoolLosesItsDroppedTags(t *testing.T) {
 	untagged := []string{`{"ResourceArn":"arn:aws:cognito-idp:eu-west-1:123456789012:userpool/res","TagKeys":["a","b"]}`}
 	untag := []string{"UntagResource"}
 	runExchanges(t, map[string]exchange{
-		"the property is removed": {typ: typ, before: two, after: `{}`, calls: "UpdateUserPool UntagResource", has: untagged},
+		"the property is removed": {typ: typ, before: two, after: `{}`, calls: "DescribeUserPool UpdateUserPool UntagResource", has: untagged},
 		"the map is empty":        {typ: typ, before: two, after: `{"UserPoolTags": {}}`, has: untagged},
 		"a rollback":              {typ: typ, before: two, after: `{}`, rollback: true, has: untagged},
 		"a tag remains":           {typ: typ, before: two, after: `{"UserPoolTags": {"a": "1"}}`, has: []string{`"TagKeys":["b"]`}},

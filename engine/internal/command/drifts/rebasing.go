@@ -144,11 +144,11 @@ func foundEqual(c drift.Comparison, name string) bool {
 }
 
 // explicitOnly reports whether a change to a property is drift even if it is first seen after an
-// update. That holds for all properties after a routine update. After another one it holds for tags
-// and security settings, except where the update set a related one.
+// update. That holds for all properties after a routine update. After another one it holds for tags,
+// for what the update preserved, and for security settings, except where the update set a related one.
 func (r rebasing) explicitOnly(name string) bool {
 	sent := slices.DeleteFunc(slices.Clone(staterow.Merge(r.previous.Properties, r.row.Properties).Keys()), func(name string) bool { return !r.sent(name) })
-	if r.isRoutine(sent) || name == "Tags" {
+	if r.isRoutine(sent) || name == "Tags" || name == catalog.Of(r.row.ResourceType).Preserved {
 		return true
 	}
 	if r.hasServiceLinkedRole(name) {

@@ -28,6 +28,11 @@ func StandsForSecret(text string) bool {
 // HasSecret reports whether v contains a mask or a dynamic reference.
 func HasSecret(v any) bool { return value.Contains(v, StandsForSecret) }
 
+// WithSecrets returns the names of the properties that contain a mask or a dynamic reference.
+func WithSecrets(properties *value.Object) []string {
+	return slices.DeleteFunc(properties.Keys(), func(name string) bool { return !HasSecret(properties.Value(name)) })
+}
+
 // HasEncrypted reports whether v contains an encrypted field of a custom resource's response.
 func HasEncrypted(v any) bool { return value.Contains(v, dynamicref.HasEncrypted) }
 

@@ -77,6 +77,7 @@ func (x *Executor) rollbackRequest(ctx context.Context, op *state.Operation, row
 	}
 	req := x.cloud.Request(op.LogicalID, previous.ResourceType)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
+	req.FromSecrets = staterow.WithSecrets(previous.Properties)
 	if restype.IsCustom(req.Type) { // its response is stored in the form that the restored readers have
 		req.Attributes, req.Rollback = previous.Attributes, true
 	}

@@ -111,7 +111,7 @@ func updateOverwrites(c *plan.Change, row *state.Resource, path []string) bool {
 		}
 	}
 	if c.Route.ProvisionedBy != state.ByCloudControl {
-		return catalog.SentWhole(c.Type, property)
+		return property != entry.Preserved && catalog.SentWhole(c.Type, property)
 	}
 	// A patch replaces the outermost changed value that has no create-only or read-only member.
 	typ, known := schema.Lookup(c.Type)

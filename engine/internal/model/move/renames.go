@@ -53,7 +53,8 @@ func (f File) Renames(account, region string, stacks ...string) (found Renames) 
 }
 
 // formerNames follows the entries backwards. A chain uses each entry once, because one such as "*-Old": "*"
-// matches its own result.
+// matches its own result. It has at most one entry whose new name is a bare *. Those match every name, so each
+// order of them would give another name to look up.
 func (all Renames) formerNames(stack string) []string {
 	type link struct {
 		name string
@@ -64,7 +65,8 @@ func (all Renames) formerNames(stack string) []string {
 		for _, entry := range all {
 			former := entry.sourceOf(queue[0].name)
 			known := slices.Contains(names, former) || slices.Contains(queue[0].used, entry)
-			if former != "" && !known {
+			secondBare := entry.hasBareTarget() && slices.ContainsFunc(queue[0].used, Rename.hasBareTarget)
+			if former != "" && !known && !secondBare {
 				names = append(names, former)
 				queue = append(queue, link{former, append(slices.Clip(queue[0].used), entry)})
 			}
@@ -72,6 +74,8 @@ func (all Renames) formerNames(stack string) []string {
 	}
 	return names[1:]
 }
+
+func (r Rename) hasBareTarget() bool { return r.To == "*" }
 
 // sourceOf returns the name that an entry changes to name, or "".
 func (r Rename) sourceOf(name string) string {

@@ -26,6 +26,8 @@ func TestStackEntriesTakeTheirNamesFromTheApp(t *testing.T) {
 		{"both kinds", `"*-Api": "*-Movies", "Prod-*": "Live-*"`, "Live-Movies", "Live-Api Prod-Movies Prod-Api"},
 		{"a revert", `"A": "B", "B": "A"`, "A", "B"},
 		{"an entry that matches its own result", `"*-Old": "*"`, "Api", "Api-Old"},
+		{"one bare target in a chain", `"A-*": "*", "B-*": "*", "C-*": "*"`, "Api", "A-Api B-Api C-Api"},
+		{"a bare target among other entries", `"*-Api": "*-Movies", "Prod-*": "*", "Old-*": "Prod-*"`, "X-Movies", "X-Api Prod-X-Movies Prod-X-Api Old-X-Movies Old-X-Api"},
 	} {
 		file, err := parseStacks(tt.entries)
 		var got []string

@@ -59,6 +59,18 @@ func (c *commit) switchName() {
 	}
 }
 
+// undoRename gives stack Data its other name, also in the entries of single resources.
+func (c *commit) undoRename() {
+	c.switchName()
+	moves := map[string]string{}
+	for _, from := range slices.Sorted(maps.Keys(c.moves)) {
+		if to := c.named(c.moves[from]); to != c.named(from) {
+			moves[c.named(from)] = to
+		}
+	}
+	c.moves = moves
+}
+
 func (c *commit) rename() {
 	old := c.otherStack()
 	c.switchName()
@@ -102,12 +114,7 @@ func (m *team) followRenameAdvice(p *process) bool {
 		return false
 	case strings.Contains(f.Remedy, "as it was before the"):
 		after, force := m.tree.clone(), m.force
-		m.tree.switchName()
-		for from, to := range m.tree.moves {
-			delete(m.tree.moves, from)
-			m.tree.moves[m.tree.named(from)] = m.tree.named(to)
-		}
-		maps.DeleteFunc(m.tree.moves, func(from, to string) bool { return from == to })
+		m.tree.undoRename()
 		m.force = nil
 		m.sleep(10 * lateCreate)
 		m.followRemedies(m.deploy(action{step: step{command: "deploy"}}), true)

@@ -149,7 +149,7 @@ func (m *team) follow(p *process, keep bool) bool {
 		}
 	}
 	switch {
-	case kindOf(f) == guide.MoveIncomplete:
+	case advisedRefactor.MatchString(f.Remedy):
 		return m.refactor(engine.Moves{})
 	case advisedDiscard.MatchString(f.Remedy):
 		advised := advisedDiscard.FindStringSubmatch(f.Remedy)
@@ -208,15 +208,16 @@ func importsAnother(remedy string, moves map[string]string) bool {
 }
 
 var (
-	rejectedEntry  = regexp.MustCompile(`cannot move (\S+) to (\S+):`)
-	meantSource    = regexp.MustCompile(`if you meant (\S+), correct the entry`)
-	advisedSwitch  = regexp.MustCompile(`set force-stateful-recreation: ([^;]+);`)
-	advisedEntry   = regexp.MustCompile(`add "(\S+)": "(\S+)" to the mapping file`)
-	advisedOrphan  = regexp.MustCompile(`remove it from the state of (\S+): .cdkd-action state orphan .* --resource (\w+)`)
-	advisedDiscard = regexp.MustCompile(`^check its owner, then discard the pending operation: .cdkd-action state orphan (\S+) .*--pending (\w+)`)
-	advisedDestroy = regexp.MustCompile(`try again: .cdkd-action state destroy ([\w~-]+)`)
-	advisedMoves   = regexp.MustCompile(`save the planned moves with .cdkd-action refactor (\w+)`)
-	advisedImport  = regexp.MustCompile(`cdkd-action import (\S+) --resource (\w+)=(\S+)( --force)?`)
+	rejectedEntry   = regexp.MustCompile(`cannot move (\S+) to (\S+):`)
+	meantSource     = regexp.MustCompile(`if you meant (\S+), correct the entry`)
+	advisedSwitch   = regexp.MustCompile(`set force-stateful-recreation: ([^;]+);`)
+	advisedEntry    = regexp.MustCompile(`add "(\S+)": "(\S+)" to the mapping file`)
+	advisedOrphan   = regexp.MustCompile(`remove it from the state of (\S+): .cdkd-action state orphan .* --resource (\w+)`)
+	advisedDiscard  = regexp.MustCompile(`^check its owner, then discard the pending operation: .cdkd-action state orphan (\S+) .*--pending (\w+)`)
+	advisedDestroy  = regexp.MustCompile(`try again: .cdkd-action state destroy ([\w~-]+)`)
+	advisedRefactor = regexp.MustCompile(`^deploy again with the mapping file, or run .cdkd-action refactor`)
+	advisedMoves    = regexp.MustCompile(`save the planned moves with .cdkd-action refactor (\w+)`)
+	advisedImport   = regexp.MustCompile(`cdkd-action import (\S+) --resource (\w+)=(\S+)( --force)?`)
 )
 
 // refactor applies the moves of the given stacks, or of all stacks.
@@ -277,9 +278,12 @@ func (m *team) deployWithoutMove(from, to string) {
 	for _, location := range after.route(from) {
 		delete(m.tree.moves, location)
 	}
+	if m.tree.named(from) != from {
+		m.tree.undoRename()
+	}
 	for id, s := range m.tree.stores {
-		if s.location == to {
-			s.location = m.tree.named(from)
+		if s.location == m.tree.named(to) {
+			s.location = from
 			m.tree.stores[id] = s
 		}
 	}

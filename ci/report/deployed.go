@@ -57,7 +57,7 @@ func laterCommitDeployed(run *result.Run) bool {
 			return false
 		}
 	}
-	return refused
+	return refused && !run.Moved()
 }
 
 // DeployedText says in one line which commit is deployed to a stack. It returns "" if no deploy has

@@ -227,10 +227,7 @@ func (o *outline) sumUpResult() {
 			// The message of a cancelled rollback already counts its progress.
 			o.notes = append(o.notes, text+".")
 		}
-		rolledBack := o.stacks(func(s *result.Stack) bool { return s.RolledBack || s.RollbackIncomplete })
-		if n := len(movesOf(&result.Run{Stacks: rolledBack})); n > 0 {
-			o.notes = append(o.notes, amount.Of(n, "resource")+amount.Form(n, " stays", " stay")+" moved in state: a rollback does not undo moves.")
-		}
+		o.noteMoves()
 		o.noteLocks()
 		counts = result.Counts{Failed: counts.Failed} // the skipped resources are listed
 		if onlyRefused(run) {
@@ -271,6 +268,21 @@ func notRolledBack(stacks []*result.Stack) string {
 // completed reports whether a run or stack got to the end of its work.
 func completed(outcome result.Outcome) bool {
 	return outcome == result.Success || outcome == result.Partial
+}
+
+// noteMoves counts the moves of the stacks that did not finish.
+func (o *outline) noteMoves() {
+	rolledBack := func(s *result.Stack) bool { return s.RolledBack || s.RollbackIncomplete }
+	unfinished := o.stacks(func(s *result.Stack) bool { return rolledBack(s) || (s.Moved && !completed(s.Outcome)) })
+	n := len(movesOf(&result.Run{Stacks: unfinished}))
+	if n == 0 {
+		return
+	}
+	text := amount.Of(n, "resource") + amount.Form(n, " stays", " stay") + " moved in state"
+	if slices.ContainsFunc(unfinished, rolledBack) {
+		text += ": a rollback does not undo moves"
+	}
+	o.notes = append(o.notes, text+".")
 }
 
 // noteLocks says whether a cancelled run has released its locks.

@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/amount"
 	"github.com/org/cdkd-action/internal/iosync"
 	"github.com/org/cdkd-action/internal/routine"
 )
@@ -153,9 +157,19 @@ func (x *Exports) wrapError(what string, err error) error {
 // Update sets a stack's index entries to the exports in r, which is nil for a destroyed stack. It
 // does not rewrite an up-to-date index, or create one for a stack without exports.
 func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
-	want := &value.Object{}
-	for _, name := range r.Exports() {
-		want.Set(name, Export{r.Outputs.Value(name), stack, x.region}.object())
+	return x.UpdateAll(ctx, map[string]*Record{stack: r})
+}
+
+// UpdateAll is Update for several stacks, by name, in one write.
+func (x *Exports) UpdateAll(ctx context.Context, records map[string]*Record) error {
+	stacks, want := slices.Sorted(maps.Keys(records)), map[string]*value.Object{}
+	var destroyed, exported bool
+	for stack, r := range records {
+		want[stack] = &value.Object{}
+		for _, name := range r.Exports() {
+			want[stack].Set(name, Export{r.Outputs.Value(name), stack, x.region}.object())
+		}
+		destroyed, exported = destroyed || r == nil, exported || want[stack].Len() > 0
 	}
 	earlier := x.reads.Load()
 	x.mu.Lock()
@@ -166,15 +180,23 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 	// must be removed, including any that another run added after the cache was filled. For such a
 	// stack, the cached index is used only if its read started after this call did, which lets
 	// concurrent calls share one read.
-	if x.loaded != nil && (r != nil || x.loaded.serial > earlier) {
+	if x.loaded != nil && (!destroyed || x.loaded.serial > earlier) {
 		index := *x.loaded
 		index.entries = index.entries.Clone() // leave the cached copy unchanged until the write succeeds
 		known = &index
 	}
-	err := x.change(ctx, known, nil, want.Len() > 0, func(entries *value.Object) bool { return replace(entries, stack, x.region, want) })
-	x.staleStacks[stack] = err != nil
+	err := x.change(ctx, known, nil, exported, func(entries *value.Object) (changed bool) {
+		for _, stack := range stacks {
+			changed = replace(entries, stack, x.region, want[stack]) || changed
+		}
+		return changed
+	})
+	for _, stack := range stacks {
+		x.staleStacks[stack] = err != nil
+	}
 	if err != nil {
-		return fmt.Errorf("%w; other runs may import outdated values until the stack is deployed or destroyed again", x.wrapError("update the exports of stack "+stack, err))
+		what := "update the exports of " + amount.Form(len(stacks), "stack ", "stacks ") + strings.Join(stacks, ", ")
+		return fmt.Errorf("%w; other runs may import outdated values until the stack is deployed or destroyed again", x.wrapError(what, err))
 	}
 	return nil
 }

@@ -1,8 +1,10 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/model/move"
@@ -13,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/routine"
 )
 
 // Moves lists resources to move in state. The zero value moves nothing.
@@ -80,78 +83,75 @@ func Refactor(ctx context.Context, env *run.Env, opt RefactorOptions) (*result.R
 	if planned.Changed() && opt.Consent != nil && !opt.Consent(planned) {
 		return res, env.EndRun(res, nil)
 	}
-	if err := applyMoves(ctx, stacks, state.NewRunID(time.Now()), DeployOptions{LockWait: opt.LockWait}, nil); err != nil {
+	moved, err := applyMoves(ctx, stacks, state.NewRunID(time.Now()), DeployOptions{LockWait: opt.LockWait}, nil)
+	if err != nil {
+		moved.reportStop(stacks, res, err)
 		return res, env.EndRun(res, err)
 	}
 	res.Stacks, res.Outcome = planned.Stacks, planned.Outcome
+	moved.report(stacks, res)
 	return res, nil
 }
 
-func applyMoves(ctx context.Context, stacks *app.Stacks, runID string, opt DeployOptions, approved approvals) error {
-	return stacks.EachAccount(func(a *app.AccountStacks) error {
+// applyMoves returns the moves that it completed, also with an error.
+func applyMoves(ctx context.Context, stacks *app.Stacks, runID string, opt DeployOptions, approved approvals) (savedMoves, error) {
+	var mu sync.Mutex
+	saved := savedMoves{}
+	err := stacks.EachAccount(func(a *app.AccountStacks) error {
 		for _, snapshot := range a.MoveSnapshots() {
-			if err := applySnapshot(ctx, a, snapshot, runID, opt, approved); err != nil {
+			moves, err := applySnapshot(ctx, a, snapshot, runID, opt, approved)
+			mu.Lock()
+			saved.add(a, snapshot.App.Region, moves)
+			mu.Unlock()
+			if err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+	return saved, err
 }
 
 // applySnapshot locks the stacks, checks that the planned moves are still valid, and writes them to
 // state. An approved plan is bound to the ETag of its state file. applySnapshot gives those plans
 // the new ETags, so that the moves do not invalidate the approval, even if another run wrote the
 // same moves first.
-func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snapshot, runID string, opt DeployOptions, approved approvals) (err error) {
-	shared := newSession(run.New(a.Env, a.Store, "", run.Options{}))
+func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snapshot, runID string, opt DeployOptions, approved approvals) (completed []plan.Move, err error) {
 	ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
-	names, locked := planned.Locks(), lockedStacks{}
-	for _, name := range names {
-		s := newStack(shared, moveTarget(a, name, planned.App.Region), nil)
-		locked[name] = s
-		s.checkpoint.State.RecordPaths(func(id string) string {
-			return app.PathOf(planned.App.Declared[plan.Location{Stack: name, LogicalID: id}])
-		})
-		defer s.checkpoint.Release()
-		defer func() { s.checkpoint.Registry.ReleaseIfUnused(err) }()
-		if err := s.lockForMove(ctx, opt); err != nil {
-			return err
-		}
+	names, locks := planned.Locks(), newMoveLocks(a, planned, opt)
+	defer func() { locks.trees.release(err) }()
+	if err := locks.take(ctx); err != nil {
+		return nil, err
 	}
 	current, err := move.Load(ctx, a.Store, planned.App, names)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	unapproved := func(name string) bool {
 		return slices.Contains(planned.App.Selected, plan.Location{Stack: name}.TopStack()) && current.ETags[name] != planned.ETags[name] &&
 			(slices.Equal(current.Moves, planned.Moves) || !current.SameResult(planned, name))
 	}
 	if !current.Completes(planned) || (approved != nil && slices.ContainsFunc(names, unapproved)) {
-		return &run.PlanChangedError{What: "another run changed the state after the moves were planned", Next: "review the new plan and run the command again"}
+		return nil, &run.PlanChangedError{What: "another run changed the state after the moves were planned", Next: "review the new plan and run the command again"}
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
 	}
 	// A signal does not stop the writes, because a half-written move blocks all changes to both
 	// stacks.
 	writing, cancel := a.Env.Config.Window.Cleanup(time.Duration(len(current.Writes)+len(names)+1) * run.CleanupTimeout)
 	defer cancel()
+	locked := locks.trees.byName()
 	if err := locked.beforeWrites(writing, current); err != nil {
-		return err
+		return nil, err
 	}
-	for _, w := range current.Writes {
-		for _, name := range names {
-			if err := locked[name].checkpoint.Lock.Assure(writing); err != nil {
-				return err
-			}
-		}
-		etag, err := locked[w.Stack].checkpoint.State.Replace(writing, current.ETags[w.Stack], nil, w.Record)
-		if err != nil {
-			return err
-		}
-		current.ETags[w.Stack] = etag
+	if saved, err := locked.write(writing, current); err != nil {
+		return current.Completed(saved), err
 	}
 	locked.afterWrites(writing, current)
+	locks.trees.logMoves(runID, current.Moves)
 	for name, s := range locked {
-		s.checkpoint.LogMoves(runID, current.Moves)
 		if p := approved[s.target]; p != nil {
 			p.etag = current.ETags[name]
 		}
@@ -159,7 +159,32 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 	for _, m := range current.Moves {
 		locked[m.To.Stack].report.Observe(run.Event{Kind: run.Notice, LogicalID: m.To.LogicalID, Type: m.Type, Text: "moved from " + m.From.String()})
 	}
-	return nil
+	return current.Moves, nil
+}
+
+// write sends a snapshot's writes, and updates its ETags. It returns what it saved, also with an error.
+func (locked lockedStacks) write(ctx context.Context, snapshot *move.Snapshot) (move.Records, error) {
+	saved := move.Records{}
+	for _, round := range snapshot.Writes {
+		for _, s := range locked {
+			if err := s.checkpoint.Lock.Assure(ctx); err != nil {
+				return saved, err
+			}
+		}
+		etags, errs := make([]state.ETag, len(round)), make([]error, len(round))
+		routine.Each(movedAtOnce, round, func(i int, w move.Write) {
+			etags[i], errs[i] = locked[w.Stack].checkpoint.State.Replace(ctx, snapshot.ETags[w.Stack], nil, w.Record)
+		})
+		for i, w := range round {
+			if errs[i] == nil {
+				snapshot.ETags[w.Stack], saved[w.Stack] = etags[i], w.Record
+			}
+		}
+		if err := cmp.Or(errs...); err != nil {
+			return saved, err
+		}
+	}
+	return saved, nil
 }
 
 // adviseRefactorBeforeImport completes a plan's advice to import a resource at the destination of a
@@ -189,8 +214,8 @@ func moveTarget(a *app.AccountStacks, name, region string) *app.Target {
 // lockForMove locks the stack and checks that no newer commit has been deployed to it. For a new
 // stack it also runs the checks of a first deploy. The deploy itself will skip them, because the
 // move gives the stack a state file.
-func (s *stack) lockForMove(ctx context.Context, opt DeployOptions) error {
-	r, err := s.checkpoint.Acquire(ctx, state.LockOptions{Operation: "refactor", Wait: opt.LockWait, Waiting: s.reportLockWait})
+func (s *stack) lockForMove(ctx context.Context, opt DeployOptions, failFast bool) error {
+	r, err := s.checkpoint.Acquire(ctx, state.LockOptions{Operation: "refactor", Wait: opt.LockWait, FailFast: failFast, Waiting: s.reportLockWait})
 	s.checkpoint.SetReading(r)
 	if err == nil && staterow.IsEmpty(r.Record) && s.target.Template != nil {
 		err = s.prover.RefuseCloudFormationStack(ctx)

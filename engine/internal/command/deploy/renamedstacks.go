@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/org/cdkd-action/engine/internal/model/move"
@@ -8,53 +9,75 @@ import (
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/routine"
 )
 
 // lockedStacks are the top-level and nested stacks that a [move.Snapshot] writes, by name.
 type lockedStacks map[string]*stack
 
-// A renamedStack is a top-level or nested stack under both of its names.
-type renamedStack struct{ old, new *checkpoint.Stack }
-
-func (locked lockedStacks) renamed(renames move.Renames) (all []renamedStack) {
-	for _, name := range run.SortedKeys(locked) {
-		if renamed := renames.Stack(name); renamed != name && locked[renamed] != nil {
-			all = append(all, renamedStack{locked[name].checkpoint, locked[renamed].checkpoint})
+// formerNames returns the locked stacks that are renamed to s.
+func (locked lockedStacks) formerNames(s *stack, renames move.Renames) (all []*checkpoint.Stack) {
+	for _, r := range renames {
+		former := move.Renames{{From: r.To, To: r.From}}.Stack(s.target.Name)
+		if former != s.target.Name && locked[former] != nil {
+			all = append(all, locked[former].checkpoint)
 		}
 	}
 	return all
 }
 
-// eachMoved calls do for each move whose stacks are both locked, with the resource's state entry.
-func (locked lockedStacks) eachMoved(s *move.Snapshot, do func(from, to *checkpoint.Stack, m plan.Move, row *state.Resource)) {
-	for _, m := range s.Moves {
-		if from, to := locked[m.From.Stack], locked[m.To.Stack]; from != nil && to != nil {
-			do(from.checkpoint, to.checkpoint, m, s.After[m.To.Stack].Row(m.To.LogicalID))
+// eachArrival calls do for each move from a locked stack to s, with the resource's state entry.
+func (locked lockedStacks) eachArrival(s *stack, snapshot *move.Snapshot, do func(from *checkpoint.Stack, m plan.Move, row *state.Resource)) {
+	for _, m := range snapshot.Moves {
+		if from := locked[m.From.Stack]; from != nil && m.To.Stack == s.target.Name {
+			do(from.checkpoint, m, snapshot.After[m.To.Stack].Row(m.To.LogicalID))
 		}
 	}
 }
 
 // beforeWrites copies what the destinations need as soon as they have a resource.
-func (locked lockedStacks) beforeWrites(ctx context.Context, s *move.Snapshot) error {
-	locked.eachMoved(s, func(from, to *checkpoint.Stack, m plan.Move, row *state.Resource) {
-		to.InheritPassword(ctx, from, m, row)
-	})
-	for _, r := range locked.renamed(s.Begun) {
-		if err := r.new.Inherit(ctx, r.old); err != nil {
-			return err
+func (locked lockedStacks) beforeWrites(ctx context.Context, snapshot *move.Snapshot) error {
+	errs := make([]error, len(locked))
+	routine.Each(movedAtOnce, run.SortedKeys(locked), func(i int, name string) {
+		s := locked[name]
+		locked.eachArrival(s, snapshot, func(from *checkpoint.Stack, m plan.Move, row *state.Resource) {
+			s.checkpoint.InheritPassword(ctx, from, m, row)
+		})
+		for _, former := range locked.formerNames(s, snapshot.Begun) {
+			if errs[i] = s.checkpoint.Inherit(ctx, former); errs[i] != nil {
+				return
+			}
 		}
-	}
-	return nil
+	})
+	return cmp.Or(errs...)
 }
 
 // afterWrites updates the other objects of the stacks. Failures are warnings.
-func (locked lockedStacks) afterWrites(ctx context.Context, s *move.Snapshot) {
-	for _, r := range locked.renamed(s.Renames) {
-		r.old.UpdateExports(ctx, s.After[r.old.Target.Name])
-		r.new.UpdateExports(ctx, s.After[r.new.Target.Name])
-		r.new.Succeed(ctx, r.old)
-	}
-	locked.eachMoved(s, func(from, to *checkpoint.Stack, m plan.Move, row *state.Resource) {
-		to.ForgetMovedPassword(ctx, from, m, row)
+func (locked lockedStacks) afterWrites(ctx context.Context, snapshot *move.Snapshot) {
+	locked.updateExports(ctx, snapshot)
+	routine.Each(movedAtOnce, run.SortedKeys(locked), func(_ int, name string) {
+		s := locked[name]
+		for _, former := range locked.formerNames(s, snapshot.Renames) {
+			s.checkpoint.Succeed(ctx, former)
+		}
+		locked.eachArrival(s, snapshot, func(from *checkpoint.Stack, m plan.Move, row *state.Resource) {
+			s.checkpoint.ForgetMovedPassword(ctx, from, m, row)
+		})
 	})
+}
+
+// updateExports gives the exports of all renamed stacks to their new names, in one write of the index.
+func (locked lockedStacks) updateExports(ctx context.Context, snapshot *move.Snapshot) {
+	var first *stack
+	records := move.Records{}
+	for _, name := range run.SortedKeys(locked) {
+		renamed := snapshot.Renames.Stack(name)
+		if renamed != name && locked[renamed] != nil {
+			records[name], records[renamed] = snapshot.After[name], snapshot.After[renamed]
+			first = cmp.Or(first, locked[renamed])
+		}
+	}
+	if first != nil {
+		first.checkpoint.UpdateExportsOf(ctx, records)
+	}
 }

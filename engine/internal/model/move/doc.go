@@ -18,6 +18,10 @@
 // Retain, so that tools which do not know the mark cannot delete the resource. Recovery from an
 // interruption needs only the marks: it completes a committed move and cancels any other.
 //
+// All moves of a region take each step together, and the stacks of a step are written concurrently. They
+// cannot be completed stack by stack: a logical ID may contain the old path of a construct in another stack,
+// and only that stack's entries from before the move have the path.
+//
 // The rename of a whole stack expands into such moves. Write 2 also copies the stack's outputs, imports and
 // ID, and a last write adds the old name to the new stack's former names. The entry is then spent, and the old
 // name is free.

@@ -8,14 +8,15 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // An Edit is a set of moves and the writes that apply them.
 type Edit struct {
 	Moves    []plan.Move
-	Renames  Renames // the renames of stacks that this edit completes
-	Begun    Renames // those of them whose old names still have resources
-	Writes   []Write // each must succeed before the next is sent
+	Renames  Renames   // the renames of stacks that this edit completes
+	Begun    Renames   // those of them whose old names still have resources
+	Writes   [][]Write // in rounds; all writes of a round must succeed before the next is sent
 	After    Records
 	Warnings []string
 
@@ -25,6 +26,8 @@ type Edit struct {
 	// absent lists the mapping file's moves of data stores for which state has neither the source
 	// nor the destination.
 	absent []Entry
+	// vacant lists the renames for which state has no resource under either name.
+	vacant Renames
 	dirty  map[string]bool
 }
 
@@ -44,7 +47,7 @@ func newEdit(region string, records Records) *Edit {
 
 // Locks names the stacks to lock, parents before their nested stacks.
 func (e *Edit) Locks() (names []string) {
-	for _, w := range e.Writes {
+	for _, w := range slices.Concat(e.Writes...) {
 		names = append(names, w.Stack)
 		for l, nested := parent(w.Stack); nested; l, nested = parent(l.Stack) {
 			names = append(names, l.Stack)
@@ -181,10 +184,30 @@ func (e *Edit) remove(m plan.Move, successor ...string) {
 	e.dirty[l.Stack] = true
 }
 
+// flush saves the changed stacks, parents before their nested stacks.
 func (e *Edit) flush() {
+	e.Writes = append(e.Writes, e.takeChanges()...)
+}
+
+// takeChanges returns a round of writes for each level of nesting that has changes, from the top level down.
+func (e *Edit) takeChanges() (rounds [][]Write) {
+	byLevel := map[int][]Write{}
 	for _, name := range slices.Sorted(maps.Keys(e.dirty)) {
 		e.After[name].Drop("skippedOutputs")
-		e.Writes = append(e.Writes, Write{name, e.After[name].Clone()})
+		level := len(stackname.Split(name))
+		byLevel[level] = append(byLevel[level], Write{name, e.After[name].Clone()})
 	}
 	clear(e.dirty)
+	for _, level := range slices.Sorted(maps.Keys(byLevel)) {
+		rounds = append(rounds, byLevel[level])
+	}
+	return rounds
+}
+
+// Completed returns the moves that are complete in saved, the records that have been written so far.
+func (e *Edit) Completed(saved Records) []plan.Move {
+	return slices.DeleteFunc(slices.Clone(e.Moves), func(m plan.Move) bool {
+		row := saved.row(m.To)
+		return row == nil || row.MovingTo != ""
+	})
 }

@@ -3,6 +3,7 @@ package move
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -154,10 +155,10 @@ func TestResumedMoveKeepsDeletionPoliciesAndDependencies(t *testing.T) {
 	records["A"].Row("S").Dependencies = []string{"P", "R"}
 	want := map[string]string{"A.R2": "A.R Snapshot []", "A.S": "A.S Snapshot [R2]", "A.T2": "B.T Snapshot []", "B.P2": "A.P Snapshot []", "B.Q2": "A.Q Snapshot [P2]"}
 	whole, err := Resolve(app, maps.Clone(records))
-	if err != nil || len(whole.Writes) != 8 {
+	if err != nil || len(slices.Concat(whole.Writes...)) != 8 {
 		t.Fatalf("got %v %v; want 8 writes", whole, err)
 	}
-	for i, w := range whole.Writes {
+	for i, w := range slices.Concat(whole.Writes...) {
 		records[w.Stack] = w.Record
 		resumed, err := Resolve(app, records)
 		if err != nil {

@@ -56,6 +56,8 @@ func (e *Edit) findRenames(app App) error {
 		case !records.Holds(r.From) && !onlyOutputs:
 			if arrived > 0 && !declared && records[r.From] != nil { // only the last writes are missing
 				e.Renames = append(e.Renames, r)
+			} else if !declared && !records.Holds(r.To) && app.declaresResources(r.To) {
+				e.vacant = append(e.vacant, r)
 			}
 		case declared:
 			return r.refuse("the app still declares "+r.From+", so "+r.To+" is a copy", "remove the entry, or remove "+r.From+" from the app")
@@ -73,6 +75,15 @@ func (e *Edit) findRenames(app App) error {
 		}
 	}
 	return nil
+}
+
+func (a App) declaresResources(top string) bool {
+	for l, typ := range a.Types {
+		if l.TopStack() == top && isDistinctive(typ) {
+			return true
+		}
+	}
+	return false
 }
 
 // spentEarlier reports whether a chain of entries starts at a name that the stack has already left, and that
@@ -212,12 +223,14 @@ func (e *Edit) clearHeaders() {
 // completeRenames records the former names. The top-level stack comes last, because its write spends the entry.
 func (e *Edit) completeRenames() {
 	for _, r := range e.Renames {
-		for _, name := range slices.Backward(e.After.stacksOf(r.From)) {
+		for _, name := range e.After.stacksOf(r.From) {
 			if renamed := (Renames{r}).Stack(name); e.After[renamed] != nil {
 				new := e.record(renamed)
 				new.FormerNames = append([]string{name}, slices.DeleteFunc(new.FormerNames, func(former string) bool { return former == name })...)
-				e.flush()
 			}
 		}
+	}
+	for _, round := range slices.Backward(e.takeChanges()) {
+		e.Writes = append(e.Writes, round)
 	}
 }

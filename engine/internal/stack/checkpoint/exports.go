@@ -22,6 +22,11 @@ func (s *Stack) UpdateExports(ctx context.Context, record *state.Record) {
 	s.site.warnIf(IndexExports(ctx, s.Run.Store, s.Ref(), record))
 }
 
+// UpdateExportsOf is UpdateExports for several stacks of this stack's region, by name, in one write.
+func (s *Stack) UpdateExportsOf(ctx context.Context, records map[string]*state.Record) {
+	s.site.warnIf(s.Run.Store.Exports(s.Target.Region).UpdateAll(ctx, records))
+}
+
 // PublishExports makes the exports index match the saved state.
 func (s *Stack) PublishExports() {
 	ctx, cancel := s.site.cleanup()

@@ -161,7 +161,7 @@ func (s *Stack) verify() error {
 
 // Interrupted returns the error for a stack that a signal stopped. p may be nil.
 func (s *Stack) Interrupted(p *plan.Plan) error {
-	e := &run.InterruptedError{}
+	e := &run.InterruptedError{Moved: s.Report.Snapshot().Moved}
 	if p != nil && s.State.IsOpen() {
 		res := s.Report.Snapshot()
 		res.Plan = p

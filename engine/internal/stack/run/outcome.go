@@ -74,7 +74,7 @@ func (e *Env) EndRun(res *result.Run, err error) error {
 		return err // each stack's result already has the cause of the error
 	}
 	if e.Config.Window.Interrupted() && Cancelled(err) {
-		err = &InterruptedError{}
+		err = &InterruptedError{Moved: res.Moved()}
 	}
 	res.Outcome, res.Reason = e.Classify(err)
 	res.Message, res.Remedy, res.Page = e.Mask(err.Error()), e.RunRemedy(err), e.PageURL(err)

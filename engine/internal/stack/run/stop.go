@@ -54,9 +54,13 @@ func (e *Env) Ending(err error) error {
 type InterruptedError struct {
 	Done, Planned int
 	Unrecorded    bool // the applied changes could not be saved to state
+	Moved         bool // the run has moved resources in state
 }
 
 func (e *InterruptedError) Error() string {
+	if e.Planned == 0 && e.Moved {
+		return "cancelled after resources were moved in state"
+	}
 	if e.Planned == 0 {
 		return "cancelled before anything was changed"
 	}
@@ -71,7 +75,7 @@ func (e *InterruptedError) Is(target error) bool { return target == ErrInterrupt
 
 // Remedy returns the advice for the user.
 func (e *InterruptedError) Remedy() string {
-	if e.Planned == 0 {
+	if e.Planned == 0 && !e.Moved {
 		return ""
 	}
 	return advice.RerunCommand

@@ -104,7 +104,19 @@ func (r *resolver) resolveDeposedDelete(ctx context.Context, op state.OpenOperat
 	if r.followsCreate(op) {
 		return r.resolveRollbackDelete(ctx, op)
 	}
-	return obsolete(op, notInState), nil
+	o := obsolete(op, notInState)
+	o.mayRemain = r.mayRemainUnsaved(ctx, op)
+	return o, nil
+}
+
+// mayRemainUnsaved reports whether a rollback only wrote ahead the delete of a Cloud Control resource that its
+// run could not save in state.
+func (r *resolver) mayRemainUnsaved(ctx context.Context, op state.OpenOperation) bool {
+	if op.ProvisionedBy != state.ByCloudControl || op.RequestToken != "" {
+		return false
+	}
+	_, open := r.stack.Ledger.Open(ctx)[op.LogicalID]
+	return open && !r.isDeleted(ctx, op.LogicalID, staterow.SubjectOf(op))
 }
 
 // deleteResult determines the result of a pending delete. A delete that failed is a result, not an

@@ -20,6 +20,8 @@ type outcome struct {
 	warn     bool   // log text as a warning
 	failed   bool   // the deployment history lists the operation as failed
 	noEffect bool
+	// mayRemain is set if a delete's resource may exist, although only the ledger leads to it.
+	mayRemain bool
 
 	stage      string               // if set, the operation stays pending at this stage
 	unresolved *run.UnresolvedError // set if the outcome cannot be determined

@@ -141,7 +141,7 @@ func (w recorder) deletedResultOfToken(ctx context.Context, o outcome) bool {
 // resource's create from the create-token ledger. If that create's idempotency token were sent
 // again, Cloud Control would reject it or return the deleted resource.
 func (w recorder) tokenSpent(ctx context.Context, o outcome) bool {
-	if !o.closed() || o.op.ProvisionedBy != state.ByCloudControl {
+	if !o.closed() || o.mayRemain || o.op.ProvisionedBy != state.ByCloudControl {
 		return false
 	}
 	entry, _ := w.stack.Ledger.Sent(ctx, o.op.LogicalID)

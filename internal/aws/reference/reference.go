@@ -36,6 +36,8 @@ type Resolver struct {
 	Warn func(text string)
 	// Decrypt, if set, resolves the argument of a reference to an encrypted response.
 	Decrypt func(ctx context.Context, argument string) (string, error)
+	// Writes, if set, has the versions of secrets that the run wrote.
+	Writes *Writes
 
 	config aws.Config
 
@@ -117,7 +119,7 @@ func (r *Resolver) in(region string) *Resolver {
 	config := r.config.Copy()
 	config.Region = region
 	o := New(config)
-	o.Warn, o.Decrypt = r.Warn, r.Decrypt
+	o.Warn, o.Decrypt, o.Writes = r.Warn, r.Decrypt, r.Writes
 	r.region[region] = o
 	return o
 }
@@ -321,7 +323,7 @@ func (r *Resolver) secretsManager(ctx context.Context, reference string) (string
 		}
 		from = r.in(f[3])
 	}
-	out, err := secretsmanager.NewFromConfig(from.config).GetSecretValue(ctx, in)
+	out, err := from.secretValue(ctx, in)
 	if err != nil {
 		return "", err
 	}

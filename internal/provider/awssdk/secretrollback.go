@@ -78,6 +78,19 @@ func valueToWrite(ctx context.Context, r *provider.Request, d provider.Diff, out
 	return nil, nil
 }
 
+// WrittenVersion returns the version that an update of a secret made current, and the one that it replaced.
+// current is "" if the update left the value alone, and replaced is "" if it is unknown.
+func WrittenVersion(r *provider.Request, out provider.Updated) (current, replaced string) {
+	before, after := r.Attributes.String(deployedVersion), out.Attributes.String(deployedVersion)
+	switch {
+	case out.Attributes == nil, out.Partial != "", after == before:
+		return "", ""
+	case r.Rollback && after == r.Revert.Attributes.String(deployedVersion): // it restored a version
+		return r.Attributes.String(replacedVersion), before
+	}
+	return after, out.Attributes.String(replacedVersion)
+}
+
 // restoreVersion makes the version replaced current, unless something else, such as a rotation, has
 // replaced the version deployed.
 func restoreVersion(ctx context.Context, r *provider.Request, deployed, replaced string) (restored bool, _ error) {

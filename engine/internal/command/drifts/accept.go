@@ -3,12 +3,14 @@ package drifts
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/model/restype"
 	"github.com/org/cdkd-action/engine/internal/model/staterow"
 	"github.com/org/cdkd-action/engine/internal/stack/cloud"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
+	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/provider"
@@ -35,7 +37,8 @@ func (c *comparison) accept(ctx context.Context) error {
 			declared := row.Properties
 			row.Observed = c.recorded.Client.Storable(WithoutAttached(record.Resources, row, r.check.Accept(among(r.selected))), declared)
 			isDeclared := func(at drift.Path) bool { return drift.Declares(declared, at) }
-			row.Properties = r.host.withoutScaled(drift.Apply(declared, row.Observed, drift.Comparison{Differences: r.selected}, isDeclared))
+			sendable := staterow.WithoutMasks(row.Observed, declared).(*value.Object)
+			row.Properties = r.host.withoutScaled(drift.Apply(declared, sendable, drift.Comparison{Differences: r.selected}, isDeclared))
 			noteAccepted(row, r.selected)
 		}
 		return len(accepted) > 0, nil
@@ -55,11 +58,19 @@ func acceptRefusal(r resolution) string {
 		if name := d.Path.Property(); staterow.RefersToSecret(value.JSON(r.check.Live.Value(name))) {
 			return name + " contains a dynamic reference in AWS, which a later run would resolve and could expose; revert it"
 		}
-		if d.Hidden {
+		if d.Hidden && !removesUndeclaredSecret(r, d) {
 			return d.Path.String() + " contains a secret, which cannot be saved in state. To keep the AWS value, add it to the app and deploy with the NoEcho parameter's value; to revert, change it in AWS manually"
 		}
 	}
 	return ""
+}
+
+// removesUndeclaredSecret reports whether a difference is the removal of a value whose secrets only the baseline has.
+func removesUndeclaredSecret(r resolution, d drift.Difference) bool {
+	row, path := r.check.Row, secret.Path(d.Path)
+	inList := slices.ContainsFunc(path, func(step any) bool { _, isIndex := step.(int); return isIndex })
+	isRemoved := !inList && staterow.Masked(staterow.At(row.Observed, path)) && staterow.At(r.check.Live, path) == nil
+	return isRemoved && !staterow.HasSecret(staterow.At(row.Properties, path))
 }
 
 // WithActualValues returns a copy of row, a resource's state entry, in which the declared
@@ -77,7 +88,8 @@ func WithActualValues(ctx context.Context, client *cloud.Client, logicalID strin
 	actual := found.check.Accept(everything)
 	fixed := restype.FixedProperties(client.Router(), row.ResourceType, row.Properties)
 	next := row.Clone()
-	next.Properties = drift.Apply(row.Properties, client.Storable(actual, row.Properties), found.Comparison, func(at drift.Path) bool {
+	sendable := staterow.WithoutMasks(client.Storable(actual, row.Properties), row.Properties).(*value.Object)
+	next.Properties = drift.Apply(row.Properties, sendable, found.Comparison, func(at drift.Path) bool {
 		// Skip properties with secrets. In particular, a {{resolve:...}} string that was read from
 		// AWS must not be stored, because a rollback would resolve it to the secret.
 		name := at.Property()

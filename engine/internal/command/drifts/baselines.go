@@ -69,7 +69,7 @@ func (b *Baselines) read(ctx context.Context, id string, row *state.Resource) ba
 	var wg routine.Group
 	wg.Go(func() { r.audit = auditAfterDeploy(ctx, b.client, id, row) })
 	r.observed, r.err = readBaseline(ctx, b.client, id, row)
-	r.accepted = stillAccepted(b.stack.AsRead().Row(id), row, r.observed)
+	r.accepted = stillAccepted(rowBeforeDeploy(b.client, id), row, r.observed)
 	wg.Wait()
 	return r
 }

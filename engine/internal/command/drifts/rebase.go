@@ -42,6 +42,18 @@ func MissingProperties(router *provider.Router, row *state.Resource, actual *val
 	return names
 }
 
+// rowBeforeDeploy returns a resource's state entry from before the deploy, or nil. Its baseline is masked like a
+// new one, because earlier releases stored undeclared secrets, which would count as drift and be kept.
+func rowBeforeDeploy(client *cloud.Client, id string) *state.Resource {
+	row := client.Stack().AsRead().Row(id)
+	if row == nil {
+		return nil
+	}
+	masked := *row
+	masked.Observed = cloud.MaskUndeclared(row.Observed, row.Properties)
+	return &masked
+}
+
 // readBaseline reads the drift baseline of a resource after a deploy.
 func readBaseline(ctx context.Context, client *cloud.Client, id string, row *state.Resource) (*value.Object, error) {
 	stack := client.Stack()
@@ -49,7 +61,7 @@ func readBaseline(ctx context.Context, client *cloud.Client, id string, row *sta
 	if err != nil {
 		return nil, err
 	}
-	previous := stack.AsRead().Row(id)
+	previous := rowBeforeDeploy(client, id)
 	if previous.Is(row) && baselinePostponed(previous) {
 		if missing := MissingProperties(client.Router(), row, actual); missing != nil {
 			return nil, fmt.Errorf("%s: %w: %s", id, errMissingProperties, strings.Join(missing, ", "))

@@ -42,7 +42,8 @@ func WithSameKey(list []any, element any, key string) *value.Object {
 func WithOverwritten(properties, released *value.Object, previous *state.Resource) (restored *value.Object, paths []string) {
 	restored = WithExisting(properties, released, previous)
 	for path, v := range previous.Overwritten.All() {
-		if v == nil || Masked(v) || IndexAt(previous.ResourceType, path) != "" {
+		v = WithoutMasks(v, nil)
+		if v == nil || IndexAt(previous.ResourceType, path) != "" {
 			continue
 		}
 		if path == catalog.Of(previous.ResourceType).Indexes {
@@ -62,6 +63,27 @@ func WithOverwritten(properties, released *value.Object, previous *state.Resourc
 		paths = append(paths, path)
 	}
 	return restored, paths
+}
+
+// WithoutMasks returns v without the masked members that declared lacks. It returns nil if nothing remains of an
+// undeclared value.
+func WithoutMasks(v, declared any) any {
+	members, isObject := v.(*value.Object)
+	known, _ := declared.(*value.Object)
+	switch {
+	case !Masked(v), declared != nil && (known == nil || !isObject):
+		return v
+	case !isObject:
+		return nil
+	}
+	kept := value.NewObject()
+	for name, member := range members.All() {
+		SetOrDelete(kept, name, WithoutMasks(member, known.Value(name)))
+	}
+	if kept.Len() == 0 && declared == nil {
+		return nil
+	}
+	return kept
 }
 
 // extends reports whether a recorded list is a declared one followed by accepted elements.

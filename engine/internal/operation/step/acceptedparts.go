@@ -130,7 +130,7 @@ func withMembersOf(v, model any) any {
 	return kept
 }
 
-// readBefore reads the resource, and returns it without secrets. A provider may read only the entries of
+// readBefore reads the resource, and returns it with its secrets. A provider may read only the entries of
 // a shared list that the resource declares, as with a security group's rules, so the read also asks for
 // those that the update will declare.
 func (s Update) readBefore(ctx context.Context, x *Executor) (*value.Object, error) {
@@ -141,9 +141,5 @@ func (s Update) readBefore(ctx context.Context, x *Executor) (*value.Object, err
 			row.Properties.Set(path, s.stored().Value(path))
 		}
 	}
-	found, err := x.cloud.Read(ctx, s.Change.LogicalID, row)
-	if err != nil {
-		return nil, err
-	}
-	return x.cloud.Storable(found, s.Row.Properties), nil
+	return x.cloud.Read(ctx, s.Change.LogicalID, row)
 }

@@ -26,7 +26,14 @@ import (
 // accepted values that the update may change. current is false if AWS may no longer have those.
 func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Resource, current bool) {
 	id := s.Change.LogicalID
-	read := iosync.OnceValues(func() (*value.Object, error) { return s.readBefore(ctx, x) })
+	readPlaintext := iosync.OnceValues(func() (*value.Object, error) { return s.readBefore(ctx, x) })
+	read := func() (*value.Object, error) {
+		found, err := readPlaintext()
+		if err != nil {
+			return nil, err
+		}
+		return x.cloud.Storable(found, s.Row.Properties), nil
+	}
 	var earlier, sent *value.Object
 	// An unfinished earlier update may already have changed the resource in AWS. Prefer the
 	// original values that it saved to the values that AWS has now.
@@ -48,9 +55,9 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Reso
 				v = found
 			}
 		}
-		// A rollback would send a secret's reference or mask as the value.
-		if !staterow.HasSecret(v) {
-			overwritten.Set(path, v)
+		// A list is not as it was read, so the secrets in it could not be put back.
+		if _, isList := v.([]any); !isList || !staterow.HasSecret(v) {
+			overwritten.Set(path, maskSecrets(v))
 		}
 	}
 	for path, row := range catalog.Of(s.Change.Type).Removals.Between(s.plaintext(), s.Row.Properties) {
@@ -71,6 +78,13 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Reso
 			overwritten.Set(path, row.Default.Value())
 		}
 	}
+	if maskedPaths(overwritten) != nil {
+		live, err := readPlaintext()
+		if err != nil {
+			live = s.Row.Observed // an earlier release may have stored the secrets
+		}
+		x.cloud.RememberOverwritten(id, s.Row.PhysicalID, unmaskFromLive(overwritten, live, sent))
+	}
 	if overwritten.Len() == 0 && s.Row.Overwritten == nil {
 		return s.Row, current
 	}
@@ -83,7 +97,7 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) (_ *state.Reso
 // added. If AWS rejects it, restore sends it again without those properties, so that the others are
 // still reverted.
 func (s Revert) restore(req *provider.Request, send func(*provider.Request) (provider.Updated, error)) (provider.Updated, error) {
-	restored, paths := staterow.WithOverwritten(req.Properties, req.Previous, s.Operation.Previous)
+	restored, paths := staterow.WithOverwritten(req.Properties, req.Previous, s.unmasked)
 	full := *req
 	full.Properties = restored
 	full.Unsure = req.Unsure || slices.ContainsFunc(paths, func(path string) bool { return s.mayStillHave(&full, path) })
@@ -113,7 +127,7 @@ func (s Revert) mayStillHave(req *provider.Request, path string) bool {
 
 // reportLeftovers reports the values that the deploy added and AWS still has after the revert.
 func (s Revert) reportLeftovers(ctx context.Context, x *Executor, req *provider.Request) {
-	previous := s.Operation.Previous
+	previous := s.unmasked
 	added := addedLeaves("", staterow.WithExisting(req.Properties, req.Previous, previous), req.Previous)
 	if len(added) == 0 {
 		return

@@ -58,7 +58,11 @@ func (c permit) update(ctx context.Context, p provider.Provider, req *provider.R
 		return provider.Updated{}, err
 	}
 	req.Previous = previous
-	return p.Update(ctx, c.withRoles(req))
+	updated, err := p.Update(ctx, c.withRoles(req))
+	if err == nil && req.Type == restype.Secret {
+		c.cloud.NoteSecretUpdate(req, updated)
+	}
+	return updated, err
 }
 
 func (c permit) delete(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Deleted, error) {

@@ -74,6 +74,8 @@ type Executor struct {
 	snapshots     map[string]string        // the name of each resource's first final snapshot in this run
 	secretOutputs map[string]*value.Object // see SetSecretOutputs
 	dependencies  map[string][]string      // see KeepDependencies
+
+	readers revertedReaders
 }
 
 // New returns the executor of the prover's stack. nested is the provider for nested stacks, and may

@@ -41,6 +41,9 @@ type Revert struct {
 	// is pending.
 	Repeat bool
 	Mode   provider.RevertMode
+
+	// unmasked is Operation.Previous with the secrets that the update overwrote. It must not be stored.
+	unmasked *state.Resource
 }
 
 // TasksFailed reports whether the wait for an ECS service ended because its tasks did not keep running.
@@ -128,16 +131,16 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		out.Unreverted = append(out.Unreverted, change)
 	}
 	s.Mode.UpdateFailed, s.Mode.Attributes = s.Unsure, op.Previous.Attributes
-	_, s.Mode.Undeclared = staterow.WithOverwritten(req.Properties, req.Previous, op.Previous)
+	x.cloud.AddRotated(ctx, req, row, op.Previous.Properties)
+	s.unmasked = s.withOverwrittenSecrets(ctx, x)
+	_, s.Mode.Undeclared = staterow.WithOverwritten(req.Properties, req.Previous, s.unmasked)
 	req.Revert = s.Mode
 	updated, err := s.send(ctx, x, effects, decision, req)
 	out.Err = err
 	if err != nil {
 		return out
 	}
-	if req.Type == restype.Secret { // later reverts must not send the failed deploy's value
-		x.cloud.ForgetSecrets()
-	}
+	s.reportLostSecrets(req)
 	restored := staterow.Previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID), row.OwnerTag)
 	if updated.Attributes != nil {
 		restored.Attributes = x.restoredAttributes(restored, req, updated.Attributes)
@@ -149,6 +152,8 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	}
 	x.stack.Commit(inventory.Recorded{LogicalID: id, Row: restored})
 	x.report.Unawaited(id, req.Type, restored.PhysicalID, updated.Unsettled)
+	x.updateRevertedReaders(ctx, req, updated)
+	x.readers.add(id, restored)
 	if updated.Partial != "" {
 		req.Stays(updated.Partial)
 	}

@@ -49,12 +49,6 @@ func (c *Client) Resolve(ctx context.Context, stored any) (template.Resolved, er
 	return c.Scope().ResolveRecorded(ctx, stored)
 }
 
-// ForgetSecrets makes [Client.Resolve] read the values of Secrets Manager secrets again.
-func (c *Client) ForgetSecrets() {
-	c.env.Resolver(c.stack.Target.Region).ForgetSecrets()
-	c.Scope().ForgetSecrets()
-}
-
 // ResolveForSend is like Resolve, for properties that will be sent to AWS. It returns a
 // *run.SkipError if a reference to a secret by name may have come from the output of a stack in
 // another region. In this stack's region, that name could resolve to a different secret.

@@ -38,7 +38,7 @@ func (e *Env) clients(region string) *regionClients {
 			baselines: rate.NewLimiter(baselinesPerSecond, baselinesPerSecond),
 		}
 		c.resolver.Warn = func(text string) { e.Observe(Event{Kind: Warning, Region: region, Text: text}) }
-		c.resolver.Decrypt = e.decrypt
+		c.resolver.Decrypt, c.resolver.Writes = e.decrypt, &e.Root().secretWrites
 		return c
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/aws/reference"
 	"github.com/org/cdkd-action/internal/guide"
 	"github.com/org/cdkd-action/internal/provider"
 )
@@ -67,6 +68,9 @@ type access struct {
 	lookupSlots memo[string, *semaphore.Weighted]      // by resource type
 	reported    Set[string]                            // messages that are reported only once
 	needLock    Set[string]                            // see [Reporter.NeedsLock]
+
+	secretWrites reference.Writes // only the root's is used, because a secret may have readers in any account
+	overwritten  OverwrittenSecrets
 }
 
 // NewEnv returns the Env of the caller's account. It sends no request.

@@ -330,7 +330,8 @@ func TestRollbackRestoresNoAcceptedValueThatIsGoneOrSecret(t *testing.T) {
 	set(map[string]string{"STAGE": "one", "KEPT": "yes", "PASSWORD": password})
 	enginetest.Must(secretsmanager.NewFromConfig(a.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: new("db"), SecretString: new(password)}))
 
-	a.failAndRollBack(`"Environment": {"Variables": {"STAGE": "two", "PASSWORD": "{{resolve:secretsmanager:db}}"}}`)
+	a.failAfter(`"Environment": {"Variables": {"STAGE": "two", "PASSWORD": "{{resolve:secretsmanager:db}}"}}`)
+	a.Want(a.Rollback(), result.Partial) // it names PASSWORD
 	got := enginetest.Must(client.GetFunctionConfiguration(t.Context(), &lambda.GetFunctionConfigurationInput{FunctionName: a.IDOf("It")}))
 	a.wantInAWS(fmt.Sprint(got.Environment.Variables), "map[KEPT:yes STAGE:one]")
 }

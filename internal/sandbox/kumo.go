@@ -138,6 +138,10 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 		text = bytes.ReplaceAll(text, []byte(kumoPolicy), []byte(awsPolicy))
 		out.header.Del("Content-Length")
 	}
+	if c.Action == "GetTopicAttributes" {
+		text = withTopicOwnerCondition(text, c.form.Get("TopicArn"), account)
+		out.header.Del("Content-Length")
+	}
 	for _, values := range out.header {
 		for i, v := range values {
 			values[i] = strings.ReplaceAll(v, upstreamAccount, account)

@@ -189,6 +189,9 @@ func (d *ledgerDoc) enter(i Intent, withoutTag bool) (changed bool) {
 		if old.members != "" {
 			kept.members = union(old.members, i.Members)
 		}
+		if old.places == "" && i.RecordsPlaces {
+			kept.places = union(noPlace, i.AssumedPlaces)
+		}
 		if old.Parent != i.Parent {
 			kept.Parent = ""
 		}
@@ -205,6 +208,9 @@ func (d *ledgerDoc) enter(i Intent, withoutTag bool) (changed bool) {
 	e.prerequisites, e.Locator = union("", i.Prerequisites), escapeSpaces(i.Locator)
 	for _, id := range i.LookAlikes {
 		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // stored as hashes, because some physical IDs are secrets
+	}
+	if i.RecordsPlaces {
+		e.places = noPlace
 	}
 	if i.Clears != "" {
 		e.clears = shortHash(i.Clears)
@@ -229,18 +235,38 @@ func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
 	if l.unusable != nil {
 		return
 	}
-	at := time.Now().UnixMilli()
-	l.writer.queueEdit(0, func(d *ledgerDoc) bool {
+	at := time.Now()
+	l.writer.queueEdit(0, func(d *ledgerDoc) bool { return d.sending(logicalID, properties, vacant, at) })
+}
+
+// SendingTo is like Sending, but also records the places that the create writes to, and waits for the write.
+// Each place is one word. properties may be "".
+func (l *Ledger) SendingTo(ctx context.Context, logicalID, properties string, vacant bool, places []string) error {
+	at := time.Now()
+	return l.amend(ctx, func(d *ledgerDoc) bool {
 		e, ok := d.sent[logicalID]
-		if ok {
-			e.Properties, e.planned, e.FirstSentAt, e.FailedAt = properties, "", at, 0
-			if vacant {
-				e.older = ""
-			}
-			d.sent[logicalID] = e
+		if !ok {
+			return false
 		}
-		return ok
+		e.places = union(e.places, places)
+		d.sent[logicalID] = e
+		if properties != "" {
+			d.sending(logicalID, properties, vacant, at)
+		}
+		return true
 	})
+}
+
+func (d *ledgerDoc) sending(logicalID, properties string, vacant bool, at time.Time) (changed bool) {
+	e, ok := d.sent[logicalID]
+	if ok {
+		e.Properties, e.planned, e.FirstSentAt, e.FailedAt = properties, "", at.UnixMilli(), 0
+		if vacant {
+			e.older = ""
+		}
+		d.sent[logicalID] = e
+	}
+	return ok
 }
 
 // Entries returns all entries, including those whose resource is already in state.

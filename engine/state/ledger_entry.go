@@ -53,6 +53,10 @@ type Intent struct {
 	// list properties. It tells a run that resumes the create which elements the app has since
 	// removed.
 	Members []string
+	// RecordsPlaces means that the create is sent outside the stack only after [Ledger.SendingTo]. If it reuses an
+	// entry of a release that recorded no places, that entry gets AssumedPlaces.
+	RecordsPlaces bool
+	AssumedPlaces []string
 	// Parent is the logical ID of the resource whose delete also deletes this one, or "".
 	Parent string
 	// Prerequisites are the logical IDs of the plan's new resources that must exist before the
@@ -163,6 +167,12 @@ func (e Entry) withSettings(more *value.Object) string {
 // Members returns the elements of the resource's list properties that any attempt at this create
 // recorded; see [Intent.Members].
 func (e Entry) Members() []string { return strings.Fields(e.members) }
+
+// Places returns the places that attempts at this create passed to [Ledger.SendingTo]. recorded is false if the
+// entry does not say.
+func (e Entry) Places() (places []string, recorded bool) {
+	return strings.Fields(e.places), e.places != ""
+}
 
 // Prerequisites returns the [Intent.Prerequisites] that all attempts at this create had in common.
 func (e Entry) Prerequisites() []string { return strings.Fields(e.prerequisites) }

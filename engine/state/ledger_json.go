@@ -60,7 +60,10 @@ type Entry struct {
 	// members holds [Intent.Members], the elements of the resource's mutable list properties,
 	// separated by spaces.
 	members string
-	Parent  string // the logical ID of the resource whose delete also deletes this one
+	// places holds [Entry.Places], separated by spaces. It starts as noPlace, so that it is empty only in the
+	// entries of earlier releases and of other types.
+	places string
+	Parent string // the logical ID of the resource whose delete also deletes this one
 
 	Locator       string // see [Intent.Locator]
 	prerequisites string // [Intent.Prerequisites], separated by spaces
@@ -220,7 +223,10 @@ const (
 	parentPrefix       = "parent!="
 	prerequisitePrefix = "after!="
 	locatorPrefix      = "locator!="
+	placePrefix        = "place!="
 )
+
+const noPlace = "none"
 
 // escapeSpaces turns compact JSON into equivalent JSON that is a single word.
 func escapeSpaces(text string) string {
@@ -239,6 +245,9 @@ func (e Entry) packSettings() string {
 	var words []string
 	for _, member := range e.Members() {
 		words = append(words, memberPrefix+member)
+	}
+	for place := range strings.FieldsSeq(e.places) {
+		words = append(words, placePrefix+place)
 	}
 	if e.Parent != "" {
 		words = append(words, parentPrefix+e.Parent)
@@ -269,6 +278,8 @@ func (e *Entry) unpackSettings(packed string) {
 			prerequisites = append(prerequisites, id)
 		} else if locator, ok := strings.CutPrefix(word, locatorPrefix); ok {
 			e.Locator = locator
+		} else if place, ok := strings.CutPrefix(word, placePrefix); ok {
+			e.places = union(e.places, []string{place})
 		} else if word == repeatedMark {
 			e.Repeated = true
 		} else if word == ownStackMark {

@@ -88,7 +88,8 @@ func ReadResourcePolicy(ctx context.Context, r *provider.Request) (string, error
 // console keeps the policy's ID when someone edits it, and SNS has changed its actions and condition key.
 func allowsOnlyTopicOwner(policy, topic string) bool {
 	document, _ := parsed(policy).(*value.Object)
-	if !isDefaultTopicPolicy(policy) || catalog.At(document, "Statement.Effect") != "Allow" {
+	hasDefaultShape := strings.Contains(policy, defaultPolicyID) && strings.Count(policy, `"Effect"`) <= 1
+	if !hasDefaultShape || catalog.At(document, "Statement.Effect") != "Allow" {
 		return false
 	}
 	return slices.ContainsFunc([]string{"AWS:SourceOwner", "AWS:SourceAccount"}, func(key string) bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/paging"
 	"github.com/org/cdkd-action/internal/provider"
 )
@@ -212,7 +213,7 @@ func topicPolicy() provider.Resource {
 			} else if err != nil {
 				return nil, err
 			}
-			if isDefaultTopicPolicy(out.Attributes["Policy"]) && !strings.Contains(document(r.Properties, "PolicyDocument"), defaultPolicyID) {
+			if isDefaultTopicPolicy(out.Attributes["Policy"], t[0]) && !strings.Contains(document(r.Properties, "PolicyDocument"), defaultPolicyID) {
 				// A topic always has a policy. If it has the default policy, the stack's policy has
 				// been removed.
 				return nil, provider.ErrNotFound
@@ -225,10 +226,36 @@ func topicPolicy() provider.Resource {
 
 const defaultPolicyID = "__default_policy_ID"
 
-// isDefaultTopicPolicy reports whether a policy is empty or the one that SNS gives a new topic. It
-// counts statements too, because AddPermission and the console keep the default policy's ID.
-func isDefaultTopicPolicy(policy string) bool {
-	return policy == "" || (strings.Contains(policy, defaultPolicyID) && strings.Count(policy, `"Effect"`) <= 1)
+var defaultTopicActions = []string{
+	"SNS:GetTopicAttributes", "SNS:SetTopicAttributes", "SNS:AddPermission", "SNS:RemovePermission",
+	"SNS:DeleteTopic", "SNS:Subscribe", "SNS:ListSubscriptionsByTopic", "SNS:Publish",
+}
+
+// isDefaultTopicPolicy reports whether a policy is empty or the one that SNS gives a new topic.
+func isDefaultTopicPolicy(policy, topic string) bool {
+	if !allowsOnlyTopicOwner(policy, topic) {
+		return policy == ""
+	}
+	document, _ := parsed(policy).(*value.Object)
+	at := func(path string) any { return catalog.At(document, "Statement."+path) }
+	hasOneMember := func(path string) bool {
+		members, _ := at(path).(*value.Object)
+		return members.Len() == 1
+	}
+	anyone := at("Principal") == "*" || at("Principal.AWS") == "*"
+	return anyone && hasOneMember("Condition") && hasOneMember("Condition.StringEquals") && areDefaultTopicActions(value.AsList(at("Action")))
+}
+
+// areDefaultTopicActions ignores order and case, and SNS:Receive, which the policies of older topics have.
+func areDefaultTopicActions(actions []any) bool {
+	others := map[string]bool{}
+	for _, action := range actions {
+		name, _ := action.(string)
+		others[strings.ToLower(name)] = true
+	}
+	delete(others, "sns:receive")
+	isMissing := func(action string) bool { return !others[strings.ToLower(action)] }
+	return len(others) == len(defaultTopicActions) && !slices.ContainsFunc(defaultTopicActions, isMissing)
 }
 
 // defaultTopicPolicy returns the policy of a new topic, which grants access to its own account.
@@ -237,10 +264,6 @@ func defaultTopicPolicy(topic string) string {
 	if parts := strings.Split(topic, ":"); len(parts) > 4 {
 		account = parts[4]
 	}
-	actions := value.FromStrings([]string{
-		"SNS:GetTopicAttributes", "SNS:SetTopicAttributes", "SNS:AddPermission", "SNS:RemovePermission",
-		"SNS:DeleteTopic", "SNS:Subscribe", "SNS:ListSubscriptionsByTopic", "SNS:Publish",
-	})
 	return value.JSON(value.NewObject(
 		"Version", "2008-10-17",
 		"Id", defaultPolicyID,
@@ -248,7 +271,7 @@ func defaultTopicPolicy(topic string) string {
 			"Sid", "__default_statement_ID",
 			"Effect", "Allow",
 			"Principal", value.NewObject("AWS", "*"),
-			"Action", actions,
+			"Action", value.FromStrings(defaultTopicActions),
 			"Resource", topic,
 			"Condition", value.NewObject("StringEquals", value.NewObject("AWS:SourceOwner", account)),
 		)}))
@@ -267,8 +290,9 @@ func findSubscription(ctx context.Context, r *provider.Request, there func(*sns.
 			case strings.Contains(endpoint, "****") && strings.Contains(text(r.Properties, "Endpoint"), "@"):
 				return "", errors.New("SNS masks endpoints that contain a password")
 			case endpoint != text(r.Properties, "Endpoint"):
+			case aws.ToString(s.SubscriptionArn) == "Deleted": // SNS lists it for some time after its recipient has unsubscribed
 			case !strings.HasPrefix(aws.ToString(s.SubscriptionArn), "arn:"):
-				return "", errors.New("SNS does not return its ID until the subscription is confirmed")
+				return "", provider.ErrUnconfirmed
 			default:
 				return *s.SubscriptionArn, nil
 			}

@@ -21,17 +21,30 @@ func Retained(logicalID string, row *state.Resource) state.Kept {
 }
 
 // placeOf returns the properties that say where an attachment is, if its physical ID may not: a queue policy's
-// ID names only its first queue. It returns nil for other types.
+// ID names only its first queue, and SNS lists an unconfirmed subscription without its ID. It returns nil for
+// other types.
 func placeOf(row *state.Resource) *value.Object {
 	slot := catalog.Of(row.ResourceType).Slot
-	if row.Properties == nil || slot.ID == nil || slot.Exclusive {
+	if slot.ID == nil || slot.Exclusive {
+		return AttachmentKey(row.ResourceType, row.Properties)
+	}
+	return subset(row.Properties, slot.ID)
+}
+
+// AttachmentKey returns those of the properties that are in [restype.AttachmentKey], or nil.
+func AttachmentKey(typ string, properties *value.Object) *value.Object {
+	return subset(properties, restype.AttachmentKey(typ))
+}
+
+func subset(properties *value.Object, names []string) *value.Object {
+	if properties == nil || names == nil {
 		return nil
 	}
-	place := &value.Object{}
-	for _, name := range slot.ID {
-		SetOrDelete(place, name, row.Properties.Value(name))
+	part := &value.Object{}
+	for _, name := range names {
+		SetOrDelete(part, name, properties.Value(name))
 	}
-	return place
+	return part
 }
 
 // OfRetained returns as much of a retained resource's last state entry as is known.

@@ -23,7 +23,7 @@ func (u *Unconfirmed) RecoverForDeploy(ctx context.Context, deposed []inventory.
 		reclaim: func(key string, entry state.Entry) bool {
 			return u.repairer.ReclaimSlot(ctx, key, entry, u.prover.RowsToDelete())
 		},
-		unknown: func(_, _, problem, remedy string) { u.stack.Report.Warn("%s: %s", problem, remedy) },
+		unknown: func(c unknownCreate) { u.stack.Report.Warn("%s: %s", c.problem, c.remedy) },
 	}
 	if awaited := u.recoverAll(ctx, u.Keys(), policy); awaited != nil {
 		stopped = u.stack.StopCause()
@@ -46,15 +46,16 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 	policy := recoveryPolicy{
 		toDelete: u.prover.RowsToDestroy,
 		reclaim:  func(string, state.Entry) bool { return false },
-		unknown: func(key, typ, problem, remedy string) {
+		unknown: func(c unknownCreate) {
 			switch {
 			// Report nothing here, because the create is also listed among the stack's pending
 			// operations, which are reported separately.
-			case u.stack.Pending.UnansweredCreates()[key]:
-			case restype.IsPart(typ):
-				report.Warn("%s: %s", problem, remedy)
+			case u.stack.Pending.UnansweredCreates()[c.key]:
+			case restype.IsPart(c.entry.Type()):
+				u.prover.NoteAbandoned(ctx, c.key, c.entry, c.verdict, c.err)
+				report.Warn("%s: delete it manually if that run created it", c.problem)
 			default:
-				report.Unaddressed(key, typ, "", problem, remedy)
+				report.Unaddressed(c.key, c.entry.Type(), "", c.problem, c.remedy)
 			}
 		},
 	}
@@ -88,7 +89,18 @@ type recoveryPolicy struct {
 	// resource.
 	reclaim func(key string, entry state.Entry) bool
 	// unknown tells the user about a create whose outcome cannot be determined.
-	unknown func(key, typ, problem, remedy string)
+	unknown func(unknownCreate)
+}
+
+// An unknownCreate is an entry of the create-token ledger whose outcome cannot be determined.
+type unknownCreate struct {
+	key   string
+	entry state.Entry
+
+	verdict ownership.Verdict
+	err     error // of the search
+
+	problem, remedy string
 }
 
 // recoverAll searches for the resources of the given create-token ledger entries and adds the
@@ -133,8 +145,8 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 		if err != nil {
 			problem = fmt.Sprintf("%s: %v", problem, err)
 		}
-		policy.unknown(key, entry.Type(), problem,
-			"delete the resource manually if that run created it, then discard the pending operation: "+run.DiscardCommand(u.stack.Target.Name, key))
+		remedy := "delete the resource manually if that run created it, then discard the pending operation: " + run.DiscardCommand(u.stack.Target.Name, key)
+		policy.unknown(unknownCreate{key: key, entry: entry, verdict: v, err: err, problem: problem, remedy: remedy})
 	case v.Status == ownership.Ours && !tracked && u.prover.Claims.ManagedElsewhere(ctx, key, v.Row): // another stack manages the resource, for example after an import
 		u.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: key, Fate: state.FateOver})
 	case v.Status == ownership.Ours && !tracked:

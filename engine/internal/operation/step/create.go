@@ -86,7 +86,10 @@ func (s Create) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		resumeListing()
 		answered()
 	}
-	x.prover.Intents.RecordProperties(ctx, c, req, s.Resolved)
+	if err := x.prover.Intents.RecordSending(ctx, c, req, s.Resolved, s.Places); err != nil {
+		x.stack.Ledger.End(c.LogicalID, c.Type, "", run.ErrNotStarted)
+		return Outcome{Err: err}
+	}
 	pending := x.stack.Pending.Begin(req, s.pendingCreate(x))
 	err := x.perform(ctx, eventOf(c.Action, req).changing(c), x.cloud.TimeoutVia(c.Type, s.ProvisionedBy()), func(ctx context.Context, call permit) (_ string, err error) {
 		send := func() (provider.Created, error) {

@@ -16,6 +16,7 @@ type Definition struct {
 	Dependencies []string
 	Existing     *state.Existing        // the existing resource that the change adopts or overwrites, or nil
 	Foreign      *provider.ForeignError // an existing resource that the create must not adopt, or nil
+	Places       []string               // digests of the places outside the stack that the change writes to
 
 	DeletionPolicy, UpdateReplacePolicy string
 }

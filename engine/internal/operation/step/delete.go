@@ -157,6 +157,7 @@ func (s Delete) delete(ctx context.Context, x *Executor, effects SideEffects) (s
 	if skipped, err = s.send(ctx, x, effects, decision, req); skipped != "" || err != nil {
 		return skipped, err
 	}
+	x.prover.NoteUnconfirmed(ctx, id, row)
 	return "", effects.AfterDelete(ctx, s)
 }
 

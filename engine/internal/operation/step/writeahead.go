@@ -39,7 +39,8 @@ import (
 // The exceptions:
 //
 //	Create            its ledger entry is written with the plan; the properties that identify
-//	                  an untagged resource are added while the call is in progress
+//	                  an untagged resource are added while the call is in progress, unless it is
+//	                  attached outside the stack
 //	RevertDrift       recorded only if the run is cancelled; it sends the values in state
 //	Reapply, Reattach not recorded; they send the values in state
 //	ExposeAttributes  not recorded; it only adds outputs to a CloudFormation stack

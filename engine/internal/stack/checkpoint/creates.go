@@ -88,6 +88,12 @@ func (l *Ledger) Sending(ctx context.Context, logicalID, properties string, vaca
 	l.file(ctx).Sending(logicalID, properties, vacant)
 }
 
+// SendingTo is like Sending, but also records the places outside the stack that the create writes to, and waits
+// for the write.
+func (l *Ledger) SendingTo(ctx context.Context, logicalID, properties string, vacant bool, places []string) error {
+	return l.file(ctx).SendingTo(ctx, logicalID, properties, vacant, places)
+}
+
 // End notes in memory how a create ended, for [Ledger.Settle] to store. It does nothing unless
 // [Ledger.Track] was called.
 func (l *Ledger) End(logicalID, typ, physicalID string, err error) {

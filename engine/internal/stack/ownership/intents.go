@@ -220,6 +220,9 @@ func (in *Intents) Describe(c *plan.Change) state.Intent {
 func (in *Intents) describeFully(ctx context.Context, c *plan.Change) state.Intent {
 	i := in.Describe(c)
 	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c.LogicalID)
+	if recordsPlaces(c.Type) {
+		i.RecordsPlaces, i.AssumedPlaces = true, assumedPlaces(in.stack.Inventory.EarlierCreate(c.LogicalID))
+	}
 	if i.Name == "" {
 		i.Prerequisites, i.Locator = in.prerequisites(c), in.locator(ctx, c)
 	}
@@ -384,12 +387,25 @@ func (in *Intents) readmit(ctx context.Context, c *plan.Change, req *provider.Re
 	return in.Admit(ctx, c, req)
 }
 
-// RecordProperties adds a create's properties to its entry in the create-token ledger, if a later
-// run would need them to find the resource. It does not wait for the write.
-func (in *Intents) RecordProperties(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) {
+// RecordSending adds to a create's entry in the create-token ledger the properties that a later run would need to
+// find the resource, and the places from [Prover.HoldPlaces]. It waits for the write only if there are places.
+// After an error the create must not be sent.
+func (in *Intents) RecordSending(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, places []string) error {
+	properties, vacant := in.propertiesToRecord(ctx, c, req, resolved)
+	if places != nil {
+		return in.stack.Ledger.SendingTo(ctx, c.LogicalID, properties, vacant, places)
+	}
+	if properties != "" {
+		in.stack.Ledger.Sending(ctx, c.LogicalID, properties, vacant)
+	}
+	return nil
+}
+
+// propertiesToRecord returns the arguments of [checkpoint.Ledger.Sending], or "" if there is nothing to record.
+func (in *Intents) propertiesToRecord(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) (_ string, vacant bool) {
 	driver := in.finder.ByProperties(c)
 	if driver == nil {
-		return
+		return "", false
 	}
 	entry, _ := in.stack.Ledger.Sent(ctx, c.LogicalID)
 	// A create that reuses an earlier run's idempotency token returns that run's resource, so the
@@ -397,9 +413,8 @@ func (in *Intents) RecordProperties(ctx context.Context, c *plan.Change, req *pr
 	resumed := restype.ResendReason(c.Type) == restype.ByToken && entry.Token == in.stack.Inventory.EarlierCreate(c.LogicalID).Token
 	properties := in.finder.LedgerProperties(driver, resolved)
 	if properties == nil || resumed {
-		return
+		return "", false
 	}
-	vacant := false
 	// A resource that resembles the new one already existed at planning time, so a later search for
 	// this create's result would ignore that resource's ID. Check whether the older resource is
 	// gone by now, because the new resource may then get the same ID.
@@ -407,5 +422,5 @@ func (in *Intents) RecordProperties(ctx context.Context, c *plan.Change, req *pr
 		id, err := driver.Find(ctx, req)
 		vacant = id == "" && err == nil
 	}
-	in.stack.Ledger.Sending(ctx, c.LogicalID, value.JSON(properties), vacant)
+	return value.JSON(properties), vacant
 }

@@ -78,12 +78,6 @@ func (in *Intents) members(c *plan.Change) (marks []string) {
 	return marks
 }
 
-// lacksMember reports whether an earlier create is known to have had a list property without the given element.
-func lacksMember(earlier state.Entry, property, member string) bool {
-	sent := DroppedSince(earlier, &value.Object{}) // compared with no properties, every element is dropped
-	return sent.Complete(property) && !slices.Contains(sent[property], memberID(property, member))
-}
-
 // DroppedMembers maps each list property, such as Tags, to the IDs of the elements that an earlier
 // run's create sent and that the app no longer declares.
 type DroppedMembers map[string][]string

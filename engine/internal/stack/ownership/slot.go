@@ -82,6 +82,8 @@ func (s slot) isNamed() bool {
 
 func (s slot) String() string {
 	switch id := s.id(); {
+	case id == "" && s.host != "":
+		return "on " + s.host
 	case id == "":
 		return "for this metric"
 	case s.host == "":

@@ -28,6 +28,7 @@ type collider struct {
 	reads []string // the operations that can reveal an existing one
 	// optionalRead is an operation whose denial does not stop the create, as the test of Guard.Unchecked lists.
 	optionalRead string
+	host         string // the property that names what it is attached to
 }
 
 var queueReads = []string{"GetQueueUrl", "GetQueueUrl", "GetQueueAttributes", "ListQueueTags"}
@@ -50,10 +51,10 @@ var colliders = map[string]collider{
 	"unnamed": {typ: queueType, reads: queueReads, optionalRead: "GetQueueUrl", props: func(v variant) properties {
 		return properties{"VisibilityTimeout": v.setting("40", "50")}
 	}},
-	"policy": {typ: policyType, reads: []string{"GetQueueAttributes"}, props: func(v variant) properties {
+	"policy": {typ: policyType, host: "Queues", reads: []string{"GetQueueAttributes"}, props: func(v variant) properties {
 		return properties{"Queues": outsideQueue(v), "PolicyDocument": `{"Id":"` + v.setting("first", "second") + `"}`}
 	}},
-	"subscription": {typ: subscriptionType, reads: []string{"ListSubscriptionsByTopic"}, optionalRead: "ListSubscriptionsByTopic", props: func(v variant) properties {
+	"subscription": {typ: subscriptionType, host: "TopicArn", reads: []string{"ListSubscriptionsByTopic"}, optionalRead: "ListSubscriptionsByTopic", props: func(v variant) properties {
 		return properties{"TopicArn": outsideTopic, "Protocol": "sqs", "RawMessageDelivery": v.setting("false", "true"),
 			"Endpoint": "arn:aws:sqs:" + region + ":" + accountID + v.identity(":inbox-a", ":inbox-b")}
 	}},
@@ -79,17 +80,35 @@ func TestCollidersHaveEveryKindOfCollision(t *testing.T) {
 func synthesizeColliders(words release) *synthesis {
 	s := &synthesis{}
 	s.addParameter(stackName, "Anchor", literal("unused"))
+	if words.has(lateHosts) {
+		s.resources = append(s.resources, declaration{stackName, "Late", vpcType, terms{"CidrBlock": literal("10.9.0.0/16")}})
+	}
 	for _, word := range slices.Sorted(maps.Keys(colliders)) {
 		if !words.has(word) {
 			continue
 		}
 		props := terms{}
 		for name, expression := range colliders[word].props(words[word]).object() {
+			if name == colliders[word].host && words.has(lateHosts) {
+				expression = knownLate(expression)
+			}
 			props[name] = term{expression: expression}
 		}
 		s.resources = append(s.resources, declaration{stackName, word, colliders[word].typ, props})
 	}
 	return s
+}
+
+// lateHosts is the word of a deploy that learns its hosts only once it has created another resource.
+const lateHosts = "late"
+
+// knownLate returns an expression for a host, or a list of one, that depends on the ID of the resource Late.
+func knownLate(host any) any {
+	if list, ok := host.([]any); ok {
+		return []any{knownLate(list[0])}
+	}
+	joined := object{"Fn::Join": []any{"|", []any{host, object{"Ref": "Late"}}}}
+	return object{"Fn::Select": []any{0, object{"Fn::Split": []any{"|", joined}}}}
 }
 
 // physicalID returns the ID of a resource with the given properties that someone creates by hand.

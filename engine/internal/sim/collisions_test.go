@@ -14,12 +14,12 @@ import (
 //
 //	exists WORD...                  someone else creates the resources; comes first
 //	wait                            lets an hour pass
-//	deploy WORD... [broken=App]     deploys the [colliders] that the words name
+//	deploy WORD... [broken=App]     deploys the [colliders] that the words name; with [lateHosts], the plan lacks their hosts
 //	rollback
 //	destroy
 //	finally WORD... [then=import]   deploys without faults, and follows each remedy; comes last
 //
-// An undisturbed destroy ends every collision.
+// Every collision ends with a destroy, a deploy of all that it has declared, and another destroy, all undisturbed.
 type collision history
 
 func (c collision) String() string { return history(c).String() }
@@ -67,6 +67,11 @@ func generateCollision(seed int) collision {
 		if v := oneOf[variant](r, "a0", "a0", "a0", "a1", "a1", "b0", ""); v != "" {
 			existing[word] = v
 		}
+	}
+	// This choice has its own generator, so that it changes nothing else in a seed's case.
+	attaches := slices.ContainsFunc(edited, func(word string) bool { return colliders[word].host != "" })
+	if attaches && rand.New(rand.NewPCG(uint64(seed), 5)).IntN(2) == 0 {
+		current[lateHosts] = ""
 	}
 	do(step{command: "exists"}, existing)
 	if r.IntN(3) > 0 {

@@ -17,12 +17,15 @@ type sharedAccount struct {
 	*world
 	// existing has the resources that others own, by their word. A policy is represented by its queue.
 	existing map[string]*resource
-	written  bool // there is a cloud assembly
+	written  bool    // there is a cloud assembly
+	declared release // the first variant of each collider that a deploy has had
+	// left has the subscriptions that a run told the user to delete. The user deploys again instead.
+	left []*resource
 }
 
 func (c collision) play(w *world) {
-	a := &sharedAccount{world: w, existing: map[string]*resource{}}
-	w.timing, w.skipDiffs, w.onDenied = c.timing, true, a.exempt
+	a := &sharedAccount{world: w, existing: map[string]*resource{}, declared: release{}}
+	w.timing, w.skipDiffs, w.onDenied, w.leaves = c.timing, true, a.exempt, a.leave
 	w.cloud.create(&resource{typ: vpcType, id: outsideVPC, props: properties{"CidrBlock": "10.0.0.0/16"}, foreign: true})
 	for _, v := range []variant{"a0", "b0"} {
 		// The app may give such a queue its first policy.
@@ -50,9 +53,31 @@ func (c collision) play(w *world) {
 			a.runCommand(action.step)
 		}
 	}
-	if a.written && a.finish(step{command: "destroy"}, destroyStuck, false) {
-		w.checkDestroyed()
+	if !a.written || !a.destroy() {
+		return
 	}
+	w.tracef("# again %s", strings.Join(a.declared.words(), " "))
+	a.write(a.declared)
+	if a.finish(step{command: "deploy"}, deployStuck, false) {
+		a.destroy()
+	}
+}
+
+func (a *sharedAccount) destroy() bool {
+	if a.finish(step{command: "destroy"}, destroyStuck, false) {
+		a.checkDestroyed()
+	}
+	return a.violation == nil
+}
+
+// leave reports whether the user ignores the advice to delete r. The stack must then take it back, and answers
+// for it again once it has.
+func (a *sharedAccount) leave(r *resource) bool {
+	if r.typ != subscriptionType {
+		return false
+	}
+	r.foreign, r.changeable, a.left = true, true, append(a.left, r)
+	return true
 }
 
 func (a *sharedAccount) createExisting(word string, v variant) {
@@ -82,6 +107,11 @@ func (a *sharedAccount) write(words release) {
 		a.t.Fatal(err)
 	}
 	a.written = true
+	for word, v := range words {
+		if _, collides := colliders[word]; collides && !a.declared.has(word) {
+			a.declared[word] = v
+		}
+	}
 }
 
 // runCommand runs a command, unless nothing has been deployed. No existing resource may then be in state, because
@@ -95,6 +125,9 @@ func (a *sharedAccount) runCommand(s step) (p *process) {
 			ResourceTimeout: resourceTimeout, Replacements: engine.Replacements{LoseData: []string{"true"}}})
 	default:
 		p = a.run(s)
+	}
+	for _, r := range a.left {
+		r.foreign = r.foreign && a.bucket.current(r) == nil
 	}
 	for word, r := range a.existing {
 		if !r.changeable && a.bucket.physicalIDs()[word] == r.id {

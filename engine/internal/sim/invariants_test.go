@@ -183,6 +183,8 @@ func (w *world) checkCommand(p *process) {
 			r.retained = true
 		case w.bucket.tracks(r) || !slices.Contains(w.cloud.resources, r):
 			w.violate(untracked, r, "a kill could have leaked %s", r.id)
+		case p.reported(r) && w.leaves != nil && w.leaves(r):
+			w.tracef("  the user leaves %s", r.id)
 		case p.reported(r):
 			w.tracef("  the user deletes %s", r.id)
 			w.cloud.remove(r)

@@ -51,10 +51,12 @@ type world struct {
 	violation  *violation
 	alarm      alarm
 	trace      []string
-	team       *team          // nil unless the test runs a [history]
-	pipeline   *pipeline      // nil unless the test runs a [series]
-	onDenied   func(call)     // if set, is told of each call that a fault denies
-	counts     map[string]int // statistics that are logged after all seeds have run
+	team       *team      // nil unless the test runs a [history]
+	pipeline   *pipeline  // nil unless the test runs a [series]
+	onDenied   func(call) // if set, is told of each call that a fault denies
+	// leaves, if set, reports whether the user leaves a resource that a run told them to delete.
+	leaves func(*resource) bool
+	counts map[string]int // statistics that are logged after all seeds have run
 }
 
 func newWorld(dir string) *world {

@@ -11,11 +11,11 @@ import (
 // checkPruning refuses a BucketDeployment that would prune objects which the app did not upload. The deploy repeats
 // the check before the write, and decides what the plan cannot see.
 func (s *pass) checkPruning(ctx context.Context, r *resource) {
-	if !r.written() || !ownership.PrunesNewDestination(r.Type, r.row, r.new) || planner.Unknown(restype.PruningProperties(r.Type, r.new)) {
+	if !r.written() || !ownership.PrunesMore(r.Type, r.row, r.new) || planner.Unknown(restype.PruningProperties(r.Type, r.new)) {
 		return
 	}
 	s.read(ctx, "the destination of", r.Type, func(ctx context.Context) error {
-		refusal, unread := r.plan.Prover().CheckPruning(ctx, r.Change, r.new, r.new)
+		refusal, unread := r.plan.Prover().CheckPruning(ctx, r.Change, r.row, r.new, r.new)
 		switch {
 		case unread != nil && s.Predict:
 			return unread

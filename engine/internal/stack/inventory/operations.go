@@ -21,9 +21,7 @@ func (l *operationLog) add(op *state.Operation) {
 	if op.ChangeType == state.OpCreate {
 		l.created[op.LogicalID] = true
 	}
-	// A handler's new ID may name something that has long existed, such as a bucket with objects.
-	replaced := staterow.Replaced(op) && !staterow.ReturnedNewID(op)
-	if (op.ChangeType == state.OpCreate || replaced) && staterow.Existing(op) == nil {
+	if staterow.IsFresh(op) {
 		l.fresh[op.PhysicalID] = true
 	}
 }

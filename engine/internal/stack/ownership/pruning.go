@@ -24,21 +24,21 @@ import (
 // An object belongs to the app if an earlier BucketDeployment of the app would have pruned it. The sources are no
 // evidence, because bundlers rename files in each build.
 
-// PrunesNewDestination reports whether properties make a BucketDeployment prune a destination that it does not
-// have yet. row is nil for a create.
-func PrunesNewDestination(typ string, row *state.Resource, stored *value.Object) bool {
+// PrunesMore reports whether properties make a BucketDeployment prune a destination that it does not have yet,
+// or more of the one that it has. row is nil for a create.
+func PrunesMore(typ string, row *state.Resource, stored *value.Object) bool {
 	next, prunes := restype.PruningOf(typ, stored)
 	if !prunes || row == nil {
 		return prunes
 	}
 	current, _ := restype.CDKTarget(row.ResourceType, row.Properties)
-	return current != next.HandlerTarget
+	return current != next.HandlerTarget || restype.WidensPruning(typ, row.Properties, stored)
 }
 
 // CheckPruning returns a refusal if a BucketDeployment's destination has an object that it would prune, and that
 // does not belong to the app. unread is the error of a read that the answer depends on. If both are set, the
 // object may belong to a stack that could not be read.
-func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, stored, clear *value.Object) (refusal *OccupiedError, unread error) {
+func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, row *state.Resource, stored, clear *value.Object) (refusal *OccupiedError, unread error) {
 	next, _ := restype.PruningOf(c.Type, clear)
 	shown, _ := restype.PruningOf(c.Type, stored)
 	key := value.JSON(restype.PruningProperties(c.Type, clear))
@@ -46,9 +46,14 @@ func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, stored, clear
 		return nil, nil
 	}
 	earlier := sync.OnceValue(func() (found []pastPruning) {
-		found, unread = p.earlierPrunings(ctx, c.Type, shown.HandlerTarget, next.HandlerTarget)
-		return found
+		var rows []pastResource
+		rows, unread = p.everInApp(ctx)
+		if row != nil && restype.WidensPruning(c.Type, row.Properties, stored) {
+			rows = p.withoutOutdated(c, rows)
+		}
+		return pruningsOf(rows, c.Type, shown.HandlerTarget, next.HandlerTarget)
 	})
+	unfinished := sync.OnceValue(func() period { return p.unfinishedRelease(ctx, next.Name) })
 	ownsAll := func() bool {
 		return slices.ContainsFunc(earlier(), func(e pastPruning) bool { return e.until.IsZero() && e.CoversAll(next) })
 	}
@@ -61,6 +66,7 @@ func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, stored, clear
 			return false
 		}
 		owned := slices.ContainsFunc(earlier(), func(e pastPruning) bool { return e.owns(o) })
+		owned = owned || unfinished().includes(o.Modified)
 		return !owned || ownsAll() // either ends the search
 	}
 	object, err := p.Cloud.FindObject(ctx, next.HandlerTarget, cloud.ObjectSearch{Matches: decides, Skips: next.ExcludedPrefix})
@@ -72,7 +78,8 @@ func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, stored, clear
 		return nil, nil
 	}
 	return &OccupiedError{
-		what: fmt.Sprintf("it would delete the objects in s3://%s/%s that its sources lack, and the app did not upload some that are there, such as one from %s",
+		what: fmt.Sprintf("it would delete the objects in s3://%s/%s that its sources lack, even if the app did not upload them, "+
+			"and no earlier deployment has pruned some that are there, such as one from %s",
 			shown.Name, shown.Directory, object.Modified.UTC().Format(time.DateOnly)),
 		next: "set prune to false, exclude those objects, or use a destinationKeyPrefix that has no objects; to accept the loss, " +
 			p.Stack.Target.ConsentAdvice(c.LogicalID),
@@ -83,6 +90,18 @@ func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, stored, clear
 type pastResource struct {
 	*state.Resource
 	until time.Time
+	// announced is set for an entry of a retained list whose deployment has not departed.
+	announced bool
+}
+
+// withoutOutdated is for a deployment that widens its pruning. Its row and its unfinished update say what it has
+// pruned. An announcement may be older than both, or be that of an update that never began.
+func (p *Prover) withoutOutdated(c *plan.Change, rows []pastResource) []pastResource {
+	rows = slices.DeleteFunc(rows, func(row pastResource) bool { return row.announced })
+	if op := p.Stack.Inventory.InDoubt(c.LogicalID); op != nil && op.Properties != nil {
+		rows = append(rows, pastResource{Resource: staterow.New(op.ResourceType, op.PhysicalID, op.Properties)})
+	}
+	return rows
 }
 
 // A pastPruning is that of a [pastResource].
@@ -99,10 +118,9 @@ func (e pastPruning) owns(o cloud.Object) bool {
 // keptAtError is how far [state.Kept.KeptAt] may be behind S3's clock.
 const keptAtError = 2 * time.Second
 
-// earlierPrunings returns what the app's deployments prune or have pruned in the bucket of a destination, which is
-// given as state holds it and in plain text. After an error, it returns those that it could read.
-func (p *Prover) earlierPrunings(ctx context.Context, typ string, stored, clear restype.HandlerTarget) (found []pastPruning, _ error) {
-	rows, err := p.everInApp(ctx)
+// pruningsOf returns what the deployments among rows prune or have pruned in the bucket of a destination, which is
+// given as state holds it and in plain text.
+func pruningsOf(rows []pastResource, typ string, stored, clear restype.HandlerTarget) (found []pastPruning) {
 	for _, row := range rows {
 		e, prunes := restype.PruningOf(row.ResourceType, row.Properties)
 		if row.ResourceType != typ || !prunes || e.Name != stored.Name {
@@ -114,10 +132,11 @@ func (p *Prover) earlierPrunings(ctx context.Context, typ string, stored, clear 
 		}
 		found = append(found, pastPruning{e, row.until})
 	}
-	return found, err
+	return found
 }
 
 // everInApp returns the resources that the app's stacks have, had when the run began, or have retained.
+// After an error, it returns those that it could read.
 func (p *Prover) everInApp(ctx context.Context) (rows []pastResource, _ error) {
 	members := p.peers.members()
 	records := []*state.Record{p.Stack.AsRead(), p.Stack.Inventory.Record()}
@@ -143,7 +162,7 @@ func (p *Prover) everInApp(ctx context.Context) (rows []pastResource, _ error) {
 		retained[i], errs[i] = p.Stack.Run.Store.Stack(ref.Stack, ref.Region).RetainedResources(ctx)
 	})
 	for _, kept := range slices.Concat(retained...) {
-		row := pastResource{Resource: staterow.OfRetained(kept)}
+		row := pastResource{Resource: staterow.OfRetained(kept), announced: !kept.Departed}
 		if kept.Departed {
 			row.until = time.UnixMilli(kept.KeptAt).Add(keptAtError)
 		}

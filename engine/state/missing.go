@@ -47,14 +47,24 @@ func (e *MissingError) Remedy() string {
 // request for a new stack or one that has state.
 //
 // State that was removed on purpose is not reported. This program deletes deployed.json together
-// with the state. Older releases and the cdkd CLI leave that file, but they add a destroy to the
-// run history, delete the history, or write retained.json.
+// with the state, and leaves a retained.json that is not in use. Older releases and the cdkd CLI leave
+// deployed.json, but they add a destroy to the run history, delete the history, or write retained.json.
 func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*MissingError, error) {
 	nested := k.Top() != k.Name
 	recorded := slices.ContainsFunc(d.Entries, func(e Deployment) bool { return e.Outcome == DeploymentSucceeded || e.Outcome == DeploymentPartial })
-	accountedFor := p.Record || p.Handover || (p.Retained && !recorded)
 	noHistory := !nested && len(p.Histories) == 0
-	if accountedFor || noHistory {
+	if p.Record || p.Handover || noHistory {
+		return nil, nil
+	}
+	showsRemoval := false
+	if p.Retained {
+		inUse, err := k.isRetainedInUse(ctx)
+		if err != nil {
+			return nil, err
+		}
+		showsRemoval = !inUse
+	}
+	if showsRemoval && !recorded {
 		return nil, nil
 	}
 	var last RunSummary
@@ -75,7 +85,7 @@ func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*Missin
 	if deleted.IsZero() {
 		deleted, _ = time.Parse(time.RFC3339, last.FinishedAt)
 	}
-	if p.Retained {
+	if showsRemoval {
 		key := k.key(retainedName)
 		out, err := k.store.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &k.store.bucket, Key: &key})
 		if err != nil {
@@ -133,13 +143,21 @@ func (s *Store) Stateless(ctx context.Context, wholeBucket bool) ([]*Stack, erro
 	if wholeBucket {
 		root = ""
 	}
-	err := s.list(ctx, root, "", func(key string) bool {
+	emptyList, err := (&Retained{}).marshal()
+	if err != nil {
+		return nil, err
+	}
+	longList := map[folder]bool{} // a shorter list cannot be in use, and is not read
+	err = s.listObjects(ctx, root, "", func(key string, size int64, _ ETag) bool {
 		if m := stackObject.FindStringSubmatch(key); m != nil && (wholeBucket || m[1] == s.prefix) {
 			f := folder{m[1], m[2], m[3]}
 			if objects[f] == nil {
 				folders = append(folders, f)
 			}
 			objects[f] = append(objects[f], m[4])
+			if m[4] == retainedName {
+				longList[f] = size > int64(len(emptyList))
+			}
 		}
 		return true
 	})
@@ -160,6 +178,11 @@ func (s *Store) Stateless(ctx context.Context, wholeBucket bool) ([]*Stack, erro
 			}
 		case has(f, deploymentsName) || !has(f, retainedName):
 			found[i] = []*Stack{stack(f)}
+		case longList[f] && stack(f).Top() == f.stack:
+			inUse, err := stack(f).isRetainedInUse(ctx)
+			if inUse || err != nil { // Missing reports the error
+				found[i] = []*Stack{stack(f)}
+			}
 		}
 	})
 	return slices.Concat(found...), nil

@@ -132,7 +132,7 @@ func TestRetainedResourcesAreMergedWithTheStoredList(t *testing.T) {
 		}
 	})
 	t.Run("deploy: no change, no write", func(t *testing.T) {
-		c.PutObject(bucket, retainedKey, []byte(old))
+		c.PutObject(bucket, retainedKey, []byte(strings.Replace(old, "{", `{"inUse":true,`, 1)))
 		c.requests()
 		for _, there := range []bool{true, false} {
 			if err := k.Retain(t.Context(), there, nil, recordOf()); err != nil {
@@ -157,6 +157,22 @@ func TestRetainedResourcesAreMergedWithTheStoredList(t *testing.T) {
 			t.Errorf("got %v; want an empty list", err)
 		}
 	})
+}
+
+func TestInheritedListIsInUseOnceTheStackHasState(t *testing.T) {
+	_, k := shop(t)
+	former := k.store.Stack("Former", k.Region)
+	if err := former.AddRetained(t.Context(), keptQueue("Q"), true); err != nil {
+		t.Fatal(err)
+	}
+	for _, hasState := range []bool{false, true} {
+		if err := k.InheritRetained(t.Context(), former, hasState); err != nil {
+			t.Fatal(err)
+		}
+		if inUse, err := k.isRetainedInUse(t.Context()); inUse != hasState || err != nil {
+			t.Errorf("with state: %t; got in use: %t, %v", hasState, inUse, err)
+		}
+	}
 }
 
 func TestRetainedResourcesAreTimestampedByS3Clock(t *testing.T) {

@@ -383,8 +383,7 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want faultFreeResult) bo
 			continue
 		}
 		if text == "" && strings.HasSuffix(key, "/retained.json") {
-			// An empty retained.json may be missing if the run ended after deleting state but
-			// before writing that file.
+			// An empty retained.json may be missing, because a destroy continues if it cannot write that file.
 			continue
 		}
 		if got, ok := kept[key]; !ok || got != text {

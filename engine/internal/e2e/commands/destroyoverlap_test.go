@@ -27,7 +27,7 @@ func (m overlapClient) Do(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// After deleting a stack's resources, a destroy still updates retained.json, the stack registry and
+// After deleting a stack's resources, a destroy still updates the stack registry and
 // the export index. The next stack's destroy starts without waiting for those writes. Each stack
 // finishes them under its own lock, and the stacks do so in order.
 func TestDestroyStartsNextStackBeforePreviousStackFinishesStateCleanup(t *testing.T) {
@@ -64,7 +64,7 @@ func TestDestroyStartsNextStackBeforePreviousStackFinishesStateCleanup(t *testin
 	}
 	tr := enginetest.Trace{T: t, Requests: cloud.Log()}
 	used, made := func(name string) string { return "/Used/us-east-1/" + name }, func(name string) string { return "/Made/us-east-1/" + name }
-	tr.InOrder(tr.First("DeleteObject", used("state.json")), tr.First("PutObject", used("retained.json")), tr.First("DeleteObject", "_cdkd-registry/us-east-1/Used.json"),
-		tr.First("DeleteObject", used("lock.json")), tr.First("PutObject", made("retained.json")), tr.First("DeleteObject", "_cdkd-registry/us-east-1/Made.json"), tr.First("DeleteObject", made("lock.json")))
+	tr.InOrder(tr.First("PutObject", used("retained.json")), tr.First("DeleteObject", used("state.json")), tr.First("DeleteObject", "_cdkd-registry/us-east-1/Used.json"),
+		tr.First("DeleteObject", used("lock.json")), tr.First("DeleteObject", "_cdkd-registry/us-east-1/Made.json"), tr.First("DeleteObject", made("lock.json")))
 	tr.InOrder(tr.First("DeleteObject", used("state.json")), tr.First("PutObject", made("lock.json")))
 }

@@ -21,7 +21,12 @@ func (s *Stack) Delete(ctx context.Context, remains *state.Remains, deleted func
 	if err := s.CheckLock(ctx); err != nil {
 		return err
 	}
+	// The list must precede the delete of the state: it takes over the retained resources, and shows that the
+	// state was not lost.
+	var listing routine.Group
+	listing.Go(func() { s.site.warnIf(s.Objects.RetainLast(ctx, s.Inventory.Retained())) })
 	ledgerGone, err := s.Ledger.file(ctx).Remove(ctx)
+	listing.Wait()
 	if err != nil {
 		return err
 	}
@@ -44,7 +49,6 @@ func (s *Stack) Delete(ctx context.Context, remains *state.Remains, deleted func
 	if deleted != nil {
 		deleted()
 	}
-	s.site.warnIf(s.Objects.RetainLast(ctx, s.Inventory.Retained()))
 	if !stackname.Nested(s.Target.Name) { // only top-level stacks are registered
 		s.site.warnIf(s.Registry.marker.Release(ctx))
 	}

@@ -23,14 +23,14 @@ func (s *Stack) Inherit(ctx context.Context, former *Stack) error {
 			return err
 		}
 	}
-	return s.Objects.InheritRetained(ctx, former.Objects)
+	return s.Objects.InheritRetained(ctx, former.Objects, s.hasState())
 }
 
 // Succeed follows the last state write of a rename. It continues the deployment record of the stack's former
 // name, and ends that name's claim to the retained resources. Failures are warnings.
 func (s *Stack) Succeed(ctx context.Context, former *Stack) {
 	if former.Presence().Retained {
-		err := s.Objects.InheritRetained(ctx, former.Objects)
+		err := s.Objects.InheritRetained(ctx, former.Objects, true)
 		if err == nil {
 			err = former.Objects.RetainNothing(ctx)
 		}

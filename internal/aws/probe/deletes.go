@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
@@ -58,7 +59,8 @@ type Container struct {
 
 var containers = map[string]Container{
 	"AWS::S3::Bucket": {"objects", "autoDeleteObjects", "aws-cdk:auto-delete-objects", "s3:ListBucketVersions", func(ctx context.Context, r *provider.Request) (int, error) {
-		out, err := awssdk.S3Client(r.Session).ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: &r.PhysicalID, MaxKeys: aws.Int32(1)})
+		in := &s3.ListObjectVersionsInput{Bucket: &r.PhysicalID, MaxKeys: aws.Int32(1), EncodingType: s3types.EncodingTypeUrl}
+		out, err := awssdk.S3Client(r.Session).ListObjectVersions(ctx, in)
 		if err != nil {
 			return 0, err
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/amount"
-	"github.com/org/cdkd-action/internal/paging"
 	"github.com/org/cdkd-action/internal/provider"
 )
 
@@ -208,31 +207,61 @@ func deleteBucket(ctx context.Context, r *provider.Request) error {
 	if live, readErr := bucketTags(ctx, r, r.PhysicalID); live[autoDelete] != "true" {
 		return cmp.Or(readErr, err)
 	}
-	for page, err := range paging.All(ctx, s3.NewListObjectVersionsPaginator(c, &s3.ListObjectVersionsInput{Bucket: &r.PhysicalID})) {
+	if err := emptyBucket(ctx, c, r.PhysicalID); err != nil {
+		return err
+	}
+	_, err = c.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: &r.PhysicalID})
+	return err
+}
+
+// emptyBucket does not use the SDK's paginator, which would send the encoded key back as the marker.
+func emptyBucket(ctx context.Context, c *s3.Client, bucket string) error {
+	next := &s3.ListObjectVersionsInput{Bucket: &bucket, EncodingType: types.EncodingTypeUrl}
+	for {
+		page, err := c.ListObjectVersions(ctx, next)
 		if err != nil {
 			return err
 		}
 		var doomed []types.ObjectIdentifier
 		for _, v := range page.Versions {
-			doomed = append(doomed, types.ObjectIdentifier{Key: v.Key, VersionId: v.VersionId})
+			doomed = append(doomed, types.ObjectIdentifier{Key: new(ListedKey(v.Key, page.EncodingType)), VersionId: v.VersionId})
 		}
 		for _, m := range page.DeleteMarkers {
-			doomed = append(doomed, types.ObjectIdentifier{Key: m.Key, VersionId: m.VersionId})
+			doomed = append(doomed, types.ObjectIdentifier{Key: new(ListedKey(m.Key, page.EncodingType)), VersionId: m.VersionId})
 		}
-		for batch := range slices.Chunk(doomed, 1000) { // the limit of DeleteObjects
-			out, err := c.DeleteObjects(ctx, &s3.DeleteObjectsInput{Bucket: &r.PhysicalID, Delete: &types.Delete{Objects: batch, Quiet: aws.Bool(true)}})
-			if err != nil {
-				return err
-			}
-			if n := len(out.Errors); n > 0 {
-				e := out.Errors[0]
-				return fmt.Errorf("empty bucket %s: %s %s left, %s among them: %s: %s", r.PhysicalID, amount.Of(n, "object"), amount.Form(n, "is", "are"),
-					aws.ToString(e.Key), aws.ToString(e.Code), aws.ToString(e.Message))
-			}
+		if err := deleteVersions(ctx, c, bucket, doomed); err != nil {
+			return err
+		}
+		if !aws.ToBool(page.IsTruncated) || aws.ToString(page.NextKeyMarker) == "" {
+			return nil
+		}
+		next.KeyMarker, next.VersionIdMarker = new(ListedKey(page.NextKeyMarker, page.EncodingType)), page.NextVersionIdMarker
+	}
+}
+
+func deleteVersions(ctx context.Context, c *s3.Client, bucket string, versions []types.ObjectIdentifier) error {
+	var together []types.ObjectIdentifier
+	for _, v := range versions {
+		if fitsXML(*v.Key) {
+			together = append(together, v)
+			continue
+		}
+		if _, err := c.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &bucket, Key: v.Key, VersionId: v.VersionId}); err != nil {
+			return err
 		}
 	}
-	_, err = c.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: &r.PhysicalID})
-	return err
+	for batch := range slices.Chunk(together, 1000) { // the limit of DeleteObjects
+		out, err := c.DeleteObjects(ctx, &s3.DeleteObjectsInput{Bucket: &bucket, Delete: &types.Delete{Objects: batch, Quiet: aws.Bool(true)}})
+		if err != nil {
+			return err
+		}
+		if n := len(out.Errors); n > 0 {
+			e := out.Errors[0]
+			return fmt.Errorf("empty bucket %s: %s %s left, %s among them: %s: %s", bucket, amount.Of(n, "object"), amount.Form(n, "is", "are"),
+				aws.ToString(e.Key), aws.ToString(e.Code), aws.ToString(e.Message))
+		}
+	}
+	return nil
 }
 
 var putBucketPolicyInput = provider.Bind[s3.PutBucketPolicyInput](provider.Rename{"PolicyDocument": "Policy"}, provider.JSON("PolicyDocument"))

@@ -3,6 +3,7 @@ package s3
 import (
 	"encoding/base64"
 	"encoding/xml"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -72,8 +73,26 @@ func (p *page) fold(key, after string) (emit bool) {
 	return true
 }
 
+// A listedKey is a key in a listing. S3 writes a control character as a reference, which XML 1.0 parsers
+// reject (API, ListObjectsV2's encoding-type; aws-sdk-java issue 333).
+type listedKey string
+
+func (k listedKey) MarshalXML(e *xml.Encoder, start xml.StartElement) error {
+	var text strings.Builder
+	for _, r := range k {
+		if r < ' ' {
+			fmt.Fprintf(&text, "&#x%x;", r)
+		} else {
+			xml.EscapeText(&text, []byte(string(r)))
+		}
+	}
+	return e.EncodeElement(struct {
+		Text string `xml:",innerxml"`
+	}{text.String()}, start)
+}
+
 type objectRow struct {
-	Key          string
+	Key          listedKey
 	LastModified string
 	ETag         string
 	Size         int
@@ -125,7 +144,7 @@ func (s *Server) listObjects(c *call, b *bucket) error {
 		}
 		if p.fold(key, after) {
 			last = key
-			row := objectRow{Key: p.encode(key), LastModified: stamp(v.modified), ETag: v.etag, Size: len(v.body), StorageClass: storageClass(v)}
+			row := objectRow{Key: listedKey(p.encode(key)), LastModified: stamp(v.modified), ETag: v.etag, Size: len(v.body), StorageClass: storageClass(v)}
 			if !v2 || q.Get("fetch-owner") == "true" {
 				row.Owner = &owner{canonicalID(s.account)}
 			}
@@ -167,7 +186,7 @@ func storageClass(v *version) string {
 // A versionRow is a Version or a DeleteMarker. Listings interleave the two.
 type versionRow struct {
 	XMLName      xml.Name
-	Key          string
+	Key          listedKey
 	VersionId    string
 	IsLatest     bool
 	LastModified string
@@ -227,7 +246,7 @@ keys:
 			}
 			lastKey, lastVersion = key, v.id
 			row := versionRow{
-				XMLName: xml.Name{Local: "Version"}, Key: p.encode(key), VersionId: v.id, IsLatest: i == len(versions)-1,
+				XMLName: xml.Name{Local: "Version"}, Key: listedKey(p.encode(key)), VersionId: v.id, IsLatest: i == len(versions)-1,
 				LastModified: stamp(v.modified), Owner: owner{canonicalID(s.account)},
 			}
 			if v.marker {

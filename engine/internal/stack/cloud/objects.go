@@ -11,8 +11,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/org/cdkd-action/engine/internal/model/restype"
+	"github.com/org/cdkd-action/internal/provider/awssdk"
 )
 
 // An Object is an entry in the listing of a bucket. Its key is users' data, and must not be reported.
@@ -42,7 +44,7 @@ func (c *Client) FindObject(ctx context.Context, t restype.HandlerTarget, search
 }
 
 func (c *Client) findObjectIn(ctx context.Context, region string, t restype.HandlerTarget, search ObjectSearch) (*Object, error) {
-	next := &s3.ListObjectsV2Input{Bucket: &t.Name, Prefix: &t.Directory}
+	next := &s3.ListObjectsV2Input{Bucket: &t.Name, Prefix: &t.Directory, EncodingType: types.EncodingTypeUrl}
 	for {
 		page, err := c.env.S3(region).ListObjectsV2(ctx, next)
 		if err != nil {
@@ -50,7 +52,7 @@ func (c *Client) findObjectIn(ctx context.Context, region string, t restype.Hand
 		}
 		var last Object
 		for _, listed := range page.Contents {
-			last = Object{aws.ToString(listed.Key), aws.ToInt64(listed.Size), aws.ToTime(listed.LastModified)}
+			last = Object{awssdk.ListedKey(listed.Key, page.EncodingType), aws.ToInt64(listed.Size), aws.ToTime(listed.LastModified)}
 			if search.Matches(last) {
 				return &last, nil
 			}
@@ -58,7 +60,7 @@ func (c *Client) findObjectIn(ctx context.Context, region string, t restype.Hand
 		if !aws.ToBool(page.IsTruncated) || page.NextContinuationToken == nil {
 			return nil, nil
 		}
-		next = &s3.ListObjectsV2Input{Bucket: &t.Name, Prefix: &t.Directory, StartAfter: search.resumeAfter(t.Name, last.Key)}
+		next.StartAfter, next.ContinuationToken = search.resumeAfter(t.Name, last.Key), nil
 		if next.StartAfter == nil {
 			next.ContinuationToken = page.NextContinuationToken
 		}

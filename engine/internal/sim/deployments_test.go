@@ -21,13 +21,51 @@ const (
 )
 
 // A deployment is a BucketDeployment. An empty field is left out of the template.
-type deployment struct{ prefix, prune, retainOnDelete string }
+type deployment struct{ prefix, prune, retainOnDelete, exclude string }
 
 // deployments are those that a release may have, by word. Each uploads one file, named like the word.
 var deployments = map[string]deployment{
 	"seed": {prefix: "data/"},
 	"site": {prune: "false", retainOnDelete: "false"},
 	"docs": {prefix: "docs/", prune: "true", retainOnDelete: "false"},
+
+	mediaWord: {prefix: "media/"},
+}
+
+// mediaWord names the deployment whose letter does not rename it, but selects what it prunes.
+const mediaWord = "media"
+
+func deploymentOf(word string, v variant) deployment {
+	d := deployments[word]
+	if word == mediaWord {
+		d.prune, d.exclude = v.identity("", "", "false"), v.identity("", uploadPrefix+"*", "")
+	}
+	return d
+}
+
+// prunes reports whether a deployment of the release prunes a user's object.
+func (r release) prunes(key string) bool {
+	for word := range deployments {
+		if r.has(word) {
+			d := deploymentOf(word, r[word])
+			if d.prune != "false" && d.exclude == "" && strings.HasPrefix(key, d.prefix) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (r release) hasDeployment() bool { return r.has(slices.Collect(maps.Keys(deployments))...) }
+
+// uploads tracks which objects of users a deployment may prune.
+type uploads struct {
+	// live has the last release that succeeded, and those that were attempted since.
+	live []release
+	// expendable has the keys of the objects that a live release pruned when they were uploaded, or that
+	// existed when the user consented to a loss.
+	expendable map[string]bool
+	consents   bool // the next deploy has that consent
 }
 
 func (d deployment) properties(word string, v variant) terms {
@@ -38,6 +76,9 @@ func (d deployment) properties(word string, v variant) terms {
 	}
 	if d.prefix != "" {
 		props["DestinationBucketKeyPrefix"] = literal(d.prefix)
+	}
+	if d.exclude != "" {
+		props["Exclude"] = term{expression: []string{d.exclude}}
 	}
 	for name, text := range map[string]string{"Prune": d.prune, "RetainOnDelete": d.retainOnDelete} {
 		if text != "" {
@@ -55,7 +96,7 @@ func sourceOf(word string, v variant) string { return word + v.setting("/first.z
 func (c *cloud) handleDeployment(e event) (response, error) {
 	var props, old struct {
 		DestinationBucketKeyPrefix, Prune, RetainOnDelete string
-		SourceObjectKeys                                  []string
+		SourceObjectKeys, Exclude                         []string
 	}
 	if err := json.Unmarshal(e.ResourceProperties, &props); err != nil {
 		return response{}, err
@@ -79,7 +120,7 @@ func (c *cloud) handleDeployment(e event) (response, error) {
 		return r, nil
 	}
 	if props.Prune != "false" { // aws s3 sync --delete
-		c.removeObjects(e, prefix)
+		c.removeObjects(e, prefix, props.Exclude...)
 	}
 	for _, source := range props.SourceObjectKeys {
 		c.s3.PutObject(uploadsBucket, prefix+path.Dir(source), []byte(source))
@@ -87,9 +128,10 @@ func (c *cloud) handleDeployment(e event) (response, error) {
 	return r, nil
 }
 
-func (c *cloud) removeObjects(e event, prefix string) {
+func (c *cloud) removeObjects(e event, prefix string, exclude ...string) {
 	for _, o := range c.s3.Objects(uploadsBucket) {
-		if strings.HasPrefix(o.Key, prefix) {
+		excludes := func(pattern string) bool { return strings.HasPrefix(o.Key, prefix+strings.TrimSuffix(pattern, "*")) }
+		if strings.HasPrefix(o.Key, prefix) && !slices.ContainsFunc(exclude, excludes) {
 			request := httptest.NewRequest(http.MethodDelete, "/"+uploadsBucket+"/"+o.Key, nil)
 			request.Header.Set("Authorization", authorization)
 			c.s3.ServeHTTP(httptest.NewRecorder(), request)
@@ -102,19 +144,33 @@ func (c *cloud) removeObjects(e event, prefix string) {
 func (p *pipeline) upload() {
 	for word, d := range deployments {
 		if p.release.has(word) {
-			p.cloud.s3.PutObject(uploadsBucket, fmt.Sprint(d.prefix, uploadPrefix, len(p.processes)), nil)
+			key := fmt.Sprint(d.prefix, uploadPrefix, len(p.processes))
+			p.cloud.s3.PutObject(uploadsBucket, key, nil)
+			p.uploads.expendable[key] = slices.ContainsFunc(p.uploads.live, func(r release) bool { return r.prunes(key) })
 		}
 	}
 }
 
-// checkRemoved checks that the plan of the run has a change of the deployment that deleted a user's
-// object. The plan of a rollback is to undo the deploys since the last successful one.
+// consent accepts the loss that a refused deploy has named.
+func (p *pipeline) consent() {
+	p.counts["refusals to prune"]++
+	p.uploads.consents = true
+	for key := range p.uploads.expendable {
+		p.uploads.expendable[key] = true
+	}
+}
+
+// checkRemoved checks that a deployment prunes only expendable objects, and that the plan of the run has a
+// change of it. The plan of a rollback is to undo the deploys since the last successful one.
 func (p *pipeline) checkRemoved(e event, key string) {
 	run := p.lastWriter
 	if !strings.HasPrefix(path.Base(key), uploadPrefix) || run.command == "destroy" {
 		return
 	}
 	p.counts["objects of users deleted"]++
+	if e.RequestType != "Delete" && !p.uploads.expendable[key] {
+		p.violate(objectLost, nil, "the %s of %s pruned %s without consent", e.RequestType, e.LogicalResourceID, key)
+	}
 	planned := run.plans(e.LogicalResourceID)
 	if run.command == "rollback" {
 		for _, earlier := range slices.Backward(p.processes) {

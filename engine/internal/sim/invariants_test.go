@@ -45,6 +45,8 @@ const (
 	responseLeft   check = "15/response-left"
 	objectLost     check = "16/object-lost"
 	notRestored    check = "17/not-restored"
+	stateUnnoticed check = "18/state-unnoticed"
+	stateNotLost   check = "18/state-not-lost"
 	internalError  check = "internal-error"
 )
 

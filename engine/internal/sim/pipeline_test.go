@@ -16,6 +16,7 @@ import (
 type pipeline struct {
 	*world
 	secrecy
+	uploads      uploads
 	withConsumer bool // the app has stack Data
 	release      release
 	synthesis    *synthesis
@@ -53,6 +54,7 @@ func (s series) playWith(w *world, field string, actions []action) *pipeline {
 	p.withConsumer = slices.ContainsFunc(s.actions, func(a action) bool {
 		return releaseOf(a).has("secret-weak", "secret-import", "id-weak", "id-import")
 	})
+	p.uploads.expendable = map[string]bool{}
 	w.timing, w.pipeline = s.timing, p
 	w.cloud.handlers = handlers{field: field, removed: p.checkRemoved}
 	w.cloud.s3.AddBucket(uploadsBucket, region, "")
@@ -67,6 +69,8 @@ func (s series) playWith(w *world, field string, actions []action) *pipeline {
 			w.cloud.handlers.silent = true
 		case "deploy":
 			p.deploy(a)
+		case "lose-state":
+			w.loseState()
 		default:
 			p.runCommand(a.step)
 		}
@@ -85,9 +89,14 @@ func (p *pipeline) deploy(a action) {
 		p.needed[p.release.generation()] = true
 	}
 	p.delivered = slices.DeleteFunc(p.delivered, func(name string) bool { return !slices.Contains(p.synthesis.read, name) })
+	p.uploads.live, p.uploads.consents = append(p.uploads.live, p.release), !p.release.hasDeployment()
 	for attempt := 1; p.violation == nil; attempt++ {
 		run := p.runCommand(a.step)
 		p.checkRelease(run)
+		if !p.uploads.consents && strings.Contains(run.failure().Message, "did not upload") {
+			p.consent()
+			continue
+		}
 		mayFail := a.fault.kind != "" || p.release.has("broken")
 		if mayFail || run.result.Outcome.ExitCode() == 0 {
 			return
@@ -117,8 +126,12 @@ func (p *pipeline) runCommand(s step) (run *process) {
 	selection := engine.Selection{Assembly: p.dir}
 	selection.All = true
 	if s.command == "deploy" {
+		var replacements engine.Replacements
+		if p.uploads.consents {
+			replacements.LoseData = []string{"true"}
+		}
 		run = p.diffAndDeploy(s, engine.DeployOptions{Selection: selection, NoRollback: s.noRollback, Concurrency: concurrency, StackConcurrency: 1,
-			ResourceTimeout: resourceTimeout, Replacements: engine.Replacements{LoseData: []string{"true"}}})
+			ResourceTimeout: resourceTimeout, Replacements: replacements})
 	} else {
 		run = p.conclude(p.execute(s, func(ctx context.Context, e *engine.Engine) (run *result.Run) {
 			// The returned errors are ignored because the result.Run reports them too.
@@ -131,8 +144,11 @@ func (p *pipeline) runCommand(s step) (run *process) {
 		}))
 	}
 	p.checkSecrets(run, before)
+	if run.deployed(stackName) {
+		p.uploads.live = []release{p.release}
+	}
 	if s.command == "destroy" {
-		p.delivered = nil
+		p.delivered, p.uploads.live = nil, nil
 		if run.result.Outcome.ExitCode() == 0 {
 			p.checkResponses()
 			p.checkDestroyed()

@@ -67,7 +67,7 @@ func (w *world) execute(s step, command func(context.Context, *engine.Engine) *r
 	w.mu.Unlock()
 	run := command(ctx, engine.New(engine.Config{
 		AWS: transport(p.send).config(), Bucket: state.Wanted{Input: bucketName}, Prefix: state.DefaultPrefix,
-		Owner: p.owner, Version: "simulation", Window: window, Observe: p.observe,
+		Owner: p.owner, Version: "cdkd-action/simulation", Window: window, Observe: p.observe,
 	}))
 	w.mu.Lock()
 	if !p.dead {

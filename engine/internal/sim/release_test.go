@@ -68,6 +68,9 @@ func (r release) has(words ...string) bool {
 }
 
 func (r release) logicalID(word string) string {
+	if word == mediaWord {
+		return "Media"
+	}
 	return strings.ToUpper(word[:1]) + word[1:] + r[word].identity("A", "B", "C")
 }
 
@@ -152,7 +155,7 @@ func (r release) synthesize(h *handlers, withConsumer bool) *synthesis {
 	}
 	for _, word := range slices.Sorted(maps.Keys(deployments)) {
 		if r.has(word) {
-			s.addCustom(r.logicalID(word), deploymentType, deployments[word].properties(word, r[word]))
+			s.addCustom(r.logicalID(word), deploymentType, deploymentOf(word, r[word]).properties(word, r[word]))
 		}
 	}
 	return s

@@ -15,6 +15,7 @@ import (
 //	deploy WORD... [broken=STACK]   deploys the [release] that the words describe
 //	rollback                        rolls back stack App
 //	destroy
+//	lose-state                      deletes the state file of stack App by hand, and restores it
 //	silent                          makes a registration's handler return no data on Update; comes first
 type series history
 
@@ -119,8 +120,24 @@ func generateSeries(seed int) series {
 	do(step{command: "deploy"}, current)
 	if a.IntN(6) == 0 {
 		do(step{command: "destroy"}, nil)
+		do(step{command: "deploy"}, current)
+	}
+	do(step{command: "lose-state"}, nil)
+	if slices.Contains(a.edited, "site") {
+		a.addMedia(s)
 	}
 	return s
+}
+
+// addMedia adds a deployment whose pruning widens and narrows to the releases of a series.
+func (a *author) addMedia(s series) {
+	v := oneOf[variant](a.Rand, "", "a0", "b0", "b0", "c0", "c0")
+	for i, act := range s.actions {
+		if act.command == "deploy" && v != "" {
+			s.actions[i].arguments = append(act.arguments, mediaWord+"="+string(v))
+		}
+		v = oneOf(a.Rand, v, v, "a0", "a1", "b0", "c0")
+	}
 }
 
 // start chooses the words to edit, and returns the first release.

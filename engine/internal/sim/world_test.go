@@ -50,6 +50,7 @@ type world struct {
 	untracked  []*resource // resources that the state bucket did not track at some point during the current command
 	violation  *violation
 	alarm      alarm
+	life       stackLife
 	trace      []string
 	team       *team      // nil unless the test runs a [history]
 	pipeline   *pipeline  // nil unless the test runs a [series]
@@ -90,6 +91,14 @@ func (s sequence) play(w *world) {
 			return
 		}
 	}
+	s.finish(w)
+	if secondLife := s.final != nil && s.timing%4 == 0; secondLife && w.violation == nil {
+		s.finish(w)
+	}
+}
+
+// finish deploys the final app, if there is one, and destroys the stack.
+func (s sequence) finish(w *world) {
 	if s.final != nil {
 		w.sleep(lateCreate) // let delayed requests arrive, so that they cannot disturb the final deploy
 		deploy := step{command: "deploy", app: s.final}
@@ -99,6 +108,7 @@ func (s sequence) play(w *world) {
 		if w.checkDeployed(s.final); w.violation != nil {
 			return
 		}
+		w.loseState()
 		if p := w.run(deploy); p.changes > 0 || p.result.Outcome != result.NoChange {
 			w.violate(notIdempotent, nil, "a second deploy sent %d changes and ended with %s", p.changes, p.result.Outcome)
 		}
@@ -231,6 +241,7 @@ func (w *world) conclude(p *process) *process {
 	w.sleep(betweenRuns)
 	w.unlock(p, ended)
 	w.checkCommand(p)
+	w.checkStateFile(p)
 	return p
 }
 

@@ -33,22 +33,28 @@ func (w *workflowWorld) scheduled(with map[string]string) (log string, passed bo
 	return string(out), err == nil
 }
 
+// deployToTwoAccounts deploys a queue to each, and returns the inputs of their drift check.
+func deployToTwoAccounts(t *testing.T) (*pullWorld, map[string]string) {
+	t.Helper()
+	w := newPullWorld(t)
+	w.synth("cdk.out", "dev@A:Dev=Jobs prod@B:Prod=Jobs")
+	w.write("cdk.out/dev/Dev.json", oneQueue)
+	w.write("cdk.out/prod/Prod.json", oneQueue)
+	for stack, account := range map[string]string{"dev/Dev": "A", "prod/Prod": "B"} {
+		if log, passed := w.scheduled(map[string]string{"command": "deploy", "app": "cdk.out", "stacks": stack, "role-arn": roleIn(account)}); !passed {
+			t.Fatal(log)
+		}
+	}
+	return w, map[string]string{"command": "drift", "app": "cdk.out", "stacks": "dev/**, prod/**", "drift-issues": "true", "role-arn": roleIn("A") + ", " + roleIn("B")}
+}
+
 func TestAnUnreachableAccountDoesNotHideTheDriftOfOthers(t *testing.T) {
 	for _, c := range []struct {
 		name, refused  string
 		broken, others int
 	}{{"the first role is refused", "A", 0, 1}, {"the second role is refused", "B", 1, 0}} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newPullWorld(t)
-			w.synth("cdk.out", "dev@A:Dev=Jobs prod@B:Prod=Jobs")
-			w.write("cdk.out/dev/Dev.json", oneQueue)
-			w.write("cdk.out/prod/Prod.json", oneQueue)
-			for stack, account := range map[string]string{"dev/Dev": "A", "prod/Prod": "B"} {
-				if log, passed := w.scheduled(map[string]string{"command": "deploy", "app": "cdk.out", "stacks": stack, "role-arn": roleIn(account)}); !passed {
-					t.Fatal(log)
-				}
-			}
-			drift := map[string]string{"command": "drift", "app": "cdk.out", "stacks": "dev/**, prod/**", "drift-issues": "true", "role-arn": roleIn("A") + ", " + roleIn("B")}
+			w, drift := deployToTwoAccounts(t)
 			wantFailure := func(open, closed int) string {
 				t.Helper()
 				log, passed := w.scheduled(drift)
@@ -78,6 +84,27 @@ func TestAnUnreachableAccountDoesNotHideTheDriftOfOthers(t *testing.T) {
 
 			setVisibilityTimeout(t, w.accounts[c.others], "30")
 			wantFailure(1, 1)
+		})
+	}
+}
+
+// A region from cdk.json makes the run list each account's state before it compares anything.
+func TestAnUnreachableAccountDoesNotHideDriftInTheProjectsRegion(t *testing.T) {
+	for name, breakAccount := range map[string]func(*pullWorld){
+		"its role is refused": func(w *pullWorld) { w.distrust.Store(roleIn("B")) },
+		"its state is unreadable": func(w *pullWorld) {
+			w.accounts[1].AddFault(sandbox.Fault{Service: "s3", Action: "ListObjectsV2", Status: 400, Code: "InvalidRequest"})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, drift := deployToTwoAccounts(t)
+			w.write("cdk.json", `{"region": "us-east-1"}`)
+			w.env = append(w.env, "AWS_REGION=eu-west-1")
+			setVisibilityTimeout(t, w.accounts[0], "17")
+			breakAccount(w)
+			if log, passed := w.scheduled(drift); passed || len(w.hub.Issues(repository)) != 1 {
+				t.Errorf("want a failure, and an issue for the other account:\n%s", log)
+			}
 		})
 	}
 }

@@ -26,6 +26,10 @@ func (s *Stacks) setAsideFailedAccounts(ctx context.Context, callerErr error) {
 		if a.Env == s.env && callerErr != nil {
 			return callerErr
 		}
+		// Opening a bucket tolerates a refused role, so this listing can be the first request to fail.
+		if err := a.CheckProjectRegion(ctx, a.Targets...); err != nil {
+			return err
+		}
 		a.Store, err = a.Env.Store(ctx)
 		return err
 	})

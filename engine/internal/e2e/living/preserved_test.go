@@ -3,6 +3,7 @@ package living_test
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -162,7 +163,14 @@ func TestUpdateRefusesAParameterThatBecameASecureString(t *testing.T) {
 	a := s.deployAndSet(t)
 	putParameter(a, ssmtypes.ParameterTypeSecureString)
 	a.Want(a.try(s.is(s.declared), description("edited")), result.Failed)
+	a.WantSettled()
 	a.wantInAWS(s.get(a), s.byHand)
+
+	// Both remedies work.
+	a.Want(a.try(s.is(s.declared)), result.NoChange)
+	a.wantInAWS(s.get(a), s.byHand)
+	a.release(s.is(s.own), description("edited"))
+	a.wantInAWS(s.get(a), s.own)
 }
 
 func TestUpdateSendsAParameterThatRefersToASecret(t *testing.T) {
@@ -211,6 +219,30 @@ func TestUpdateKeepsTheTriggersThatWereAddedToAPool(t *testing.T) {
 	a.release(declared("PreSignUp"))
 	a.wantInAWS(triggers(), "own,theirs,")
 
+	// A removal that was killed before its request is completed by the rerun.
+	a.release(declared("PreSignUp", "CustomMessage"))
+	revive := a.KillAt(1, false, func(r *http.Request) bool { return strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".UpdateUserPool") })
+	a.try(declared("PreSignUp"))
+	if !revive() {
+		t.Fatal("the run was not killed")
+	}
+	a.release(declared("PreSignUp"))
+	a.wantInAWS(triggers(), "own,theirs,")
+
 	a.wantWarning(a.try(), "")
 	a.wantInAWS(triggers(), ",theirs,")
+}
+
+func TestTakeBackRemovesTheTriggersOfTheDestroyedStack(t *testing.T) {
+	t.Parallel()
+	a := newAdopter(t, sandbox.Moto, "Cognito::UserPool", "")
+	const pool = `"It": {"Type": "AWS::Cognito::UserPool", "DeletionPolicy": "Retain", "Properties": {"UserPoolName": "it"%s}}`
+	a.Want(a.deploy(a.options, fmt.Sprintf(pool, `, "LambdaConfig": {"PreSignUp": "arn:aws:lambda:us-east-1:123456789012:function:deleted"}`)), result.Success)
+	id := a.IDOf("It")
+	a.Want(a.Process().Destroy(), result.Success)
+	a.Want(a.deploy(a.options, fmt.Sprintf(pool, "")), result.Success)
+	live := enginetest.Must(cognito.NewFromConfig(a.Config()).DescribeUserPool(t.Context(), &cognito.DescribeUserPoolInput{UserPoolId: id})).UserPool
+	if *a.IDOf("It") != *id || (live.LambdaConfig != nil && live.LambdaConfig.PreSignUp != nil) {
+		t.Errorf("want the same pool, without its trigger\n%s", &a.Output)
+	}
 }

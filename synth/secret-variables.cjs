@@ -43,6 +43,9 @@ const CREDENTIALS = [
 
 const STAND_IN = /\{\{resolve:[^}]*\}\}|\$\{\w+\}|\barn:aws[^\s"',]*/g;
 
+// The usual name of a secret, parameter or object, such as prod/shop/database.
+const PLAIN_PATH = /^\/?[a-z]+\d?(?:[_.-][a-z]+\d?)*\/[a-z]+\d?(?:[/_.-][a-z]+\d?)*$/;
+
 const wordsOf = (name) => name.split(/[^\p{L}\p{Nd}]+|(?<=\p{Ll})(?=\p{Lu})|(?=\p{Lu}\p{Ll})/u).filter(Boolean).map((word) => word.toLowerCase());
 
 const isExempt = (name) => name === 'PWD' || name.startsWith('INPUT_') || wordsOf(name).some((word) => word === 'public' || word === 'publishable');
@@ -83,7 +86,7 @@ function isCredential([match, part = match]) {
   const text = part.replace(/^["']+|["']+$/g, '');
   const length = Buffer.byteLength(text);
   const isDistinctive = length >= 16 || (length >= 8 && /\d/.test(text));
-  return match.startsWith('sk-') ? looksRandom(match) : isDistinctive;
+  return match.startsWith('sk-') ? looksRandom(match) : isDistinctive && !PLAIN_PATH.test(text);
 }
 
 function hasCredential(value) {
@@ -98,7 +101,8 @@ function isSecretVariable(name, value) {
   const { length } = [...value];
   const isMixed = /\d/.test(value) && /\p{L}/u.test(value);
   const isLongEnough = length >= 16 || (length >= 8 && isMixed);
-  return (isSecretVariableName(name) && isLongEnough) || hasCredential(value);
+  const namesResource = withoutEnvironment(name) !== name && PLAIN_PATH.test(value);
+  return (isSecretVariableName(name) && isLongEnough && !namesResource) || hasCredential(value);
 }
 
 module.exports = { hasCredential, isReference, isSecretVariable, isSecretVariableName };

@@ -25,11 +25,16 @@ func InVariable(name, value string) []string {
 	length := utf8.RuneCountInString(value)
 	isMixed := strings.ContainsAny(value, "0123456789") && strings.ContainsFunc(value, unicode.IsLetter)
 	isLongEnough := length >= 16 || (length >= 8 && isMixed)
-	if IsSecretVariableName(name) && isLongEnough {
+	namesResource := withoutEnvironment(name) != name && plainPath.MatchString(value)
+	if IsSecretVariableName(name) && isLongEnough && !namesResource {
 		return []string{value}
 	}
 	return credentialsIn(value)
 }
+
+// plainPath matches the usual name of a secret, parameter or object, such as prod/shop/database. Settings for
+// each environment often hold one.
+var plainPath = regexp.MustCompile(`^/?[a-z]+\d?(?:[_.-][a-z]+\d?)*/[a-z]+\d?(?:[/_.-][a-z]+\d?)*$`)
 
 // IsSecretVariableName reports whether the name of an environment variable suggests a secret.
 func IsSecretVariableName(name string) bool {
@@ -95,7 +100,7 @@ func (c credential) distinctiveIn(text string) (found []string) {
 		}
 		part = strings.Trim(part, `"'`)
 		isOrdinaryName := slices.Contains(c.signs, "sk-") && !looksRandom(part) // such as the branch sk-123-fix-the-login-page
-		if !isOrdinaryName && IsDistinctive(part) {
+		if !isOrdinaryName && !plainPath.MatchString(part) && IsDistinctive(part) {
 			found = append(found, part)
 		}
 	}

@@ -18,6 +18,8 @@ type evaluator struct {
 	parameters     map[string]any
 	renamedExports map[string]string
 	renamedStacks  map[string]string
+	// respell, if set, returns the call that stands for a read from another stack, or nil to keep it.
+	respell func(function string, arg any) any
 	// condition returns true, false, or what is left of the condition's expression. "" is true.
 	condition func(name string) any
 }
@@ -105,6 +107,11 @@ func (e *evaluator) visit(v any) (folded any, changed bool) {
 	}
 	if arg, changed = e.visit(arg); changed {
 		v = value.NewObject(name, arg)
+	}
+	if e.respell != nil {
+		if same := e.respell(name, arg); same != nil {
+			return same, true
+		}
 	}
 	switch name {
 	case "Fn::Join":

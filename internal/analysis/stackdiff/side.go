@@ -42,6 +42,11 @@ func (c *Comparison) bind() (err error) {
 	for _, e := range slices.Concat(c.base.scenarios, []*evaluator{c.base.shown}) {
 		e.renamedExports, e.renamedStacks = u.RenamedExports, u.RenamedStacks
 	}
+	if len(u.SameValues) > 0 {
+		for _, e := range slices.Concat(c.base.scenarios, c.head.scenarios) { // reports and [Comparison.Reads] keep the spelling
+			e.respell = c.respell
+		}
+	}
 	c.base.add(moved(u.Stack, u.Base.Template, u.Moves))
 	c.head.add(declared(u.Head.Template))
 	c.steady = c.inputsAreSteady()

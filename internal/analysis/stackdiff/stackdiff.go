@@ -32,6 +32,8 @@ type Update struct {
 	RenamedExports map[string]string
 	// RenamedStacks has the new names of the stacks whose outputs they read.
 	RenamedStacks map[string]string
+	// SameValues maps the reads that return one unchanged value to one of them, which stands for all in comparisons.
+	SameValues map[Read]Read
 	// Outdated reports whether the deploy changes a value that is read from another stack. It may be nil.
 	Outdated func(Read) bool
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/model/stacktags"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/internal/cfn/schema"
 	"github.com/org/cdkd-action/internal/routine"
@@ -119,6 +120,9 @@ func Open(ctx context.Context, env *run.Env, s Selection, parameters map[string]
 		}
 	}
 	wg.Wait()
+	if run.Is[*state.NoBucketError](storeErr) { // the wrong account lacks the bucket too, and must not get one
+		storeErr = cmp.Or(stacks.CheckAccounts(ctx), storeErr)
+	}
 	if s.besideFailedAccounts {
 		stacks.setAsideFailedAccounts(ctx, storeErr)
 	}

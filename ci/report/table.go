@@ -13,6 +13,8 @@ type Table struct {
 	Columns []Column
 	Rows    [][]string
 	Notes   []string // sentences below the rows
+	// Commits has the full hashes of the commits in the rows and notes. Only a job summary shows them.
+	Commits []string
 }
 
 // A Column is the heading of a column in a [Table].
@@ -77,6 +79,9 @@ func (t Table) Markdown() string {
 	}
 	for _, note := range t.Notes {
 		parts = append(parts, advised(note)+"\n")
+	}
+	if commits := distinct(slices.DeleteFunc(slices.Clone(t.Commits), func(c string) bool { return c == "" })); len(commits) > 0 {
+		parts = append(parts, "Full hashes, for the manual workflow's "+code("commit")+": "+markdownStyle.each(commits)+"\n")
 	}
 	return strings.Join(parts, "\n")
 }

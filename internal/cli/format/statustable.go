@@ -46,6 +46,7 @@ func StatusTable(all []engine.StackSummary, now time.Time) report.Table {
 			outcome, s.LastRun, movedTo = fate, nil, nil // the note has nothing to add about them
 		} else if e := s.LastRun; e != nil {
 			outcome, when, commit = lastRunText(e), minuteText(e.Started), commitText(e.Origin)
+			t.Commits = append(t.Commits, e.Origin.Commit, s.LastSuccess.Commit)
 		}
 		t.Rows = append(t.Rows, []string{s.Stack, s.Region, outcome, when, commit, resourceCount(family)})
 		name := s.Stack

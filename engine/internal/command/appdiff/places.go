@@ -47,6 +47,9 @@ func (k *check) locateBase(ctx context.Context) {
 		if stays || (!adopts && b.AccountID != "") {
 			return false
 		}
+		if adopts && k.isUndeclaredDefault(b) {
+			return true
+		}
 		accounts, known := k.accountsWith(ctx, b, region)
 		if known && len(accounts) == 1 {
 			b.AccountID = accounts[0]
@@ -58,6 +61,14 @@ func (k *check) locateBase(ctx context.Context) {
 		}
 		return adopts && undeployed && !mayStay
 	})
+}
+
+// isUndeclaredDefault reports whether a stack of a base branch without environments belongs to none of those that the
+// first workflows deploy. Such a branch synthesizes the app's default environment, which may be a personal one.
+func (k *check) isUndeclaredDefault(b *assembly.Stack) bool {
+	related := func(s *assembly.Stack) bool { return s.Name == b.Name || s.AccountID == b.AccountID }
+	hasRole := slices.ContainsFunc(k.env.All(), func(env *run.Env) bool { return env.AccountID() == b.AccountID })
+	return k.workflow == addedWorkflow && b.AccountID != "" && !hasRole && !slices.ContainsFunc(k.head.Stacks, related)
 }
 
 // locatePinned gives a deployed stack of the base assembly its account or region, if only the app names one.

@@ -10,7 +10,7 @@ import (
 
 // emptyStores returns a notice that lists the data stores that start empty because their stack is
 // new. A user who only renamed the stack may expect them to keep their data. It omits the stores
-// that the advice on detected moves covers.
+// that the advice on detected moves covers, and those of a renamed stack that an alert names.
 func (a *renameAdvice) emptyStores() []string {
 	if a.run.Mapping.Disposable {
 		return nil
@@ -30,7 +30,11 @@ func (a *renameAdvice) emptyStores() []string {
 			}
 			return strings.TrimLeft(strings.TrimPrefix(l.String(), l.TopStack()), ".~")
 		}
-		if stores := slices.DeleteFunc(slices.Clone(s.Plan.EmptyStores), detected); len(stores) > 0 {
+		stores := slices.DeleteFunc(slices.Clone(s.Plan.EmptyStores), detected)
+		if s.PossibleRename.From != "" {
+			stores = slices.DeleteFunc(stores, func(l plan.Location) bool { return takesOver(s.Plan, l) })
+		}
+		if len(stores) > 0 {
 			lines = append(lines, wrap("Stack "+a.quote(stackLabel(a.run, s))+" is new, so these data stores start empty: "+a.locations(stores, name)+".", a.width))
 		}
 	}
@@ -41,4 +45,14 @@ func (a *renameAdvice) emptyStores() []string {
 		return []string{strings.Join(lines, "\n")}
 	}
 	return []string{strings.Join(lines, "\n") + "\nTo rename a stack and keep its data, see\n" + guide.RenamedStacks.URL(a.run.Version)}
+}
+
+// takesOver reports whether a plan marks a new store as the empty successor of another.
+func takesOver(top *plan.Plan, l plan.Location) bool {
+	for p := range plan.All(top) {
+		if c := p.Change(l.LogicalID); p.Stack == l.Stack && c != nil {
+			return c.Exchange
+		}
+	}
+	return false
 }

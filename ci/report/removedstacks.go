@@ -11,6 +11,13 @@ import (
 
 func isRemoved(s *result.Stack) bool { return s.Removed }
 
+// offersToKeep reports whether the report offers an entry that renames a removed stack.
+func offersToKeep(run *result.Run, removed *result.Stack) bool {
+	return slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool {
+		return s.PossibleRename.From == removed.Name && s.Place() == removed.Place()
+	})
+}
+
 // onlyRemovesStacks reports whether stacks leave the app, and no other stack changes.
 func onlyRemovesStacks(run *result.Run) bool {
 	changesOther := slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return s.Changed && !s.Removed })
@@ -25,7 +32,7 @@ func (st style) removedStacksTitle(run *result.Run) string {
 // removedStacks says how to destroy the stacks that leave the app. It gives no command for a terminal, because
 // one with another account's credentials could destroy a stack of the same name that is still in the app.
 func (p *page) removedStacks() {
-	removed := stacksWhere(p.run, isRemoved)
+	removed := stacksWhere(p.run, func(s *result.Stack) bool { return s.Removed && !offersToKeep(p.run, s) })
 	if len(removed) == 0 {
 		return
 	}

@@ -129,6 +129,7 @@ func (k *check) compare(ctx context.Context, res *result.Run) (*comparison, erro
 	}
 	// The pull request may have taken a removed stack out of the jobs too.
 	source.reportsRemoval = func(s *assembly.Stack) bool { return !k.jobs.leavesOut(s) }
+	c.inCheck = true
 	err = c.run(ctx, res)
 	c.locate(res)
 	k.markConsented(res)

@@ -45,7 +45,10 @@ runs:
       shell: bash
       env:
         ARTIFACT: ${{ steps.planned.outputs.artifact || inputs.artifact }}
-      run: echo "::error title=cdkd-action assembly::Cannot download the artifact '$ARTIFACT'. If the app did not synthesize, the log of that job says why. If the artifact has expired, rerun all jobs."
+        OUTPUT: ${{ inputs.working-directory || '.' }}/cdk.out
+      run: |
+        rm -rf -- "$OUTPUT" # a job that continues must not use a committed assembly
+        echo "::error title=cdkd-action assembly::Cannot download the artifact '$ARTIFACT'. If the app did not synthesize, the log of that job says why. If the artifact has expired, rerun all jobs."
     - name: Unpack the assembly
       shell: bash
       env:

@@ -33,6 +33,9 @@ type Options struct {
 	PullRequest int
 	// Commit is the commit that was checked out for PullRequest. Default: its head.
 	Commit string
+	// Account is that of the job's credentials, or "". It tells apart jobs with the same inputs, if the report
+	// names no stack.
+	Account string
 	// Repost hides the previous run's comment and posts a new one at the end of the conversation.
 	Repost bool
 	// OnlyChanges skips posting if the report has no changes and there is no earlier comment to

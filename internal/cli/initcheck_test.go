@@ -103,6 +103,9 @@ func (r *checkRepository) wantVerdict(p proposal) {
 			t.Fatalf("%s: synth (base: %t): got error %v", p.name, base, err)
 		}
 	}
+	if !p.fork && p.head == brokenApp {
+		contexts["needs.synth.result"] = "failure"
+	}
 	if !p.fork {
 		sts := oidctest.Start(t, r.dir, repository, r.aws.URL)
 		runner.Env = append(runner.Env, "AWS_ENDPOINT_URL_STS="+sts,
@@ -117,7 +120,7 @@ func (r *checkRepository) wantVerdict(p proposal) {
 	if p.fork && requests+comments > 0 {
 		t.Errorf("%s: got %d AWS requests and %d comments, want none", p.name, requests, comments)
 	}
-	if planned := !p.fork && p.head != brokenApp; planned && comments != 1 {
+	if !p.fork && comments != 1 {
 		t.Errorf("%s: got %d comments, want one", p.name, comments)
 	}
 }

@@ -94,8 +94,7 @@ func TestCheckTakesADeleteEntryAsConsent(t *testing.T) {
 	w := newPullWorld(t)
 	w.deployed(twoAccounts, "")
 	w.propose(twoAccounts, noOrders)
-	w.label()
-	w.want(false, "Refused", "!"+howToAccept) // no label gets it past the deploy
+	w.want(false, "Refused", "!"+howToAccept) // no label gets it past the merge's deploy
 
 	w.push()
 	w.write("cdkd-moves.json", deleteEntry)

@@ -17,7 +17,15 @@ func (s *Surface) Annotate(run *result.Run) {
 	if !s.step {
 		return
 	}
-	s.AnnotateErrors(run)
+	if !run.Label.Accepts() { // otherwise the only errors are the refusals that it accepts
+		s.AnnotateErrors(run)
+	}
+	if advice := report.RerunAdvice(run); advice != "" {
+		s.Error(Annotation{Title: "Outage", Message: advice})
+	}
+	if advice := report.ManualRunAdvice(run); advice != "" {
+		s.Notice(Annotation{Title: "Manual deploy", Message: report.Clean(advice)})
+	}
 	for _, c := range report.Concerns(run, maxAnnotations) {
 		s.Warning(Annotation{Title: report.Clean(c.Title), Message: report.Clean(withRemedy(c.Message, c.Remedy)), File: c.File, Line: c.Line, Page: c.Page})
 	}

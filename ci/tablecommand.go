@@ -22,7 +22,7 @@ var commandSection = []Input{
 	{Name: "accept-label", Field: func(in *Inputs) any { return &in.AcceptLabel }, ActionOnly: true, Commands: []Name{Diff},
 		Description: "Pass despite `fail-on` if the pull request got this label after its latest push.",
 		See:         guide.Reviewing,
-		Details:     "The job needs the permission `actions: read` to find the time of that push."},
+		Details:     "The label also accepts a refusal that the manual workflow can lift. The job needs the permission `actions: read` to find the time of that push."},
 	{Name: "account", Field: func(in *Inputs) any { return &in.Accounts }, Commands: []Name{Init, SmokeTest},
 		descriptionFor: map[Name]string{SmokeTest: "AWS account ID that the credentials must belong to."},
 		Description:    "Use the AWS account with this ID; repeat the flag for several accounts.",

@@ -60,6 +60,9 @@ func (o *outline) body() string {
 	run := o.source
 	p := &page{run: o.run}
 	p.line("### " + o.headline)
+	if text := o.behind(); text != "" {
+		p.alert("WARNING", text)
+	}
 	p.stackRenames(run)
 	p.check(o)
 	renames, pages := renameAdviceMarkdown(run), pagesOf(run)

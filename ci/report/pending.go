@@ -13,6 +13,13 @@ import (
 
 const mergedTitle = "Already merged but not deployed"
 
+func pendingTitle(pending *result.Run) string {
+	if mayUndoDeploy(pending) {
+		return "Not from this pull request"
+	}
+	return mergedTitle
+}
+
 // workflowMayLack names the other cause of changes that both branches have.
 const workflowMayLack = "If they are unexpected, this workflow may lack a variable, a context value or a build that your deploys have."
 
@@ -63,6 +70,9 @@ func unchanged(p *plan.Plan) *plan.Plan {
 // pendingNote says in the verdict that the next deploy does more than this pull request.
 func (o *outline) pendingNote() string {
 	note := "The base branch also has changes that are not deployed yet"
+	if mayUndoDeploy(o.run.Pending) {
+		note = "The deployed stacks also differ from this run's base branch"
+	}
 	var risks []string
 	if n := Destructive(o.run.Pending); n > 0 {
 		risks = append(risks, amount.Of(n, "destructive change"))
@@ -89,12 +99,19 @@ func refusedCount(run *result.Run) (n int) {
 }
 
 // mergedSentence introduces the changes that are already merged.
-func mergedSentence(merged *result.Run) string {
-	text := "These come from the base branch, not from this pull request."
-	if would := wouldDo(headlineCounts(merged), 0, "update"); would != "" {
+func (o *outline) mergedSentence() string {
+	if len(o.stacks(isBehind)) > 0 {
+		return "These may only undo a commit that this run lacks."
+	}
+	text, ending := "These come from the base branch, not from this pull request.", workflowMayLack
+	if outside := o.stacks(changedOutsideWorkflow); len(outside) > 0 {
+		text = o.stackNames(outside) + amount.Form(len(outside), " was", " were") + " last deployed outside a workflow, and these may undo that deploy."
+		ending = "To keep its changes, merge them first."
+	}
+	if would := wouldDo(headlineCounts(o.run), 0, "update"); would != "" {
 		text += " The next deploy would also " + would + "."
 	}
-	return text + " " + workflowMayLack
+	return text + " " + ending
 }
 
 // pending writes the changes that are already merged. Only their rows are folded.
@@ -105,8 +122,8 @@ func (p *page) pending(own *outline) {
 	o := outlineOf(mergedPart(own.source), markdownStyle)
 	o.merged, o.common, o.access.implied = true, nil, nil
 	part := &page{run: o.run}
-	part.line("#### " + mergedTitle)
-	part.line(mergedSentence(o.run))
+	part.line("#### " + pendingTitle(own.run.Pending))
+	part.line(o.mergedSentence())
 	part.refusals(o)
 	part.risks(o)
 	part.destructive(o)
@@ -114,7 +131,11 @@ func (p *page) pending(own *outline) {
 	part.warnings(o)
 	part.block(renameAdviceMarkdown(o.source))
 	if sheets := o.sheets(func(*row) bool { return true }); sheets != nil {
-		part.folded("Merged changes", false, func() { part.sheets(o, sheets) })
+		summary := "Merged changes"
+		if mayUndoDeploy(own.run.Pending) {
+			summary = "Other changes"
+		}
+		part.folded(summary, false, func() { part.sheets(o, sheets) })
 	}
 	p.line("---")
 	p.line(part.b.String())
@@ -126,7 +147,7 @@ func (t *layout) pending() {
 		return
 	}
 	merged := t.TextOptions.layout(mergedPart(t.source))
-	t.paragraph(mergedTitle + ":\n" + t.fill("", "", mergedSentence(merged.run)))
+	t.paragraph(pendingTitle(t.run.Pending) + ":\n" + t.fill("", "", merged.mergedSentence()))
 	if t.Terminal {
 		merged.plans()
 	}
@@ -153,7 +174,7 @@ func mergedAppendix(run *result.Run) string {
 	if appendix == "" {
 		return ""
 	}
-	return "\n**" + mergedTitle + ":**\n" + appendix
+	return "\n**" + pendingTitle(run.Pending) + ":**\n" + appendix
 }
 
 // mergedIn returns the logical IDs of a plan's changes that are already merged.

@@ -43,6 +43,7 @@ func (opt TextOptions) Text(run *result.Run) string {
 	if t.onlyRenamesRefused() { // the links follow the advice
 		links = ""
 	}
+	t.paragraph(t.say("", "", t.behind()))
 	t.paragraph(stackRenamesText(t.source))
 	if len(run.PossibleMoves) == 0 || t.offersRename() { // otherwise the advice ends the report
 		renames = renameAdviceText(ownPart(run))
@@ -324,6 +325,8 @@ func (t *layout) verdict() string {
 
 func (t *layout) next() string {
 	switch run := t.run; {
+	case run.Label.Accepts() && advisesManualRun(run):
+		return "merge, then deploy the refused changes with the manual workflow"
 	case slices.ContainsFunc(t.refusals, refusal.needsEdit):
 		return "resolve what is refused above, then run the same command again"
 	case len(t.remedies()) > 0:

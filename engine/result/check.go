@@ -9,6 +9,8 @@ type Check struct {
 	Gaps []Gap
 	// Unassigned has the display names of the stacks that the pull request adds and no job deploys.
 	Unassigned []string
+	// Jobs has the display names of each deploy job's stacks.
+	Jobs [][]string
 }
 
 // A Gap is an error that the pull request did not cause, such as a role that cannot be assumed.

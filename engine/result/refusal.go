@@ -19,4 +19,16 @@ type Refusal struct {
 	// because the deploy may be given them.
 	Omitted []string
 	Warning string // the entry of the stack's Warnings that says the same, if there is one
+	// Override holds the inputs with which a deploy makes the change. It is nil if no input lifts the refusal.
+	Override *Override
+	// Outdated is set if the change may only undo the commit in [Stack.Lacks]. The engine does not set it.
+	Outdated bool
+}
+
+// An Override holds the inputs of a deploy that lift refusals.
+type Override struct {
+	LoseData, Recreate []string // entries of the form Stack:LogicalID
+	DeleteFirst        bool
+	// Avoidable is set if an entry in the mapping file can take the place of some of them.
+	Avoidable bool
 }

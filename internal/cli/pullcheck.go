@@ -36,6 +36,9 @@ func (s *step) checkedPullRequest(ctx context.Context) (*result.Run, error) {
 	}
 	run = &result.Run{Command: "diff", Check: &result.Check{}, Message: s.secrets.Mask(err.Error()), Remedy: s.remedy(err), Page: page(err)}
 	run.Outcome, run.Reason = engine.Classify(err)
+	if engine.Page(err) == guide.NoApp && s.surface.InStep() {
+		run.Remedy = "if the job that synthesizes the app failed, its log says why. Otherwise, " + run.Remedy
+	}
 	return run, nil
 }
 
@@ -97,13 +100,22 @@ func baseMoves(dir string) engine.Moves {
 
 // readLabel looks for the label of accept-label, if that could let the diff pass.
 func (s *step) readLabel(ctx context.Context, run *result.Run) {
-	if s.in.AcceptLabel == "" || run.Outcome.ExitCode() != 0 || !s.in.FailOn.Rejects(run) {
+	manual := run.ManualRuns()
+	rejected := run.Outcome.ExitCode() == 0 && s.in.FailOn.Rejects(run)
+	if s.in.AcceptLabel == "" || (!rejected && manual == nil) {
 		return
 	}
 	ctx, cancel := s.window.Interruptible(ctx)
 	defer cancel()
 	state, err := github.ReadLabel(ctx, s.surface.Getenv, s.commentOptions(), s.in.AcceptLabel)
-	run.Label = result.Label{Name: s.in.AcceptLabel, State: state}
+	// The label is not advised where a rerun or an entry in the mapping file does better.
+	avoidable := run.Outage || slices.ContainsFunc(manual, func(m result.ManualRun) bool { return m.Avoidable })
+	if state == result.LabelCurrent || !avoidable {
+		run.Label = result.Label{Name: s.in.AcceptLabel, State: state}
+	}
+	if run.Label.Name != "" && manual != nil && run.ManualWorkflowURL == "" {
+		run.ManualWorkflowURL = github.ManualWorkflowURL(ctx, s.surface.Getenv, s.githubClient())
+	}
 	if err != nil {
 		s.noteOmission(ci.Annotation{
 			Title: "accept-label", Page: guide.GitHub.URL(version),

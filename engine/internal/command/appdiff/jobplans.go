@@ -85,10 +85,16 @@ func (k *check) combine(planned []*jobPlan) {
 	res.Own, res.Pending, res.NoEarlierStacks = &result.Run{Command: res.Command}, &result.Run{Command: res.Command}, true
 	for _, p := range planned {
 		k.addJob(p)
+		res.Check.Jobs = append(res.Check.Jobs, displayNames(p.stacks))
+		res.Outage = res.Outage || metOutage(p.head) || metOutage(p.merged)
 	}
 	if res.Pending.Stacks == nil {
 		res.Pending, res.Own.PossibleMoves = nil, res.PossibleMoves
 	}
+}
+
+func metOutage(r *result.Run) bool {
+	return r.Outage || slices.ContainsFunc(r.Stacks, func(s *result.Stack) bool { return s.Outage })
 }
 
 func (k *check) addJob(p *jobPlan) {

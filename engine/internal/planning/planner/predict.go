@@ -80,6 +80,7 @@ func (p *Plan) reportRefusals() {
 			r := result.Refusal{
 				Location: plan.Location{Stack: owner.target.Name, LogicalID: c.LogicalID},
 				Remedy:   printable(run.Remedy(err)), Warning: printable(owner.refusalWarning(c)),
+				Override: owner.override(c, err),
 			}
 			if omitted, ok := errors.AsType[*NotGivenError](err); ok {
 				r.Omitted = omitted.Parameters

@@ -26,7 +26,7 @@ func (e *Env) NewResult(s StackName) *result.Stack {
 // FailStack records the error that ended work on a stack.
 func (e *Env) FailStack(s *result.Stack, err error) {
 	s.Outcome, s.Reason = e.Classify(err)
-	s.Message = e.Mask(err.Error())
+	s.Message, s.Outage = e.Mask(err.Error()), s.Outcome == result.Failed && isOutage(err)
 	e.Explain(err)
 	if Is[*ResourcesError](err) && len(s.Failures) > 0 {
 		s.Message = "" // the failures are listed individually
@@ -78,5 +78,6 @@ func (e *Env) EndRun(res *result.Run, err error) error {
 	}
 	res.Outcome, res.Reason = e.Classify(err)
 	res.Message, res.Remedy, res.Page = e.Mask(err.Error()), e.RunRemedy(err), e.PageURL(err)
+	res.Outage = res.Outcome == result.Failed && isOutage(err)
 	return err
 }

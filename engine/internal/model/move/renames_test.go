@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 func parseStacks(entries string) (File, error) {
@@ -104,5 +105,20 @@ func TestLikelyRenamesNeedMoreThanHalfAndKeepToTheirStage(t *testing.T) {
 	got := LikelyRenames(stacks("Dev-Api A B C", "Prod-Api A B C D", "Tools X Y"), stacks("Dev-Movies A B C", "Prod-Movies A B C", "Other X Z"))
 	if diff := cmp.Diff(Renames{{"Prod-Api", "Prod-Movies"}, {"Dev-Api", "Dev-Movies"}}, got); diff != "" {
 		t.Errorf("renames (-want +got):\n%s", diff)
+	}
+}
+
+func TestChainIgnoresAnEmptyNameIfAnotherHasTheResources(t *testing.T) {
+	for recorded, want := range map[string]int{"B.Queue": 0, "Other.Queue": 2} {
+		app, records := fixture(recorded, "A.Queue", "")
+		app.Renames, app.InApp = Renames{{"B", "A"}, {"C", "A"}}, []string{"A"}
+		app.StackID = func(stack string, _ *state.Record) string { return stack }
+		e, err := Resolve(app, records)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(e.vacant) != want {
+			t.Errorf("with %s in state, the names to check for unfinished work are %v, want %d", recorded, e.vacant, want)
+		}
 	}
 }

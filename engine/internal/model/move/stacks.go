@@ -74,6 +74,10 @@ func (e *Edit) findRenames(app App) error {
 			e.Renames, e.Begun = append(e.Renames, r), append(e.Begun, r)
 		}
 	}
+	// In a chain, the stack's resources come from only one of its former names.
+	e.vacant = slices.DeleteFunc(e.vacant, func(r Rename) bool {
+		return slices.ContainsFunc(e.Begun, func(begun Rename) bool { return begun.To == r.To })
+	})
 	return nil
 }
 

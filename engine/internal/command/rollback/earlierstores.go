@@ -15,30 +15,48 @@ import (
 // when it is undone, so the store is first marked in the earlier run, whose rollback then holds it. A stack marks the
 // stores of its nested stacks in its own journal, because it does not hold their locks.
 
-// saveUsedStores marks the stores of earlier runs in the stored journal. It reports whether this run's operations may
-// now leave the journal.
+// saveUsedStores marks the stores that this run's updates have named. It reports whether this run's operations may
+// now leave the journal. A failed nested stack also marks in its parents, whose own rollbacks may never finish.
 func (s *Stack) saveUsedStores() bool {
-	if !s.stack.Presence().Journal || len(s.family.copyUpdates()) == 0 {
+	if len(s.family.copyUpdates()) == 0 {
 		return true
 	}
 	ctx, cancel := s.stack.Run.Env.Config.Window.Cleanup(run.CleanupTimeout)
 	defer cancel()
-	err := s.stack.Journal.Amend(ctx, func(journal *state.Journal) (bool, error) {
-		isThisRun := func(segment *state.Segment) bool { return segment.RunID == s.stack.Run.ID }
-		return s.markUsedStores(ctx, slices.DeleteFunc(slices.Clone(journal.Segments), isThisRun))
-	})
+	err := s.markEarlierRuns(ctx)
+	for parent := s.parent; parent != nil; parent = parent.parent {
+		err = cmp.Or(err, parent.markThisRun(ctx), parent.markEarlierRuns(ctx))
+	}
 	if err != nil {
 		s.report.Warn("%v; this run stays in the rollback journal", err)
 	}
 	return err == nil
 }
 
-// markUsedStores marks the stores that earlier runs created, and that the updates being rolled back newly name.
-func (s *Stack) markUsedStores(ctx context.Context, earlier []*state.Segment) (changed bool, _ error) {
+func (s *Stack) markEarlierRuns(ctx context.Context) error {
+	if !s.stack.Presence().Journal {
+		return nil
+	}
+	return s.stack.Journal.Amend(ctx, func(journal *state.Journal) (bool, error) {
+		isThisRun := func(segment *state.Segment) bool { return segment.RunID == s.stack.Run.ID }
+		return s.markUsedStores(ctx, slices.DeleteFunc(slices.Clone(journal.Segments), isThisRun))
+	})
+}
+
+// markThisRun marks the stores that a deploy in progress has created so far.
+func (s *Stack) markThisRun(ctx context.Context) error {
+	segment := &state.Segment{RunID: s.stack.Run.ID, Operations: s.inv.Completed()}
+	_, err := s.markUsedStores(ctx, []*state.Segment{segment})
+	s.stack.Journal.AddUsedStores(segment.UsedStores)
+	return err
+}
+
+// markUsedStores marks the stores that the runs created, and that the updates being rolled back newly name.
+func (s *Stack) markUsedStores(ctx context.Context, runs []*state.Segment) (changed bool, _ error) {
 	if len(s.family.copyUpdates()) == 0 {
 		return false, nil
 	}
-	for _, segment := range earlier {
+	for _, segment := range runs {
 		stores, err := s.storesAddedBy(ctx, segment, s.stack.Target.Name, s.inv.Row)
 		if err != nil {
 			return false, err

@@ -132,3 +132,43 @@ func TestRollbackDeletesAnEarlierRunsStoreThatNobodyUsed(t *testing.T) {
 	}
 	runInParallel(t, tests)
 }
+
+// The nested stack rolls back first, and its update then leaves the journal.
+func TestRollbackKeepsAStoreThatAFailedNestedStackServed(t *testing.T) {
+	const (
+		bad    = `"Bad": {"Type": "AWS::SSM::Parameter", "DependsOn": "User", "Properties": {"Type": "String", "Value": "BOOM"}}`
+		worker = `"Worker": {"Type": "AWS::SNS::Topic"}`
+	)
+	tests := map[string]func(*testing.T){}
+	for name, stop := range map[string]func(servingStack){
+		"a complete rollback": func(s servingStack) { s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed) },
+		"an incomplete rollback": func(s servingStack) {
+			s.AddFault(sandbox.Fault{Action: "DeleteTopic", Count: 1, Status: 400, Code: "InvalidParameter"})
+			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+		},
+		"a cancelled rollback": func(s servingStack) {
+			s.CancelAt("DeleteTopic", func(p *enginetest.Process) *result.Stack { return p.DeployWith(engine.DeployOptions{}) })
+		},
+	} {
+		release := func(s servingStack) {
+			child := s.nest("Child", tableHere, pointedAt("It"), bad)
+			s.declare(ordersTable, worker, strings.Replace(child, `"Type"`, `"DependsOn": "Worker", "Type"`, 1))
+			s.OnEvent = func(ev engine.Event) {
+				if ev.Kind == engine.RollbackStarted {
+					s.placeOrder()
+				}
+			}
+			stop(s)
+			s.OnEvent = nil
+			s.Process().TryRollback()
+			s.wantNoRequest("DeleteTable")
+		}
+		tests["an earlier run's, after "+name] = func(t *testing.T) { release(leaveTable(t, placements["a user in a nested stack"])) }
+		tests["the same run's, after "+name] = func(t *testing.T) {
+			s := startServing(t)
+			s.deploy(result.Success, placements["a user in a nested stack"](s, false, false)...)
+			release(s)
+		}
+	}
+	runInParallel(t, tests)
+}

@@ -3,6 +3,8 @@ package checkpoint
 import (
 	"context"
 	"errors"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,6 +36,9 @@ type Journal struct {
 	appended  atomic.Bool
 	stored    atomic.Bool // a write has put this run's operations in the bucket
 	early     routine.Group
+
+	mu         sync.Mutex
+	usedStores []string // guarded by mu
 }
 
 // SetInitial records whether this is the stack's first deploy. Call it before changing any
@@ -43,6 +48,19 @@ func (j *Journal) SetInitial(initial bool) { j.initial = initial }
 // Initial reports whether this is the stack's first deploy.
 func (j *Journal) Initial() bool { return j.initial }
 
+// AddUsedStores adds to the [state.Segment.UsedStores] of this run. The next write of its operations saves them.
+func (j *Journal) AddUsedStores(paths []string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.usedStores = run.AppendUnique(j.usedStores, paths...)
+}
+
+func (j *Journal) copyUsedStores() []string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.usedStores)
+}
+
 func (j *Journal) segment(reason state.Reason) *state.Segment {
 	// Rolling back a nested stack's first deploy deletes the whole nested stack. A deploy that
 	// adopted resources created by an earlier run is therefore not marked as the first.
@@ -50,7 +68,7 @@ func (j *Journal) segment(reason state.Reason) *state.Segment {
 	g := &state.Segment{
 		RunID: j.runID, Timestamp: time.Now().UnixMilli(), Reason: reason, InitialDeploy: initial, Live: j.Live(),
 		RoleARN: j.env.Config.RoleARN, EngineVersion: j.env.Config.Version,
-		Operations: j.inventory.Completed(), Failed: j.inventory.Failed(),
+		Operations: j.inventory.Completed(), Failed: j.inventory.Failed(), UsedStores: j.copyUsedStores(),
 	}
 	if before := j.unpublished.Load(); before != nil {
 		rememberOutputs(g, before)
@@ -66,20 +84,12 @@ func (j *Journal) RememberOutputs(ctx context.Context, before *state.Record, has
 	if !hasEarlierRuns {
 		return nil
 	}
-	j.appending.Lock()
-	defer j.appending.Unlock()
-	journal, err := j.objects.ReadJournal(ctx)
-	if journal == nil {
-		return err
-	}
-	changed := false
-	for _, g := range journal.Segments {
-		changed = rememberOutputs(g, before) || changed
-	}
-	if !changed {
-		return nil
-	}
-	return j.Write(journal)
+	return j.Amend(ctx, func(journal *state.Journal) (changed bool, _ error) {
+		for _, g := range journal.Segments {
+			changed = rememberOutputs(g, before) || changed
+		}
+		return changed, nil
+	})
 }
 
 // rememberOutputs adds the outputs of before to g, unless it has some or has nothing to undo. It omits the

@@ -30,20 +30,33 @@ type Command struct {
 	TerminalOnly bool
 	// examples are argument lists for the help.
 	examples []string
+	traits   Traits
+	// modify, if set, changes the traits that depend on other inputs.
+	modify func(*Inputs, *Traits)
 }
 
 // commands lists all commands in the order of the help.
 var commands = []Command{
 	{Name: Deploy, MaxStacks: -1,
+		traits:      Traits{Source: FromApp, Reports: true},
 		Description: "Deploy stacks. A failed deploy is rolled back.",
 		examples:    []string{"'**'", "Api --parameters Size=large --outputs-file outputs.json", "'Prod/**' --app cdk.out --dry-run"}},
 	{Name: Diff, MaxStacks: -1,
+		traits:      Traits{Source: FromApp, ReadOnly: true, DefaultsToAll: true, Reports: true},
 		Description: "Show the changes that a deploy would make.",
 		examples:    []string{"--app cdk.out", "'Prod/**' --fail-on data-loss"}},
 	{Name: Check, MaxStacks: -1,
+		traits:      Traits{Source: FromApp, ReadOnly: true, DefaultsToAll: true},
 		Description: "Check that the plan matches the pull request comment. Changes nothing. If the plans differ, the outcome is `plan-changed`.",
 		examples:    []string{"'**'"}},
 	{Name: Drift, MaxStacks: -1, Consent: "changes resources or their state",
+		traits: Traits{Source: FromApp},
+		modify: func(in *Inputs, t *Traits) {
+			t.ReadOnly = !in.Accept && !in.Revert
+			if in.App == "" && (in.All || len(in.Stacks) > 0) {
+				t.Source = FromState
+			}
+		},
 		Description:       "Detect differences between state and AWS. Exits with 1 if there is drift, and with 2 if a resource could not be checked. Unless you set `app`, stack names and `all` refer to the deployed stacks, and the app is not run.",
 		examples:          []string{"--all", "Api --revert --declared-only"},
 		needsConfirmation: func(in *Inputs) bool { return (in.Accept || in.Revert) && !in.DryRun },
@@ -67,19 +80,24 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: Destroy, MaxStacks: -1, Consent: "deletes the resources of the stacks",
+		traits:            Traits{Source: FromApp, Destroys: true, Reports: true},
 		Description:       "Delete stacks and their resources.",
 		examples:          []string{"'Dev/**' --dry-run", "Api --yes"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: Synth, Alias: "synthesize", MaxStacks: -1,
+		traits:      Traits{Source: FromApp, ReadOnly: true, Describes: true},
 		Description: "Synthesize and validate the app. Prints the template if one stack is selected, otherwise lists the stacks.",
 		examples:    []string{"Api", "--quiet --context stage=prod"}},
 	{Name: List, Alias: "ls", MaxStacks: -1,
+		traits:      Traits{Source: FromApp, ReadOnly: true, Describes: true},
 		Description: "List the app's stacks in dependency order. In a workflow, the outputs `matrix` and `waves` can drive a job matrix.",
 		examples:    []string{"--long"}},
 	{Name: Publish, MaxStacks: -1,
+		traits:      Traits{Source: FromApp},
 		Description: "Publish file and image assets without deploying.",
 		examples:    []string{"'**'"}},
 	{Name: Rollback, MaxStacks: 1, Consent: "reverts updates and deletes new resources",
+		traits:            Traits{Source: FromState, One: true, AllowsByName: true, Reports: true},
 		Description:       "Undo a failed or cancelled deploy. To undo a successful one, deploy a revert or the earlier commit.",
 		examples:          []string{"Api --dry-run", "Api"},
 		needsConfirmation: func(in *Inputs) bool { return !in.Force && !in.DryRun && len(in.DropFailed) == 0 },
@@ -90,10 +108,13 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: OrphanPaths, Takes: "PATH", MinStacks: 1, MaxStacks: -1, Consent: "removes resources from state",
+		traits:            Traits{Source: FromApp},
 		Description:       "Remove constructs from state and keep their resources in AWS. Where other resources in state refer to them, the references are replaced by their current values.",
 		examples:          []string{"Shop/Orders --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: Refactor, MaxStacks: -1, Consent: "moves resources in state",
+		traits:            Traits{Source: FromApp, DefaultsToAll: true},
+		modify:            func(in *Inputs, t *Traits) { t.ReadOnly = in.Write },
 		Description:       "Keep renamed or moved resources. With `write`, it records the detected moves in the mapping file. Without `write`, it applies that file to state without deploying, and finishes any interrupted moves.",
 		examples:          []string{"--write", "--write --resource Shop.Orders=Data.Sales", "--override-file moves.json --yes"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && !in.Force && !in.Write },
@@ -114,6 +135,7 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: Import, MaxStacks: -1, Consent: "adds resources to the stack's state",
+		traits:            Traits{Source: FromApp},
 		Description:       "Import existing resources into a stack. The resources are not changed.",
 		examples:          []string{"Api --resource Uploads=my-bucket", "'Dev/**' --migrate-from-cloudformation --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
@@ -156,11 +178,13 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: Export, MaxStacks: -1, Consent: "moves the stack to CloudFormation",
+		traits:            Traits{Source: FromApp},
 		Description:       "Move stacks to CloudFormation. CloudFormation imports the resources, and the stacks are removed from state. Rerun the command to resume after a failure.",
 		examples:          []string{"Api --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
 		validate:          checkCFNStackNames},
 	{Name: Scrub, MaxStacks: -1,
+		traits:      Traits{Source: FromApp},
 		Description: "Remove plaintext secrets from state. Also deletes earlier versions of the affected state files. Exits with 1 if a name in state contains a secret, and with 2 if a stack could not be scrubbed.",
 		examples:    []string{"'**' --dry-run"}},
 	{Name: Init, MaxStacks: 0, TerminalOnly: true,
@@ -180,6 +204,7 @@ var commands = []Command{
 		Description: "Show which state bucket is used, and why.",
 		examples:    []string{"--json"}},
 	{Name: StateList, Alias: "ls", MaxStacks: 0,
+		traits:      Traits{ReadOnly: true, AllowsByName: true},
 		Description: "List the stacks in state.",
 		examples:    []string{"--long"},
 		validate: func(in *Inputs) (string, string) {
@@ -189,12 +214,16 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: StateShow, MinStacks: 1, MaxStacks: 1,
+		traits:      Traits{Source: FromState, ReadOnly: true, One: true},
 		Description: "Show a stack's resources, outputs and lock.",
 		examples:    []string{"Api"}},
 	{Name: StateRows, MaxStacks: 1,
+		traits:      Traits{Source: FromState, ReadOnly: true},
 		Description: "List resources, or find the stack of one. Without a stack, it covers all stacks in state.",
 		examples:    []string{"Api --long", "--resource arn:aws:s3:::uploads"}},
 	{Name: StateOrphan, MinStacks: 1, MaxStacks: -1, Consent: "removes stacks or resources from state",
+		traits:            Traits{Source: FromState},
+		modify:            func(in *Inputs, t *Traits) { t.One = len(in.Resources)+len(in.Pending) > 0 },
 		Description:       "Remove stacks or resources from state and keep them in AWS.",
 		examples:          []string{"Api --resource Uploads"},
 		needsConfirmation: func(in *Inputs) bool { return !in.Force },
@@ -210,11 +239,13 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: StateDestroy, MaxStacks: -1, Consent: "deletes the resources of the stacks",
+		traits:            Traits{Source: FromState, Destroys: true, Reports: true},
 		Description:       "Destroy stacks without the app.",
 		examples:          []string{"Preview-42 --yes"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && in.AllowedStacks == nil },
 		validate:          validateStateDestroy},
 	{Name: Sweep, MinStacks: 1, MaxStacks: -1, Consent: "deletes the resources of the stacks of closed pull requests",
+		traits:            Traits{Destroys: true, Reports: true},
 		Description:       "Destroy the stacks of closed pull requests. Give it patterns of stack names, with `{pr}` in place of the pull request's number. Outside a workflow, set `GITHUB_REPOSITORY` and `GITHUB_TOKEN`.",
 		examples:          []string{"'Preview-{pr}-*' --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
@@ -241,10 +272,12 @@ var commands = []Command{
 		examples:          []string{"--region eu-west-1 --dry-run"},
 		needsConfirmation: func(in *Inputs) bool { return in.RemoveLegacy && !in.DryRun }},
 	{Name: StateRefresh, MaxStacks: -1,
+		traits:      Traits{Source: FromState},
 		Description: "Refresh the baseline for drift detection. Resources that cannot be read keep their baseline.",
 		examples:    []string{"--all"},
 		validate:    requireStacksOrAll},
 	{Name: Events, MinStacks: 1, MaxStacks: 1,
+		traits:      Traits{Source: FromState, ReadOnly: true, One: true, AllowsByName: true},
 		Description: "Show a stack's run history. Also works for destroyed stacks.",
 		examples:    []string{"Api", "Api --resource Api/Jobs"},
 		validate: func(in *Inputs) (string, string) {
@@ -254,6 +287,7 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: EventsPrune, MinStacks: 1, MaxStacks: 1, Consent: "deletes run history",
+		traits:      Traits{Source: FromState, One: true},
 		Description: "Delete old run history. Keeps the latest 20 runs by default.",
 		examples:    []string{"Api --older-than 90d"},
 		validate: func(in *Inputs) (string, string) {
@@ -263,9 +297,16 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: ForceUnlock, MinStacks: 1, MaxStacks: -1,
+		traits:      Traits{Source: FromState, AllowsByName: true},
 		Description: "Remove a stale stack lock. First make sure that the run that holds the lock has stopped. The stack is unlocked in every region, unless you set `stack-region`. Exits with 2 if a lock cannot be removed.",
 		examples:    []string{"Api --stack-region eu-west-1"}},
 	{Name: Permissions, MaxStacks: -1,
+		traits: Traits{Source: FromApp, ReadOnly: true, Describes: true},
+		modify: func(in *Inputs, t *Traits) {
+			if in.Against == AgainstCloudFormation {
+				t.Source = NoSource
+			}
+		},
 		Description: "Print the IAM policy that the stacks need. The deploy policy limits actions; use a permissions boundary to limit the role. Exits with 1 if `check` finds missing permissions, and with 2 if the policy is incomplete.",
 		examples:    []string{"--for plan", "--check"}},
 	{Name: Doctor, MaxStacks: 0,

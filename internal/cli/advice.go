@@ -26,9 +26,9 @@ func (s *step) appFlags() (flags [][2]string) {
 		app = secret.Masked // a command line may contain a secret, and GitHub does not mask comments
 	}
 	// The file gives a synthesis its environment's settings, and the cdk CLI's output would be refused.
-	add("--app", app, s.environments.chosen == nil || !s.readerLacksAssembly())
+	add("--app", app, s.stacks.Chosen == nil || !s.readerLacksAssembly())
 	add("--working-directory", in.WorkingDirectory, in.WorkingDirectory != ".")
-	add("--context", secret.Masked, len(in.Context) > 0)
+	add("--context", secret.Masked, len(s.stacks.Context) > 0)
 	add("--parameters", secret.Masked, len(in.Parameters) > 0)
 	add("--override-file", in.OverrideFile, true)
 	add("--region", in.Region, in.Region != s.projectRegion) // the flag would permit a second copy of a stack
@@ -55,7 +55,7 @@ func (s *step) readerLacksAssembly() bool {
 // several accounts the role stays, because nothing else selects the account, except that the role
 // of a drift check may be read-only, and that an environment's prefix checks the account.
 func (s *step) omitsRole() bool {
-	selectsAccount := len(s.in.RoleARNs) > 1 && s.in.Command != ci.Drift && s.environments.chosen == nil
+	selectsAccount := len(s.in.RoleARNs) > 1 && s.in.Command != ci.Drift && s.stacks.Chosen == nil
 	return s.surface.InStep() && !selectsAccount
 }
 
@@ -81,8 +81,8 @@ func (s *step) adviceInputs(account string) advice.Inputs {
 		flags = append(flags, [2]string{"--state-prefix", s.in.StatePrefix})
 	}
 	in := advice.Inputs{Flags: flags, Repeated: s.repeatedFlags(), Mask: s.secrets.MaskName, ReaderLacksAssembly: s.readerLacksAssembly()}
-	if s.environments.chosen != nil && s.engine != nil {
-		in.StackArgument, in.Account = s.stackArgument, cmp.Or(account, s.engine.KnownAccount())
+	if s.stacks.Chosen != nil && s.engine != nil {
+		in.StackArgument, in.Account = s.stacks.Argument, cmp.Or(account, s.engine.KnownAccount())
 	}
 	return in
 }

@@ -36,7 +36,7 @@ func (f *pathFinder) topStack(ref state.Ref) *assembly.Stack {
 		return nil
 	}
 	for _, a := range app.Stacks {
-		if f.step.deployedAs(a, f.step.engine.KnownAccount(), stackname.Split(ref.Stack)[0], ref.Region) {
+		if placeOf(f.step.engine).Holds(a, f.step.engine.KnownAccount(), stackname.Split(ref.Stack)[0], ref.Region) {
 			return a
 		}
 	}

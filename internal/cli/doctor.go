@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/internal/amount"
 	"github.com/org/cdkd-action/internal/child"
 	"github.com/org/cdkd-action/internal/cli/format"
+	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/guide"
 )
 
@@ -74,14 +75,14 @@ func (s *step) examineApp(ctx context.Context) (found []result.Finding, dir stri
 // examineEnvironments checks the file that declares the app's environments, if there is one.
 func (s *step) examineEnvironments() []result.Finding {
 	const subject = "environments"
-	all, err := s.readEnvironments()
+	all, err := readEnvironments(s.path(environments.File))
 	switch {
 	case err != nil:
 		return []result.Finding{{Subject: subject, Verdict: result.Fail, Text: err.Error(), Remedy: engine.Remedy(err), Reason: result.ReasonInput}}
 	case all == nil:
 		return nil
 	}
-	return []result.Finding{{Subject: subject, Verdict: result.OK, Text: strings.Join(namesOf(all), ", ")}}
+	return []result.Finding{{Subject: subject, Verdict: result.OK, Text: strings.Join(environments.Names(all), ", ")}}
 }
 
 // examineNode checks for Node.js if the app appears to need it.

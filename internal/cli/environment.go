@@ -100,8 +100,7 @@ func (s *step) endDeployment(id int64, status github.DeploymentStatus) {
 
 // deactivateEnvironments ends the deployments of each environment whose stacks were all destroyed.
 func (s *step) deactivateEnvironments(run *result.Run) {
-	destroys := slices.Contains([]ci.Name{ci.Destroy, ci.StateDestroy, ci.Sweep}, s.in.Command)
-	if !destroys || s.in.Environment == "" || s.in.DryRun || s.in.GitHubToken == "" || s.window.Interrupted() {
+	if !s.stacks.Destroys || s.in.Environment == "" || s.in.DryRun || s.in.GitHubToken == "" || s.window.Interrupted() {
 		return
 	}
 	// Without {pr} in its name, the GitHub environment may be shared with pull requests that are
@@ -113,7 +112,7 @@ func (s *step) deactivateEnvironments(run *result.Run) {
 	remains := map[string]bool{}
 	for _, st := range run.Stacks {
 		name := s.in.Environment
-		if n := pullNumberOf(s.in.Stacks, st.Name); n != 0 {
+		if n := pullNumberOf(s.stacks.Entries, st.Name); n != 0 {
 			name = strings.ReplaceAll(name, "{pr}", strconv.Itoa(n))
 		}
 		remains[name] = remains[name] || st.NotStarted || st.Outcome.ExitCode() != 0

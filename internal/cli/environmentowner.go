@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/internal/environments"
+	"github.com/org/cdkd-action/internal/selection"
 )
 
 // checkStacksAreOwn refuses a synthesized environment that has a stack of another one, as it does if the app
@@ -25,9 +26,9 @@ func (s *step) checkStacksAreOwn(ctx context.Context, own environments.Environme
 	}
 	var rivals []string
 	for _, stack := range stacks {
-		rivals = append(rivals, environments.Rivals(s.placedEnvironments(), own, environments.Stored{Name: stack.Name, Account: stack.AccountID, Region: stack.Region, FromPath: true})...)
+		rivals = append(rivals, environments.Rivals(s.stacks.Placed, own, environments.Stored{Name: stack.Name, Account: stack.AccountID, Region: stack.Region, FromPath: true})...)
 	}
-	for _, e := range s.environments.declared {
+	for _, e := range s.stacks.Declared {
 		// An environment without a region is in that of the shell, which own's region has replaced.
 		if !slices.Contains(rivals, e.Name) || (e.Region == "" && own.Region != "") {
 			continue
@@ -41,7 +42,7 @@ func (s *step) checkStacksAreOwn(ctx context.Context, own environments.Environme
 		}
 		for _, stack := range stacks {
 			if i := slices.IndexFunc(theirs, stack.MayBeSame); i >= 0 {
-				return selectionError("correct the app or "+environments.File, "%v", &assembly.SameNameError{Stacks: [2]*assembly.Stack{stack, theirs[i]}})
+				return selection.Errorf("correct the app or "+environments.File, "%v", &assembly.SameNameError{Stacks: [2]*assembly.Stack{stack, theirs[i]}})
 			}
 		}
 	}
@@ -64,7 +65,7 @@ func (s *step) draftStacks(ctx context.Context, e environments.Environment, shar
 	defer os.RemoveAll(opt.Output)
 	opt.Draft, opt.Stdout, opt.Stderr = true, nil, nil
 	opt.Overrides.Set("aws:cdk:bundling-stacks", []any{})
-	opt.Environment.Remove = slices.Concat(opt.Environment.Remove, environments.SelectorOf(s.environments.declared).Variables)
+	opt.Environment.Remove = slices.Concat(opt.Environment.Remove, environments.SelectorOf(s.stacks.Declared).Variables)
 	made, err := synth.SynthesizeInto(ctx, opt, e.Name)
 	if err != nil {
 		return nil, err

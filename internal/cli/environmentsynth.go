@@ -13,13 +13,14 @@ import (
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/environments"
+	"github.com/org/cdkd-action/internal/selection"
 )
 
 // synthesizeEnvironments runs the app once for each chosen environment, and returns the assembly that has
 // them all. It has the layout of the synth action's.
 func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options) (*synth.Result, error) {
 	var chosen []environments.Environment
-	for _, e := range s.environments.chosen {
+	for _, e := range s.stacks.Chosen {
 		resolved, err := s.resolveEnvironment(e)
 		if err != nil {
 			return nil, err
@@ -56,7 +57,7 @@ func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options)
 		folders = append(folders, assembly.Environment{Name: e.Name, AccountID: e.Account, Region: e.Region})
 	}
 	// A later command may deploy the output of synth or diff, and then cannot run the app.
-	if len(chosen) == 1 && (s.changesAWS() || s.runs(ci.Synth, ci.Diff)) {
+	if len(chosen) == 1 && (!s.stacks.ReadOnly || s.runs(ci.Synth, ci.Diff)) {
 		if err := s.checkStacksAreOwn(ctx, chosen[0], shared); err != nil {
 			return nil, err
 		}
@@ -66,9 +67,9 @@ func (s *step) synthesizeEnvironments(ctx context.Context, shared synth.Options)
 
 // resolveEnvironment reads the variables that an environment refers to, and hides the secrets among its settings.
 func (s *step) resolveEnvironment(e environments.Environment) (environments.Environment, error) {
-	resolved, err := e.Resolve(s.surface.Getenv)
+	resolved, err := selection.Resolve(e, s.surface.Getenv)
 	if err != nil {
-		return e, inputErrorOf(err)
+		return e, err
 	}
 	s.surface.HideSecretVariables(slices.Concat(entriesOf(resolved.Variables), entriesOf(resolved.Context)), s.in.PublicVariables)
 	return resolved, nil

@@ -47,11 +47,11 @@ func (s *step) export(ctx context.Context) error {
 // the next cdk deploy would synthesize a different template.
 func (s *step) checkTransientContext() error {
 	app, err := s.resolveApp()
-	if err != nil || app.Assembly != "" || len(s.in.Context) == 0 || s.in.AcceptContext || s.in.DryRun {
+	if err != nil || app.Assembly != "" || len(s.stacks.Context) == 0 || s.in.AcceptContext || s.in.DryRun {
 		return nil // errors are reported when the app runs
 	}
 	var keys []string
-	for _, c := range s.in.Context {
+	for _, c := range s.stacks.Context {
 		key, _, _ := strings.Cut(c, "=")
 		keys = append(keys, key)
 	}

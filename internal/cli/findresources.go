@@ -30,8 +30,8 @@ func (s *step) findResources(ctx context.Context) error {
 	table, list, paths := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0), []any{}, s.newPathFinder()
 	for _, stack := range stacks {
 		top := stackname.Top(stack.Stack)
-		selected := s.in.Stacks == nil || slices.Contains(s.in.Stacks, top) || slices.Contains(s.in.Stacks, stack.Stack)
-		if !selected || (s.in.StackRegion != "" && !strings.EqualFold(s.in.StackRegion, stack.Region)) {
+		selected := s.stacks.Entries == nil || slices.Contains(s.stacks.Entries, top) || slices.Contains(s.stacks.Entries, stack.Stack)
+		if !selected || (s.stacks.Region != "" && !strings.EqualFold(s.stacks.Region, stack.Region)) {
 			continue
 		}
 		if stack.Err != nil {

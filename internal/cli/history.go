@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/internal/amount"
 	"github.com/org/cdkd-action/internal/cli/format"
 	"github.com/org/cdkd-action/internal/environments"
+	"github.com/org/cdkd-action/internal/selection"
 )
 
 func (s *step) events(ctx context.Context) error {
@@ -23,7 +24,7 @@ func (s *step) events(ctx context.Context) error {
 	if s.in.Run != "" {
 		return s.runEvents(ctx)
 	}
-	h, err := s.engine.Events(ctx, s.in.Stacks[0], strings.ToLower(s.in.StackRegion))
+	h, err := s.engine.Events(ctx, s.stacks.Entries[0], s.stacks.Region)
 	if err != nil {
 		return s.refuse(err)
 	}
@@ -67,20 +68,20 @@ func (s *step) withFormerNames(ctx context.Context, t report.Table, paths *pathF
 // unless that could select a stack of the app, or be refused as another environment's.
 func (s *step) formerArgument(paths *pathFinder, name, region string) string {
 	app, err := paths.app()
-	if err != nil || s.environments.only() == "" {
+	if err != nil || s.stacks.Environment() == "" {
 		return name
 	}
-	own := s.environments.chosen[0]
+	own := s.stacks.Chosen[0]
 	path := assembly.Prefix(own.Name) + name
 	stored := environments.Stored{Name: name, Account: s.engine.KnownAccount(), Region: region, FromPath: true}
-	if hasStack(app, path) || environments.Rivals(s.placedEnvironments(), own, stored) != nil {
+	if selection.HasStack(app, path) || environments.Rivals(s.stacks.Placed, own, stored) != nil {
 		return name
 	}
 	return path
 }
 
 func (s *step) runEvents(ctx context.Context) error {
-	h, err := s.engine.RunEvents(ctx, s.in.Stacks[0], strings.ToLower(s.in.StackRegion), s.in.Run)
+	h, err := s.engine.RunEvents(ctx, s.stacks.Entries[0], s.stacks.Region, s.in.Run)
 	if err != nil {
 		return s.refuse(err)
 	}
@@ -101,7 +102,7 @@ func (s *step) runEvents(ctx context.Context) error {
 
 func (s *step) pruneEvents(ctx context.Context) error {
 	opt := engine.PruneOptions{
-		Region: strings.ToLower(s.in.StackRegion),
+		Region: s.stacks.Region,
 		Keep:   state.Retention{Nothing: s.in.All, Newest: s.in.Keep, OlderThan: s.in.OlderThan},
 	}
 	if !s.in.Yes {
@@ -110,7 +111,7 @@ func (s *step) pruneEvents(ctx context.Context) error {
 			return s.confirm(ctx, fmt.Sprintf("Delete the histories of %s of %s (%s), and keep %d?", amount.Of(len(p.Deleted), "run"), p.Stack, p.Region, p.Kept), false)
 		}
 	}
-	p, err := s.engine.PruneEvents(ctx, s.in.Stacks[0], opt)
+	p, err := s.engine.PruneEvents(ctx, s.stacks.Entries[0], opt)
 	if err != nil {
 		return s.refuse(err)
 	}

@@ -61,7 +61,7 @@ func (s *step) stackOutcome(st *result.Stack) string {
 	switch {
 	case s.changesNothing():
 		done = "planned"
-	case s.runs(ci.Destroy, ci.StateDestroy, ci.Sweep):
+	case s.stacks.Destroys:
 		done = "destroyed"
 	case s.runs(ci.Rollback):
 		done = "rolled back"
@@ -81,7 +81,7 @@ func (s *step) changesNothing() bool { return s.onlyPlans() || s.in.DryRun }
 func (s *step) endsRun(ev engine.Event) bool {
 	only := len(ev.Among) == 1
 	if ev.Among == nil {
-		only = s.runs(ci.Rollback) || slices.Equal(s.in.Stacks, []string{ev.Stack})
+		only = s.runs(ci.Rollback) || slices.Equal(s.stacks.Entries, []string{ev.Stack})
 	}
 	return only && !s.in.JSON
 }

@@ -90,9 +90,9 @@ func (s *step) mappingAdvice(run *result.Run) result.Mapping {
 
 // recordCommand returns the command that records this run's possible moves. See [step.followUp].
 func (s *step) recordCommand(run *result.Run) (command string, same []string) {
-	selection, account := slices.Clone(s.in.Stacks), ""
+	selection, account := slices.Clone(s.stacks.Entries), ""
 	if sources := stacksToAdviseOn(run, func(st *result.Stack) bool { return mayMoveFrom(run, st) }); sources != nil {
-		selection, account = s.advisedEnvironments(run, sources)
+		selection, account = s.stacks.Continuing(run, sources)
 	}
 	return s.followUp(ci.Refactor, append(selection, "--write"), account)
 }

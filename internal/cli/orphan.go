@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"strings"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/internal/cli/format"
@@ -14,7 +13,7 @@ func (s *step) orphanPaths(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	opt := engine.OrphanPathOptions{
-		Selection: sel, Paths: s.in.Stacks, Region: strings.ToLower(s.in.StackRegion), DryRun: s.in.DryRun, Force: s.in.Force,
+		Selection: sel, Paths: s.stacks.Entries, Region: s.stacks.Region, DryRun: s.in.DryRun, Force: s.in.Force,
 	}
 	if !s.in.Yes {
 		opt.Consent = func(o *engine.OrphanedPaths) bool {

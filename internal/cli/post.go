@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/internal/cli/container"
 	"github.com/org/cdkd-action/internal/guide"
 	"github.com/org/cdkd-action/internal/routine"
+	"github.com/org/cdkd-action/internal/selection"
 	"github.com/org/cdkd-action/signals"
 )
 
@@ -45,7 +46,7 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 	s.surface.HideJobSecrets(in)
 	log := s.surface.Log()
 	defer log.Close()
-	s.in, s.log = in, newLog(log, in.Verbose)
+	s.in, s.stacks, s.log = in, selection.Of(in), newLog(log, in.Verbose)
 	s.children = &children{surface: s.surface}
 	defer s.children.Close()
 	kept, err := readPostState(s.surface.Getenv)
@@ -176,7 +177,7 @@ func (s *step) awaitMain(ctx context.Context, docker *container.Engine, self str
 // reportCleanup reports the outcome of a main step that ended before it could do so itself. The
 // left argument holds each stack's cleanup result, or is nil if the stacks' status is unknown.
 func (s *step) reportCleanup(kept postState, message, remedy string, left []engine.Aftermath) error {
-	if !hasStackReport(s.in.Command) {
+	if !s.stacks.Reports {
 		return nil
 	}
 	run := &result.Run{Command: reportedAs(s.in.Command), RunID: kept.run, Outcome: result.Cancelled}

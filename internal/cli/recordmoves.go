@@ -72,7 +72,7 @@ func (c moveChooser) chooseRenames(ctx context.Context, run *result.Run) (entrie
 		c.considered[entry.from+"="+entry.to] = true
 		// The entry is about the app's code, so one environment can prove it for all.
 		guess := !slices.ContainsFunc(run.Stacks, func(st *result.Stack) bool {
-			return entry == mappingEntry{st.PossibleRename.From, st.Name} && (!st.PossibleRename.Guess || c.ownsFormer(ctx, st))
+			return entry == mappingEntry{st.PossibleRename.From, st.Name} && (!st.PossibleRename.Guess || c.provesRename(ctx, st))
 		})
 		question := report.RenameText(stack) + "\nIf it is the same stack, keep its resources and record that in " + c.file + "?"
 		asks := guess || c.askAlways

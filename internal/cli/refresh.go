@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
@@ -18,7 +17,7 @@ import (
 
 func (s *step) stateRefresh(ctx context.Context) error {
 	all, err := s.engine.RefreshObserved(ctx, engine.RefreshOptions{
-		RecordSelection: engine.RecordSelection{Stacks: s.in.Stacks, All: s.in.All, Region: strings.ToLower(s.in.StackRegion)},
+		RecordSelection: s.stacks.ForState(),
 		DryRun:          s.in.DryRun,
 	})
 	if err != nil && len(all) == 0 {

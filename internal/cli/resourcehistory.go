@@ -9,7 +9,6 @@ import (
 
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/guide"
@@ -25,7 +24,7 @@ type resourceFilter struct {
 }
 
 func (s *step) resourceFilter(paths *pathFinder, stack state.Ref) resourceFilter {
-	return resourceFilter{entries: s.in.Resources, prefix: assembly.Prefix(s.environments.only()), stack: stack, paths: paths}
+	return resourceFilter{entries: s.in.Resources, prefix: s.stacks.Prefix(), stack: stack, paths: paths}
 }
 
 // history returns the runs that changed a selected resource, with only those changes. An entry that selects

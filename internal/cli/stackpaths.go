@@ -1,11 +1,8 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/ci"
@@ -13,27 +10,22 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/synth"
 	"github.com/org/cdkd-action/internal/guide"
+	"github.com/org/cdkd-action/internal/selection"
 )
 
-// wildcards are the characters that make an entry of the stacks input a pattern.
-const wildcards = "*?[{!"
-
-// hasPatterns reports whether a stack is given by construct path or pattern.
-func (s *step) hasPatterns() bool {
-	return strings.ContainsAny(strings.Join(s.in.Stacks, ""), "/"+wildcards)
-}
-
-// resolveStackPaths replaces construct paths and patterns in the stacks input with stack names and
+// resolveStackPaths replaces construct paths and patterns in the selection with stack names and
 // a region, for the commands that work on state alone.
 //
 // Resolving a path requires the app, because a stack's name need not match its path, and Stages may
 // use one name in several environments. The app is not run if only stack names are given, so that
 // these commands work when the app is broken.
 func (s *step) resolveStackPaths(ctx context.Context) error {
-	inEnvironment := s.environments.only() != "" && s.selectsFromState()
+	fromState := s.stacks.Source == ci.FromState
+	inEnvironment := fromState && s.stacks.Environment() != ""
 	// Drift can compare the stacks of several regions, for which it needs the app.
-	namesOneStack := len(s.in.Stacks) == 1 && !strings.ContainsAny(s.in.Stacks[0], wildcards)
-	inOneRegion := namesOneStack || s.environments.byName
+	namesOneStack := len(s.stacks.Entries) == 1 && !s.stacks.HasWildcards()
+	inOneRegion := namesOneStack || s.stacks.ByName
+	var err error
 	switch {
 	case s.runs(ci.Drift) && inEnvironment && inOneRegion:
 		if err := s.resolveInEnvironment(ctx); err != nil {
@@ -44,26 +36,15 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 		return s.resolveDriftPaths(ctx)
 	case s.runs(ci.Import):
 		return s.resolveImportPath(ctx)
-	case !s.hasPatterns() && !inEnvironment:
-		return nil
-	}
-	takesOne := false
-	switch s.in.Command {
-	case ci.Rollback, ci.StateShow, ci.Events, ci.EventsPrune:
-		takesOne = true
-	case ci.StateOrphan:
-		takesOne = len(s.in.Resources)+len(s.in.Pending) > 0
-	case ci.ForceUnlock, ci.StateDestroy, ci.StateRefresh, ci.StateRows:
+	case inEnvironment:
+		err = s.resolveInEnvironment(ctx)
+	case fromState && s.stacks.HasPaths():
+		err = s.resolveInApp(ctx)
 	default:
 		return nil
 	}
-	resolve := s.resolveInApp
-	if inEnvironment {
-		resolve = s.resolveInEnvironment
-	}
-	err := resolve(ctx)
-	if err == nil && takesOne && len(s.in.Stacks) > 1 {
-		return selectionError("name one of them", "%s takes one stack, but the pattern matches %s", s.in.Command, strings.Join(s.in.Stacks, ", "))
+	if err == nil && s.stacks.One && len(s.stacks.Entries) > 1 {
+		return selection.Errorf("name one of them", "%s takes one stack, but the pattern matches %s", s.in.Command, strings.Join(s.stacks.Entries, ", "))
 	}
 	return err
 }
@@ -71,84 +52,53 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 func (s *step) resolveInApp(ctx context.Context) error {
 	dir, err := s.assembly(ctx, false)
 	if err != nil {
-		return s.suggestStackNames(ctx, err, s.in.Stacks)
+		return suggestStackNames(ctx, s.engine, err, s.stacks.Entries)
 	}
 	app, err := assembly.Read(dir)
 	if err != nil {
 		return err
 	}
-	nested, others, err := s.splitNested(app, s.in.Stacks)
+	return s.selectInApp(ctx, app)
+}
+
+// selectInApp selects the stacks that the entries match by their names and region.
+func (s *step) selectInApp(ctx context.Context, app *assembly.Assembly) error {
+	match, err := s.stacks.Match(app)
 	if err != nil {
 		return err
 	}
-	return s.selectByName(ctx, app, nested, others)
-}
-
-func selectionError(next, format string, args ...any) error {
-	return &engine.InputError{What: fmt.Sprintf(format, args...), Next: next, Page: guide.StackSelection}
-}
-
-// selectByName sets the stacks and stack-region inputs to the stacks that patterns select, and the nested ones.
-func (s *step) selectByName(ctx context.Context, app *assembly.Assembly, nested []appStack, patterns []string) error {
-	var stacks []appStack
-	if patterns != nil {
-		tops, err := app.Select(assembly.Selection{Patterns: patterns, Exclusively: true})
-		if err != nil {
-			return err
-		}
-		for _, top := range tops {
-			stacks = append(stacks, appStack{top, top.Name})
-		}
+	if _, err := s.engine.Account(ctx); err != nil {
+		return err
 	}
-	stacks = append(stacks, nested...)
-	account, err := s.engine.Account(ctx)
+	named, err := s.stacks.InApp(match, placeOf(s.engine))
+	if err == nil && s.stacks.Region == "" {
+		err = s.engine.CheckProjectRegion(ctx, app, match.TopLevel())
+	}
 	if err != nil {
 		return err
 	}
-	var names []string
-	var inApp []*assembly.Stack
-	requested := strings.ToLower(s.in.StackRegion)
-	region := cmp.Or(requested, stacks[0].top.Region, s.engine.Region())
-	for _, selected := range stacks {
-		stack := selected.top
-		if cmp.Or(stack.AccountID, account) != account {
-			return selectionError("use credentials for that account", "stack %s is in account %s, not %s", stack.DisplayName, stack.AccountID, account)
-		}
-		if cmp.Or(stack.Region, requested) == "" && !s.engine.HasRegion() {
-			return &engine.InputError{
-				What: "no region is set, and stack " + stack.Name + " names none",
-				Next: "set the region input or AWS_REGION, or use the stack's name from `cdkd-action state list`",
-				Page: guide.WrongRegion,
-			}
-		}
-		if own := cmp.Or(stack.Region, requested, s.engine.Region()); own != region {
-			return selectionError("select the stacks of one region at a time", "stack %s is in %s, not %s", stack.DisplayName, own, region)
-		}
-		if !slices.Contains(names, selected.name) {
-			names, inApp = append(names, selected.name), append(inApp, stack)
-		}
-	}
-	if requested == "" {
-		if err := s.engine.CheckProjectRegion(ctx, app, inApp); err != nil {
-			return err
-		}
-	}
-	s.in.Stacks, s.in.StackRegion = names, region
-	return s.engine.CheckNames(names...)
+	s.stacks = named
+	return s.engine.CheckNames(named.Entries...)
+}
+
+// placeOf returns the caller's account, if it is known already, and its region.
+func placeOf(e *engine.Engine) selection.Place {
+	return selection.Place{Account: e.KnownAccount(), Region: e.Region(), IsFallback: !e.HasRegion()}
 }
 
 // suggestStackNames replaces a "no app" error with advice to use stack names, if the app was needed
 // only to resolve the construct paths or patterns among entries. It returns other errors unchanged.
-func (s *step) suggestStackNames(ctx context.Context, err error, entries []string) error {
+func suggestStackNames(ctx context.Context, e *engine.Engine, err error, entries []string) error {
 	given := strings.Join(entries, ", ")
-	if !strings.ContainsAny(given, "/"+wildcards) || !errors.As(err, new(*synth.NoAppError)) {
+	if !strings.ContainsAny(given, "/"+selection.Wildcards) || !errors.As(err, new(*synth.NoAppError)) {
 		return err
 	}
 	next := "set app, or use stack names from `cdkd-action state list`"
-	if !strings.ContainsAny(given, wildcards) {
-		nested := s.storedNestedStacks(ctx, entries)
+	if !strings.ContainsAny(given, selection.Wildcards) {
+		stored, _ := e.StateList(ctx) // the advice does without
+		nested := selection.NestedInState(stored, entries)
 		if nested == nil {
-			next += ", by default " + defaultStackName(given)
+			next += ", by default " + selection.DefaultName(given)
 		} else {
 			next += "; the nested stacks are " + strings.Join(nested, ", ")
 		}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -10,12 +9,9 @@ import (
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cli/format"
-	"github.com/org/cdkd-action/internal/environments"
-	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func (s *step) stateList(ctx context.Context) error {
@@ -74,48 +70,11 @@ func (s *step) showTable(t report.Table) error {
 	return nil
 }
 
-// chooseListedEnvironment chooses the environment that allowed-stacks names for state list, if any.
-func (s *step) chooseListedEnvironment(given environments.Given) error {
-	if !strings.Contains(strings.Join(s.in.AllowedStacks, ""), "/") {
-		return nil
+// listedStacks returns the test for the stacks that allowed-stacks and stack-region select.
+func (s *step) listedStacks(ctx context.Context) (_ func(state.Ref) bool, err error) {
+	var account string
+	if s.stacks.Chosen != nil {
+		account, err = environmentAccount(ctx, s.engine, s.stacks)
 	}
-	declared, err := s.readEnvironments()
-	if err != nil {
-		return err
-	}
-	c := environmentChoice{declared: declared}
-	names, others := c.prefixes(s.in.AllowedStacks)
-	if len(names) != 1 || others != nil {
-		return selectionError("use patterns of stack names, such as Prod-*, or the prefix of one environment in "+environments.File+", such as prod/**",
-			"state list does not read the app, so allowed-stacks cannot be %s", strings.Join(s.in.AllowedStacks, ", "))
-	}
-	own, err := s.admit(declared[slices.Index(namesOf(declared), names[0])], declared, given)
-	if err != nil {
-		return err
-	}
-	c.chosen, c.region = []environments.Environment{own}, own.Region
-	s.environments = c
-	return nil
-}
-
-// listedStacks returns the test for the stacks that allowed-stacks and stack-region select. In an environment,
-// it leaves out those that a repair would refuse as another's.
-func (s *step) listedStacks(ctx context.Context) (func(state.Ref) bool, error) {
-	region, prefix := strings.ToLower(s.in.StackRegion), assembly.Prefix(s.environments.only())
-	isOwn := func(state.Ref) bool { return true }
-	if s.environments.chosen != nil {
-		account, err := s.environmentAccount(ctx)
-		if err != nil {
-			return nil, err
-		}
-		own, placed := s.environments.chosen[0], s.placedEnvironments()
-		region = cmp.Or(region, own.Region)
-		isOwn = func(ref state.Ref) bool {
-			return environments.Rivals(placed, own, environments.Stored{Name: ref.Stack, Account: account, Region: ref.Region}) == nil
-		}
-	}
-	return func(ref state.Ref) bool {
-		ref.Stack = stackname.Top(ref.Stack)
-		return cmp.Or(region, ref.Region) == ref.Region && allowsName(s.in.AllowedStacks, prefix, ref.Stack) && isOwn(ref)
-	}, nil
+	return func(ref state.Ref) bool { return s.stacks.Lists(ref, account) }, err
 }

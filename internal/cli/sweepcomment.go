@@ -36,7 +36,7 @@ func (s *step) commentSweep(run *result.Run) (done bool) {
 func (s *step) byPullRequest(run *result.Run) map[int]*result.Run {
 	runs := map[int]*result.Run{}
 	for _, st := range run.Stacks {
-		number := pullNumberOf(s.in.Stacks, st.Name)
+		number := pullNumberOf(s.stacks.Entries, st.Name)
 		if runs[number] == nil {
 			part := *run
 			part.Stacks = nil

@@ -70,7 +70,7 @@ func (s *step) missedSetting(ctx context.Context, unread *synth.Project, assembl
 }
 
 func (s *step) missesRegion(region, assemblyDir string) bool {
-	overridden := s.in.StackRegion != "" || (s.in.Region != "" && s.in.Region != s.projectRegion)
+	overridden := s.stacks.Region != "" || (s.in.Region != "" && s.in.Region != s.projectRegion)
 	inUse := s.engine.HasRegion() && strings.EqualFold(region, s.engine.Region())
 	if region == "" || overridden || inUse {
 		return false

@@ -1,0 +1,78 @@
+package selection
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/internal/environments"
+	"github.com/org/cdkd-action/internal/guide"
+	"github.com/org/cdkd-action/internal/stackname"
+)
+
+// checkRenamed decides whether the run may take over a stack that the mapping file renames. The app no longer
+// has that stack, so only its name and its deployment record show whose it is.
+func (g Guard) checkRenamed(status engine.StackStatus) error {
+	name, successor := stackname.Top(status.Stack), status.Successor
+	refuse := func(why, next string) error {
+		return &engine.InputError{What: fmt.Sprintf("cannot rename stack %s in %s to %s: %s", name, status.Region, successor.Name, why), Next: next, Page: guide.MoveRejected}
+	}
+	const correct = "correct the entry, or limit it to the account and region where it applies"
+	was := &assembly.Stack{Name: name, AccountID: status.Account, Region: status.Region}
+	deployed := status.Deployments.LatestCommit()
+	if deployed != nil && deployed.Path != "" {
+		was.Environment, was.DisplayName = deployed.Environment, assembly.Prefix(deployed.Environment)+deployed.Path
+		if g.InWorkflow && deployed.AppDirectory != g.Directory {
+			return refuse("the app in "+deployed.AppDirectory+" deployed it", correct+". If the app has moved, deploy it once with the old name")
+		}
+	}
+	if other := g.otherOwner(was, successor.Name, successor.Environment); other != "" {
+		return refuse("it belongs to the environment "+other, correct)
+	}
+	if !g.Allowed.selectsFormer(g.Prefix(), was) {
+		return refuse("allowed-stacks does not select its old name or path", "deploy the rename with the job that deploys the whole environment; in a preview, correct the entry")
+	}
+	return nil
+}
+
+// OwnsFormer reports whether a stack that has left the app can only be of this app and of one environment. An
+// app may choose an undeclared environment or a personal copy by context, and then the stack of another looks the
+// same. Caller and Directory must be set also outside a workflow.
+func (g Guard) OwnsFormer(environment string, status engine.StackStatus) bool {
+	latest := status.Deployments.LatestCommit()
+	if environment == "" || len(g.Context) > 0 || latest == nil {
+		return false
+	}
+	if latest.Environment == "" || !strings.EqualFold(latest.Repository, g.Caller.Repository) {
+		return false
+	}
+	job := environments.Job{Patterns: []string{environment + "/**"}, App: g.Known, Declared: g.Placed}
+	return g.checkDeployer(job, status) == nil
+}
+
+// otherOwner returns another declared environment to which a stack belongs, or "".
+func (g Guard) otherOwner(was *assembly.Stack, newName, environment string) string {
+	all := g.Placed
+	index := func(name string) int {
+		return slices.IndexFunc(all, func(e environments.Environment) bool { return e.Name == name })
+	}
+	own := index(environment)
+	switch {
+	case own < 0, was.Environment == environment:
+		return ""
+	case index(was.Environment) >= 0:
+		return was.Environment
+	}
+	rivals := func(name string) []string {
+		return environments.Rivals(all, all[own], environments.Stored{Name: name, Account: was.AccountID, Region: was.Region})
+	}
+	// A word that both names have, as in DevTools, does not refer to an environment.
+	for _, rival := range rivals(was.Name) {
+		if !slices.Contains(rivals(newName), rival) {
+			return rival
+		}
+	}
+	return ""
+}

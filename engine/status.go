@@ -43,6 +43,9 @@ func (e *Engine) Status(ctx context.Context, ref state.Ref) StackStatus {
 func (e *Engine) Statuses(ctx context.Context, refs []state.Ref) []StackStatus {
 	const readsAtOnce = 32
 	all := make([]StackStatus, len(refs))
-	routine.Each(readsAtOnce, refs, func(i int, ref state.Ref) { all[i] = e.Status(ctx, ref) })
+	routine.Each(readsAtOnce, refs, func(i int, ref state.Ref) {
+		all[i] = e.Status(ctx, ref)
+		all[i].Account = e.KnownAccount() // also if the stack is unreadable
+	})
 	return all
 }

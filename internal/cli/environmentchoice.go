@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/org/cdkd-action/ci"
@@ -21,7 +23,7 @@ import (
 
 // chooseEnvironments completes s.stacks, before the app runs and before any request.
 func (s *step) chooseEnvironments() (err error) {
-	project := selection.Project{HasAssembly: s.givenAssembly() != "", Getenv: s.surface.Getenv}
+	project := selection.Project{HasAssembly: s.givenAssembly() != "", RegionIsCopy: copiesRegion(s.surface.Getenv, s.in.StackRegion), Getenv: s.surface.Getenv}
 	if s.stacks.UsesEnvironments() {
 		project.Declared, project.Invalid = s.declaredEnvironments()
 	}
@@ -29,7 +31,19 @@ func (s *step) chooseEnvironments() (err error) {
 	if s.stacks.DefaultRegion != "" {
 		s.project.Region = ""
 	}
-	return err
+	return selection.AtEarlierCommit(s.in, err)
+}
+
+// copiesRegion reports whether a run of the generated manual workflow passes its STACK_REGION, because the form
+// has no region. That value is from the day of init, and the file may have another since.
+func copiesRegion(getenv func(string) string, region string) bool {
+	isManual := getenv("GITHUB_EVENT_NAME") == "workflow_dispatch" && strings.HasPrefix(getenv("GITHUB_WORKFLOW"), "CDK manual")
+	if !isManual || region == "" || region != getenv("STACK_REGION") {
+		return false
+	}
+	var event struct{ Inputs struct{ Region string } }
+	body, err := os.ReadFile(getenv("GITHUB_EVENT_PATH"))
+	return err == nil && json.Unmarshal(body, &event) == nil && event.Inputs.Region == ""
 }
 
 // readEnvironments returns the environments in a file, or nil if there is no file.

@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/selection"
 )
 
@@ -28,6 +29,10 @@ func (s *step) resolveInEnvironment(ctx context.Context) error {
 	case err != nil:
 		s.log.Info().Msg(report.Line("continuing without the app: " + s.firstLine(err)))
 	case needsApp || slices.ContainsFunc(s.stacks.Entries, func(entry string) bool { return selection.HasStack(app, entry) }):
+		match, _ := s.stacks.Match(app) // selectInApp reports the error
+		if names := match.NamesOutside(s.stacks.Region); names != nil && !needsApp {
+			return s.selectStored(ctx, names, false)
+		}
 		return s.selectInApp(ctx, app)
 	}
 	return s.selectStored(ctx, s.stacks.DefaultNames(), true)
@@ -55,29 +60,33 @@ func (s *step) readAppForPaths(ctx context.Context) (_ *assembly.Assembly, clean
 
 // selectStored selects stacks by name in the chosen environment's account and region.
 func (s *step) selectStored(ctx context.Context, names []string, fromPaths bool) error {
-	account, err := environmentAccount(ctx, s.engine, s.stacks)
+	ctx, cancel := s.window.Interruptible(ctx)
+	defer cancel()
+	err := checkAccount(ctx, s.engine, s.stacks)
 	if err != nil {
 		return err
 	}
-	at := selection.Place{Account: account, Region: cmp.Or(s.stacks.Region, s.stacks.Chosen[0].Region)}
-	if at.Region == "" {
-		if at.Region, err = storedRegion(ctx, s.engine, names); err != nil {
+	if err := s.engine.CheckNames(names...); err != nil {
+		return err
+	}
+	region := cmp.Or(s.stacks.Region, s.stacks.Chosen[0].Region)
+	if region == "" {
+		if region, err = storedRegion(ctx, s.engine, names); err != nil {
 			return err
 		}
 	}
-	if s.stacks, err = s.stacks.InState(names, at, fromPaths); err != nil {
-		return err
-	}
-	return s.engine.CheckNames(names...)
+	s.stacks, err = s.guard().InState(statusesOf(ctx, s.engine, names, region), fromPaths)
+	return err
 }
 
-// environmentAccount returns the account of the credentials, which must be that of the chosen environment.
-func environmentAccount(ctx context.Context, e *engine.Engine, stacks selection.Selection) (string, error) {
-	account, err := e.Account(ctx)
-	if err != nil {
-		return "", err
+// statusesOf reads the records of stacks in one region. An unreadable record must not prevent a repair, so it
+// counts as absent here. The engine checks each stack again.
+func statusesOf(ctx context.Context, e *engine.Engine, names []string, region string) []engine.StackStatus {
+	var refs []state.Ref
+	for _, name := range names {
+		refs = append(refs, state.Ref{Stack: name, Region: region})
 	}
-	return account, stacks.CheckAccount(account)
+	return e.Statuses(ctx, refs)
 }
 
 // storedRegion returns the region of stacks whose environment declares none.
@@ -88,4 +97,13 @@ func storedRegion(ctx context.Context, e *engine.Engine, names []string) (string
 	}
 	region, err := selection.StoredRegion(stored, names)
 	return cmp.Or(region, e.Region()), err
+}
+
+// checkAccount fails unless the credentials are for the account of the chosen environment.
+func checkAccount(ctx context.Context, e *engine.Engine, stacks selection.Selection) error {
+	account, err := e.Account(ctx)
+	if err != nil {
+		return err
+	}
+	return stacks.CheckAccount(account)
 }

@@ -29,6 +29,11 @@ func (s *step) events(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	paths, stack := s.newPathFinder(), state.Ref{Stack: h.Stack, Region: h.Region}
+	if s.stacks.Allowed != nil && s.stacks.Chosen == nil { // its record may name an excluded Stage
+		if err := s.guard().CheckAllowed(s.engine.Status(ctx, stack)); err != nil {
+			return s.refuse(err)
+		}
+	}
 	if s.in.Resources != nil {
 		if h, err = s.resourceFilter(paths, stack).history(ctx, h); err != nil {
 			return s.refuse(err)

@@ -34,7 +34,11 @@ func (s *step) runs(commands ...ci.Name) bool { return slices.Contains(commands,
 // checkStack decides whether the run may use a stack, for every command.
 func (s *step) checkStack(status engine.StackStatus) (warnings []error, refusal error) {
 	s.surface.ShowStackNames(status.Stack) // before the log or a prompt names the stack
-	return s.guard().Check(status)
+	guard := s.guard()
+	if guard.NewJobWarning(status) != nil {
+		s.changesJob.Store(true)
+	}
+	return guard.Check(status)
 }
 
 func (s *step) guard() selection.Guard {

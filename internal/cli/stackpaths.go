@@ -23,8 +23,8 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 	fromState := s.stacks.Source == ci.FromState
 	inEnvironment := fromState && s.stacks.Environment() != ""
 	// Drift can compare the stacks of several regions, for which it needs the app.
-	namesOneStack := len(s.stacks.Entries) == 1 && !s.stacks.HasWildcards()
-	inOneRegion := namesOneStack || s.stacks.ByName
+	isPlaced := len(s.stacks.Entries) == 1 || s.stacks.Region != "" || s.stacks.ByName
+	inOneRegion := isPlaced && !s.stacks.HasWildcards()
 	var err error
 	switch {
 	case s.runs(ci.Drift) && inEnvironment && inOneRegion:
@@ -78,7 +78,18 @@ func (s *step) selectInApp(ctx context.Context, app *assembly.Assembly) error {
 		return err
 	}
 	s.stacks = named
-	return s.engine.CheckNames(named.Entries...)
+	if err := s.engine.CheckNames(named.Entries...); err != nil || named.Environment() == "" {
+		return err
+	}
+	// The engine checks too, but under the stack's lock, and not for the commands that only show state.
+	ctx, cancel := s.window.Interruptible(ctx)
+	defer cancel()
+	for _, status := range statusesOf(ctx, s.engine, named.Entries, named.Region) {
+		if err := s.guard().CheckOwner(status); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // placeOf returns the caller's account, if it is known already, and its region.

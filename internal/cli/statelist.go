@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cli/format"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 func (s *step) stateList(ctx context.Context) error {
@@ -71,10 +72,26 @@ func (s *step) showTable(t report.Table) error {
 }
 
 // listedStacks returns the test for the stacks that allowed-stacks and stack-region select.
-func (s *step) listedStacks(ctx context.Context) (_ func(state.Ref) bool, err error) {
-	var account string
+func (s *step) listedStacks(ctx context.Context) (func(state.Ref) bool, error) {
 	if s.stacks.Chosen != nil {
-		account, err = environmentAccount(ctx, s.engine, s.stacks)
+		if err := checkAccount(ctx, s.engine, s.stacks); err != nil {
+			return nil, err
+		}
 	}
-	return func(ref state.Ref) bool { return s.stacks.Lists(ref, account) }, err
+	statuses := map[state.Ref]engine.StackStatus{}
+	if s.stacks.Allowed != nil {
+		refs, err := s.engine.StateListDestroyable(ctx)
+		if err != nil {
+			return nil, err
+		}
+		refs = slices.DeleteFunc(refs, func(ref state.Ref) bool { return stackname.Nested(ref.Stack) })
+		for _, status := range s.engine.Statuses(ctx, refs) {
+			statuses[status.Ref] = status
+		}
+	}
+	guard := s.guard()
+	return func(ref state.Ref) bool {
+		ref.Stack = stackname.Top(ref.Stack)
+		return guard.Lists(engine.StackStatus{Ref: ref, Account: guard.Place.Account, Deployments: statuses[ref].Deployments})
+	}, nil
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Stored is a stack in state, which does not record its environment.
+// A Stored is a stack in state whose environment no deploy has recorded.
 type Stored struct {
 	Name, Account, Region string
 	// FromPath says that Name is only the default name for a construct path. The app may give that path
@@ -31,7 +31,9 @@ func Rivals(all []Environment, own Environment, stack Stored) (names []string) {
 		// Api-prod-eu mentions prod too, but belongs to prod-eu.
 		mention := selector.mention(other, stack.Name)
 		outweighs := mention != ownMention && strings.Contains(mention, ownMention)
-		if outweighs || (doubtful && ownMention == "") {
+		// A copied entry has the other's context value, which then tells nothing.
+		undecided := ownMention == "" || ownMention == mention
+		if outweighs || (doubtful && undecided) {
 			names = append(names, other.Name)
 		}
 	}

@@ -107,16 +107,33 @@ func (a Allowed) CheckListed(app *assembly.Assembly, list []engine.Listed) error
 		"allowed-stacks does not select %s", strings.Join(others, ", "))
 }
 
-// CheckAllowedNames applies allowed-stacks to the names of stacks, for the repairs that must work without the app.
-func (s Selection) CheckAllowedNames(names ...string) error {
+// CheckAllowedNames applies allowed-stacks to the entries, for the repairs that must work without the app.
+func (s Selection) CheckAllowedNames() error {
+	for _, name := range s.Entries {
+		if err := s.checkAllowedName(name, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkAllowedName does so for one stack. deployed is nil, or the stack as its record has it.
+func (s Selection) checkAllowedName(name string, deployed *assembly.Stack) error {
+	if s.Allowed.selectsName(s.Prefix(), stackname.Top(name)) && !s.Allowed.excludesStageOf(deployed) {
+		return nil
+	}
 	verb := "change"
 	if s.ReadOnly {
 		verb = "show"
 	}
-	for _, name := range names {
-		if !s.Allowed.selectsName(s.Prefix(), stackname.Top(name)) {
-			return Errorf("select that stack's environment", "stack %s is not among the stacks that this job may %s", name, verb)
-		}
+	return Errorf("select that stack's environment", "stack %s is not among the stacks that this job may %s", name, verb)
+}
+
+// excludesStageOf reports whether the patterns have !Prod-* for a stack of the Stage Prod, whatever its name.
+func (a Allowed) excludesStageOf(deployed *assembly.Stack) bool {
+	if deployed == nil {
+		return false
 	}
-	return nil
+	stage, _, inStage := strings.Cut(deployed.Path(), "/")
+	return inStage && slices.Contains(a, "!"+stage+"-*")
 }

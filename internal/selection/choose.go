@@ -22,7 +22,9 @@ type Project struct {
 	Invalid error
 	// HasAssembly says that the app is already synthesized.
 	HasAssembly bool
-	Getenv      func(string) string
+	// RegionIsCopy says that stack-region is only a workflow's copy of the environment's region.
+	RegionIsCopy bool
+	Getenv       func(string) string
 }
 
 // UsesEnvironments reports whether [Choose] needs the project's environments.
@@ -49,7 +51,7 @@ func Choose(in *ci.Inputs, p Project) (Selection, error) {
 	switch {
 	case !plain.UsesEnvironments():
 		return plain, nil
-	case p.Invalid != nil && plain.addressesState() && plain.Allowed == nil:
+	case p.Invalid != nil && plain.addressesState() && plain.Allowed == nil && len(plain.Context) == 0:
 		return plain, nil // an invalid file must not prevent a repair
 	case p.Invalid != nil:
 		return plain, p.Invalid
@@ -65,6 +67,9 @@ func Choose(in *ci.Inputs, p Project) (Selection, error) {
 	}
 	if err != nil || c.Chosen == nil {
 		return plain, err
+	}
+	if region := c.Chosen[0].Region; p.RegionIsCopy && region != "" {
+		c.Region = region
 	}
 	return c.Selection, nil
 }
@@ -264,8 +269,8 @@ func (c *chooser) enter(home string, hasAssembly bool) error {
 		}
 		c.Allowed = c.within("", c.Allowed)
 	}
-	isScoped := c.Region != "" || c.Allowed != nil
-	c.ByName = c.namesStoredStacks() && isScoped && !hasAssembly
+	// With only a selector, the app says which stack is meant, because a terminal's deploys record no environment.
+	c.ByName = c.namesStoredStacks() && c.Allowed != nil && !hasAssembly
 	if !c.ByName {
 		c.Entries = c.within(home, c.Entries)
 	}
@@ -273,7 +278,7 @@ func (c *chooser) enter(home string, hasAssembly bool) error {
 	switch {
 	case positive:
 	case c.Command == ci.Rollback:
-		return Errorf("name it, as in "+home+"/STACK", "rollback needs a stack, because state does not record environments")
+		return Errorf("name it, as in "+home+"/STACK", "rollback needs a stack, because it could otherwise select another environment's")
 	case len(c.Entries) > 0, c.Source == ci.FromState, c.Describes:
 		// These would otherwise cover every environment of the assembly, or everything in state.
 		c.Entries, c.All = slices.Concat([]string{assembly.Prefix(home) + "**"}, c.Entries), false

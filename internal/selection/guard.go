@@ -28,16 +28,20 @@ type Guard struct {
 	TakeOverFrom, EarlierCommit string
 }
 
-// Check decides whether the run may use a stack, for every command. It checks allowed-stacks,
-// then the stack's record of past deploys: for example, whether another repository deployed the
-// stack, or its state file has gone missing.
+// Check decides whether the run may use a stack, for every command. It checks allowed-stacks, and then the
+// stack's record of past deploys: which environment and repository deployed it, and whether its state file has
+// gone missing.
 func (g Guard) Check(status engine.StackStatus) (warnings []error, refusal error) {
-	checkAllowed := g.checkAllowed
 	if status.Successor.Name != "" {
-		checkAllowed = g.checkRenamed
+		refusal = g.checkRenamed(status)
+	} else {
+		refusal = cmp.Or(g.CheckAllowed(status), g.CheckOwner(status))
 	}
-	if err := checkAllowed(status); err != nil {
-		return nil, err
+	if refusal != nil {
+		return nil, refusal
+	}
+	if warning := g.NewJobWarning(status); warning != nil {
+		warnings = append(warnings, warning)
 	}
 	for _, check := range []func(engine.StackStatus) (refuse bool, problem error){g.CheckRepository, g.checkMissing} {
 		if refuse, problem := check(status); refuse {
@@ -49,12 +53,13 @@ func (g Guard) Check(status engine.StackStatus) (warnings []error, refusal error
 	return warnings, g.checkEarlierCommit(status)
 }
 
-func (g Guard) checkAllowed(status engine.StackStatus) error {
+// CheckAllowed refuses a stack that allowed-stacks does not select.
+func (g Guard) CheckAllowed(status engine.StackStatus) error {
 	if g.DestroysRemoved() { // see CheckRemoved
 		return nil
 	}
 	if g.AllowsByName {
-		return g.CheckAllowedNames(status.Stack)
+		return g.checkAllowedName(status.Stack, g.recorded(status))
 	}
 	top := stackname.Top(status.Stack)
 	if g.Allowed == nil || slices.ContainsFunc(g.AllowedInApp, func(a *assembly.Stack) bool { return g.Place.Holds(a, status.Account, top, status.Region) }) {

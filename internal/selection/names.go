@@ -9,8 +9,6 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/internal/advice"
-	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/guide"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -60,6 +58,18 @@ func (m Match) TopLevel() (stacks []*assembly.Stack) {
 		stacks = append(stacks, one.top)
 	}
 	return stacks
+}
+
+// NamesOutside returns the names of the matches if the app puts all of them in other regions than the given one.
+// They then stand for the copies that the app has left there.
+func (m Match) NamesOutside(region string) (names []string) {
+	for _, one := range m {
+		if region == "" || cmp.Or(one.top.Region, region) == region {
+			return nil
+		}
+		names = append(names, one.name)
+	}
+	return names
 }
 
 // InApp selects the matched stacks by their names. They must be in the caller's account, and in one region.
@@ -123,31 +133,28 @@ func StoredRegion(stored []state.Ref, names []string) (string, error) {
 	return region, nil
 }
 
-// InState selects stacks of the chosen environment by name. fromPaths says that the names are only those
-// that the entries would have by default.
-func (s Selection) InState(names []string, at Place, fromPaths bool) (Selection, error) {
-	own := s.Chosen[0]
-	s.Known = slices.Clone(s.Known)
-	for _, name := range names {
-		top := stackname.Top(name)
-		rivals := environments.Rivals(s.Placed, own, environments.Stored{Name: top, Account: at.Account, Region: at.Region, FromPath: fromPaths})
-		if rivals != nil {
-			return s, Errorf(
-				"select that environment; or, if you are sure of the stack, name it without an environment: "+advice.Code(strings.TrimSpace(advice.Words(name, "--stack-region", at.Region))),
-				"stack %s in %s may belong to the environment %s instead of %s", name, at.Region, strings.Join(rivals, " or "), own.Name)
+// InState selects stacks of the chosen environment by name. stacks has the status of each, and at least one.
+// fromPaths says that the names are only those that the entries would have by default.
+func (g Guard) InState(stacks []engine.StackStatus, fromPaths bool) (Selection, error) {
+	named := g.Selection
+	named.Entries, named.Region, named.Known = nil, stacks[0].Region, slices.Clone(g.Known)
+	for _, status := range stacks {
+		if err := g.checkNamed(status, fromPaths); err != nil {
+			return g.Selection, err
 		}
-		s.Known = append(s.Known, &assembly.Stack{ID: s.Prefix() + top, Name: top, Environment: own.Name, Region: at.Region})
+		named.Entries = append(named.Entries, status.Stack)
+		if top := stackname.Top(status.Stack); g.inApp(status) == nil {
+			named.Known = append(named.Known, &assembly.Stack{ID: g.Prefix() + top, Name: top, Environment: g.Environment(), Region: status.Region})
+		}
 	}
-	s.Entries, s.Region = names, at.Region
-	return s, nil
+	return named, nil
 }
 
-// Lists reports whether state list shows a stack of an account. In an environment, it leaves out those that a
-// repair would refuse as another's.
-func (s Selection) Lists(ref state.Ref, account string) bool {
-	top, region := stackname.Top(ref.Stack), cmp.Or(s.Region, s.DefaultRegion, ref.Region)
-	if region != ref.Region || !s.Allowed.selectsName(s.Prefix(), top) {
+// Lists reports whether state list shows a top-level stack. It leaves out those that a repair would refuse.
+func (g Guard) Lists(status engine.StackStatus) bool {
+	inRegion := cmp.Or(g.Region, g.DefaultRegion, status.Region) == status.Region
+	if !inRegion || g.CheckAllowed(status) != nil {
 		return false
 	}
-	return s.Chosen == nil || environments.Rivals(s.Placed, s.Chosen[0], environments.Stored{Name: top, Account: account, Region: region}) == nil
+	return g.Chosen == nil || g.checkNamed(status, false) == nil
 }

@@ -6,12 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/guide"
 )
@@ -56,15 +54,15 @@ func (g Guard) checkDeployer(job environments.Job, status engine.StackStatus) er
 	}
 	// A deploy from before the app declared its environments does not say which of them has the stack.
 	isRecorded := latest.Path != "" && (latest.Environment != "" || job.Declared == nil)
-	prefix := assembly.Prefix(latest.Environment)
-	deployed := &assembly.Stack{ID: prefix + status.Stack, DisplayName: prefix + latest.Path}
+	deployed := deployedAs(status.Stack, latest)
 	switch {
+	case isRecorded && !job.Selects(deployed) && job.Declared != nil && !g.declares(latest.Environment):
+		return undeclaredOwnerError(status, deployed)
 	case isRecorded && !job.Selects(deployed):
 		return RemovalErrorf("select that stack's environment, or add its path to allowed-stacks",
 			"%s was deployed as %s, which is not among the stacks that this job may change", stack, report.Line(deployed.DisplayName))
 	case !isRecorded && !job.Claims(environments.Stored{Name: status.Stack, Account: status.Account, Region: status.Region}):
-		return RemovalErrorf("restore the stack in the app, let the workflow deploy it, and remove it again; or, if you are sure of the stack, run "+
-			advice.Code(advice.Command(string(ci.StateDestroy), status.Stack, "--stack-region", status.Region)),
+		return RemovalErrorf("restore the stack in the app, let the workflow deploy it, and remove it again; or, if you are sure of the stack, run "+destroyCommand(status),
 			"%s may belong to another environment, and no deploy has recorded which", stack)
 	}
 	return nil

@@ -20,15 +20,15 @@ func (g Guard) checkRenamed(status engine.StackStatus) error {
 		return &engine.InputError{What: fmt.Sprintf("cannot rename stack %s in %s to %s: %s", name, status.Region, successor.Name, why), Next: next, Page: guide.MoveRejected}
 	}
 	const correct = "correct the entry, or limit it to the account and region where it applies"
-	was := &assembly.Stack{Name: name, AccountID: status.Account, Region: status.Region}
+	was := &assembly.Stack{Name: name}
 	deployed := status.Deployments.LatestCommit()
 	if deployed != nil && deployed.Path != "" {
-		was.Environment, was.DisplayName = deployed.Environment, assembly.Prefix(deployed.Environment)+deployed.Path
+		was = deployedAs(name, deployed)
 		if g.InWorkflow && deployed.AppDirectory != g.Directory {
 			return refuse("the app in "+deployed.AppDirectory+" deployed it", correct+". If the app has moved, deploy it once with the old name")
 		}
 	}
-	if other := g.otherOwner(was, successor.Name, successor.Environment); other != "" {
+	if other := g.otherOwner(status); other != "" {
 		return refuse("it belongs to the environment "+other, correct)
 	}
 	if !g.Allowed.selectsFormer(g.Prefix(), was) {
@@ -48,29 +48,26 @@ func (g Guard) OwnsFormer(environment string, status engine.StackStatus) bool {
 	if latest.Environment == "" || !strings.EqualFold(latest.Repository, g.Caller.Repository) {
 		return false
 	}
-	job := environments.Job{Patterns: []string{environment + "/**"}, App: g.Known, Declared: g.Placed}
+	job := environments.Job{Patterns: patternsOf(environment), App: g.Known, Declared: g.Placed}
 	return g.checkDeployer(job, status) == nil
 }
 
-// otherOwner returns another declared environment to which a stack belongs, or "".
-func (g Guard) otherOwner(was *assembly.Stack, newName, environment string) string {
-	all := g.Placed
-	index := func(name string) int {
-		return slices.IndexFunc(all, func(e environments.Environment) bool { return e.Name == name })
-	}
-	own := index(environment)
-	switch {
-	case own < 0, was.Environment == environment:
+// otherOwner returns the environment to which a renamed stack belongs instead of its successor's, or "".
+func (g Guard) otherOwner(status engine.StackStatus) string {
+	successor := status.Successor
+	own := slices.Index(environments.Names(g.Placed), successor.Environment)
+	switch owner := g.Owner(status); {
+	case own < 0, owner == successor.Environment, owner != "" && owner == g.TakeOverFrom:
 		return ""
-	case index(was.Environment) >= 0:
-		return was.Environment
+	case owner != "":
+		return owner
 	}
 	rivals := func(name string) []string {
-		return environments.Rivals(all, all[own], environments.Stored{Name: name, Account: was.AccountID, Region: was.Region})
+		return environments.Rivals(g.Placed, g.Placed[own], environments.Stored{Name: name, Account: status.Account, Region: status.Region})
 	}
 	// A word that both names have, as in DevTools, does not refer to an environment.
-	for _, rival := range rivals(was.Name) {
-		if !slices.Contains(rivals(newName), rival) {
+	for _, rival := range rivals(stackname.Top(status.Stack)) {
+		if !slices.Contains(rivals(successor.Name), rival) {
 			return rival
 		}
 	}

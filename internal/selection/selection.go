@@ -1,7 +1,7 @@
 // Package selection decides which stacks a command is about, and whether it may use a stored one.
 //
 // [Choose] picks the environments from the inputs, before the app runs and before any request. From then on,
-// each entry has its environment's prefix. [Selection.InApp] and [Selection.InState] turn entries into names in
+// each entry has its environment's prefix. [Selection.InApp] and [Guard.InState] turn entries into names in
 // state, for the commands that work on state alone. A [Guard] then judges each stack that the engine opens.
 //
 // The package reads no file and sends no request. Its functions return new values, and never change the inputs.
@@ -110,3 +110,12 @@ func (s Selection) declares(environment string) bool {
 }
 
 func isExclusion(entry string) bool { return strings.HasPrefix(entry, "!") }
+
+// AtEarlierCommit advises a revert if err is that a deploy's earlier commit lacks the selected stacks. It returns
+// other errors unchanged.
+func AtEarlierCommit(in *ci.Inputs, err error) error {
+	if err == nil || in.Command != ci.Deploy || in.EarlierCommit == "" || engine.Page(err) != guide.StackSelection {
+		return err
+	}
+	return Errorf("if the environment or stack was added or renamed after that commit, merge a revert of the change instead", "at commit %.7s: %v", in.EarlierCommit, err)
+}

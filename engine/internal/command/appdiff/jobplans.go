@@ -145,7 +145,8 @@ func (k *check) addStack(s, merged *result.Stack) {
 func (k *check) isGap(gap result.Gap, merged string) bool {
 	inApp := gap.Reason == result.ReasonTemplate || gap.Reason == result.ReasonSynth
 	inMapping := gap.Page == guide.MoveRejected.URL(k.env.Config.Version)
-	inPullRequest := inApp || inMapping
+	inEnvironments := gap.Page == guide.StackSelection.URL(k.env.Config.Version) // another one owns the stack
+	inPullRequest := inApp || inMapping || inEnvironments
 	alsoInBase := merged != "" && merged == gap.Message
 	return !inPullRequest || alsoInBase
 }

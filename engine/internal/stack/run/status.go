@@ -19,7 +19,12 @@ type StackStatus struct {
 	Unread  error // a read error; if set, the fields above may be incomplete
 	// Successor is set if the mapping file renames the stack or its top-level stack. The app then lacks it.
 	Successor Successor
+	// Declared is set for a plan, whose run may cover several environments or another branch's app.
+	Declared Declaration
 }
+
+// A Declaration says where an app has a stack. Its fields are those of assembly.Stack.
+type Declaration struct{ Environment, DisplayName string }
 
 // A Successor is the stack of the app that a renamed stack becomes.
 type Successor struct{ Name, Environment string }

@@ -1,0 +1,149 @@
+package selection
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/environments"
+	"github.com/org/cdkd-action/internal/stackname"
+)
+
+// This file decides which environment a stored stack belongs to. The record of its deploys decides. Only without
+// one is the owner guessed from its account, region and name, by [environments.Rivals] (it may be another's) and
+// [environments.Job.Claims] (it can only be ours).
+
+// Owner returns the declared environment that selects the path which a stack's latest workflow deploy recorded.
+// It returns "" if none does, as after a terminal's deploys, or once that environment is renamed or removed.
+func (g Guard) Owner(status engine.StackStatus) string {
+	deployed := g.recorded(status)
+	if deployed == nil || deployed.Environment == "" {
+		return ""
+	}
+	for _, e := range g.Declared {
+		if (environments.Job{Patterns: patternsOf(e.Name)}).Selects(deployed) {
+			return e.Name
+		}
+	}
+	return ""
+}
+
+// patternsOf returns the patterns that select the stacks of an environment.
+func patternsOf(environment string) []string { return []string{assembly.Prefix(environment) + "**"} }
+
+// recorded returns the stack as this repository's app declared it at its latest workflow deploy, or nil.
+func (g Guard) recorded(status engine.StackStatus) *assembly.Stack {
+	latest := status.Deployments.LatestCommit()
+	if latest == nil || latest.Path == "" || latest.OtherRepository(g.Caller) {
+		return nil
+	}
+	return deployedAs(status.Stack, latest)
+}
+
+func deployedAs(name string, latest *state.Deployment) *assembly.Stack {
+	prefix := assembly.Prefix(latest.Environment)
+	return &assembly.Stack{ID: prefix + name, Name: name, Environment: latest.Environment, DisplayName: prefix + latest.Path}
+}
+
+// environmentOf returns the environment for which the run uses a stack, or "".
+func (g Guard) environmentOf(status engine.StackStatus) string {
+	if name := cmp.Or(status.Declared.Environment, g.Environment()); name != "" {
+		return name
+	}
+	if stack := g.inApp(status); stack != nil {
+		return stack.Environment
+	}
+	return ""
+}
+
+// inApp returns the stack of a chosen environment that is, or contains, a stored one. It returns nil if there is
+// none, or if the app was not read.
+func (g Guard) inApp(status engine.StackStatus) *assembly.Stack {
+	i := slices.IndexFunc(g.Known, func(a *assembly.Stack) bool {
+		return g.Place.Holds(a, status.Account, stackname.Top(status.Stack), status.Region)
+	})
+	if i < 0 {
+		return nil
+	}
+	return g.Known[i]
+}
+
+// CheckOwner refuses a stack that another environment owns, unless take-over-from names that environment.
+func (g Guard) CheckOwner(status engine.StackStatus) error {
+	// A first deploy that failed before it saved any state does not reserve the name.
+	if g.Source == ci.FromApp && status.Owner.Commit == "" {
+		return nil
+	}
+	owner := g.Owner(status)
+	if owner == "" || owner == g.TakeOverFrom {
+		return nil
+	}
+	own := g.environmentOf(status)
+	if own == "" || own == owner {
+		return nil
+	}
+	next := "select the environment " + owner
+	if g.Source == ci.FromApp {
+		next = "correct the app or " + environments.File + "; only if the stack is to pass to " + own +
+			", set take-over-from: " + owner + " in the workflows' check and deploy until it is deployed"
+	}
+	return Errorf(next, "stack %s in %s belongs to the environment %s instead of %s", status.Stack, status.Region, owner, own)
+}
+
+// checkNamed decides whether a stack that was given by name is the chosen environment's. fromPath says that the
+// name is only the default one for a construct path.
+func (g Guard) checkNamed(status engine.StackStatus, fromPath bool) error {
+	if g.Owner(status) != "" {
+		return g.CheckOwner(status)
+	}
+	if g.inApp(status) != nil {
+		return nil
+	}
+	own := g.Chosen[0]
+	if deployed := g.recorded(status); g.Destroys && deployed != nil && deployed.Environment != "" {
+		return undeclaredOwnerError(status, deployed)
+	}
+	stored := environments.Stored{Name: stackname.Top(status.Stack), Account: status.Account, Region: status.Region, FromPath: fromPath}
+	rivals := environments.Rivals(g.Placed, own, stored)
+	if rivals == nil {
+		return nil
+	}
+	return Errorf(
+		"select that environment; or, if you are sure of the stack, name it without an environment: "+advice.Code(strings.TrimSpace(advice.Words(status.Stack, "--stack-region", status.Region))),
+		"stack %s in %s may belong to the environment %s instead of %s", status.Stack, status.Region, strings.Join(rivals, " or "), own.Name)
+}
+
+// undeclaredOwnerError keeps the remaining environments from destroying the stacks of a removed one.
+func undeclaredOwnerError(status engine.StackStatus, deployed *assembly.Stack) error {
+	return RemovalErrorf("if you are sure of the stack, run this in a terminal: "+destroyCommand(status),
+		"stack %s in %s was deployed by the environment %s, which is no longer declared", status.Stack, status.Region, report.Line(deployed.Environment))
+}
+
+func destroyCommand(status engine.StackStatus) string {
+	return advice.Code(advice.Command(string(ci.StateDestroy), status.Stack, "--stack-region", status.Region))
+}
+
+// NewJobWarning returns nil unless a plan moves a stack to another environment or Stage. The generated workflows
+// name their GitHub environments after those.
+func (g Guard) NewJobWarning(status engine.StackStatus) error {
+	deployed := g.recorded(status)
+	if deployed == nil || status.Owner.Commit == "" {
+		return nil
+	}
+	was, _, hadJob := strings.Cut(deployed.DisplayName, "/")
+	is, _, hasJob := strings.Cut(status.Declared.DisplayName, "/")
+	if !hadJob || !hasJob || strings.EqualFold(was, is) {
+		return nil
+	}
+	return &engine.InputError{
+		What: fmt.Sprintf("the stack passes from %s to %s", report.Line(was), report.Line(is)),
+		Next: "required reviewers and other protection rules do not pass with it, so copy them to its job's GitHub environment before you merge",
+	}
+}

@@ -54,7 +54,7 @@ func TestInitDeclaresEnvironmentsAndGivesEachAJob(t *testing.T) {
 	}
 	wantText(t, readWorkflow(t, opt.Dir, "deploy"), "deploy-prod:\n    needs: deploy-dev\n", true)
 	for _, tt := range []struct{ environment, region, want string }{
-		{"dev", "", "dev/** eu-west-1"}, {"prod", "", "prod/** us-east-1"}, {"prod", "ap-south-1", "prod/** ap-south-1"},
+		{"dev", "", "dev/**"}, {"prod", "", "prod/**"}, {"prod", "ap-south-1", "prod/** ap-south-1"},
 	} {
 		if got := repairScope(t, opt.Dir, tt.environment, tt.region); got != tt.want {
 			t.Errorf("%+v: a repair gets %q", tt, got)
@@ -258,4 +258,11 @@ func TestInitSaysThatStacksFlagsCanBypassEarlierReviewers(t *testing.T) {
 		opt.Stacks = strings.Fields(stacks)
 		wantText(t, initPipeline(t, opt), "copy the required reviewers", want)
 	}
+}
+
+func TestInitNamesTheGitHubEnvironmentsWhoseReviewersAreLeftBehind(t *testing.T) {
+	opt := environmentsApp(t, "dev="+devAccount, "prod="+prodAccount)
+	const job = "    environment: %s\n    steps:\n      - run: npx cdk deploy\n"
+	writeFiles(t, opt.Dir, ".github/workflows/release.yml", "jobs:\n  a:\n"+fmt.Sprintf(job, "dev")+"  b:\n"+fmt.Sprintf(job, "\n      name: production"))
+	wantText(t, initPipeline(t, opt), "protection rules of production to", true)
 }

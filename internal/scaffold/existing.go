@@ -59,6 +59,23 @@ func (p project) deployingWorkflows() string {
 	return printable(strings.Join(files, " and "))
 }
 
+var jobEnvironment = regexp.MustCompile(`(?m)^ +environment: *(?:\n +name: *)?["']?([\w.-]+)["']? *(?:#.*)?\r?$`)
+
+// earlierEnvironments names the GitHub environments in which other workflows deploy with the cdk CLI, except
+// those that stay in use. It returns "" if there are none.
+func (p project) earlierEnvironments(kept []string) string {
+	var names []string
+	for _, file := range p.otherWorkflows(deploysWithCDK) {
+		text, _ := readDecoded(os.DirFS(p.Root), file) // otherWorkflows has read it
+		for _, m := range jobEnvironment.FindAllStringSubmatch(string(text), -1) {
+			if name := strings.ToLower(m[1]); !slices.Contains(kept, name) && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return strings.Join(names, " or ")
+}
+
 // isGenerated reports whether a workflow is from any form of init, for any app in the repository.
 func (p project) isGenerated(file string) bool {
 	text, _ := readDecoded(os.DirFS(p.Root), file)

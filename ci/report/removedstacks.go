@@ -11,10 +11,13 @@ import (
 
 func isRemoved(s *result.Stack) bool { return s.Removed }
 
-// offersToKeep reports whether the report offers an entry that renames a removed stack.
+// offersToKeep reports whether the report offers an entry that renames a removed stack, or refuses the same
+// stack in another region.
 func offersToKeep(run *result.Run, removed *result.Stack) bool {
 	return slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool {
-		return s.PossibleRename.From == removed.Name && s.Place() == removed.Place()
+		isRenamed := s.PossibleRename.From == removed.Name && s.Place() == removed.Place()
+		isRelocated := s.Name == removed.Name && s.DisplayName == removed.DisplayName && s.Region != removed.Region
+		return isRenamed || (isRelocated && len(s.Refusals) > 0)
 	})
 }
 

@@ -32,7 +32,8 @@ func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*pr
 			if pairing == nil {
 				pairing = a.pair(ctx)
 			}
-			if p.planned.CheckSuccessors(*pairing) {
+			exchanges, relocates := p.planned.CheckSuccessors(*pairing), a.checkLeftRegions(ctx, p)
+			if exchanges || relocates {
 				refused = append(refused, p)
 			}
 		}

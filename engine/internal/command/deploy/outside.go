@@ -21,7 +21,7 @@ import (
 // An outsideStack is a stack that has resources in state but is not in the cloud assembly. It may
 // have been renamed, or may belong to another environment or app, and a run cannot tell which. The
 // run therefore considers it only if the mapping file or the state of one of the app's stacks
-// refers to it.
+// refers to it, or if its record proves that a new stack succeeds it.
 type outsideStack struct {
 	records move.Records // the state of the stack and its nested stacks
 	owner   run.Owner
@@ -33,7 +33,7 @@ type outsideStack struct {
 
 // findOutside returns, by name, the stacks outside the assembly that this run affects. A stack is
 // affected if the run moves resources out of it, or if the app stops using one of its data stores
-// and creates a new store of the same type. Stacks of other repositories are omitted.
+// and creates a new store of the same type, as after a rename. Stacks of other repositories are omitted.
 func (a *adviser) findOutside(ctx context.Context) map[string]*outsideStack {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -81,6 +81,14 @@ func (a *adviser) findOutside(ctx context.Context) map[string]*outsideStack {
 		for _, name := range p.moveDestinations() {
 			if values := p.droppedValues(); values != nil && !a.account.InApp(name) {
 				stopsUsing(name, self.Name, values, p.usage().kept)
+			}
+		}
+	}
+	for name, p := range a.provenRenames(ctx) {
+		former := add(name, p)
+		for stack, record := range former.records {
+			for _, id := range dataStoresIn(record) {
+				former.stores[plan.Location{Stack: stack, LogicalID: id}] = planner.OutsideStore{Row: record.Row(id), User: p.stack.target.Name, Renamed: true}
 			}
 		}
 	}

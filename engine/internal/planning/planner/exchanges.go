@@ -91,18 +91,36 @@ type ExchangeError struct {
 	// user is the app's stack that uses the data store. It is set only if the store belongs to a
 	// stack outside the cloud assembly.
 	user string
+	// renamed says that user is the same stack under a new name.
+	renamed bool
+	// region is that of the data store, if the app has moved its stack to another.
+	region string
 	// movable lists those of to where a mapping entry would keep the data store.
 	movable []plan.Location
 }
 
 func (e *ExchangeError) Error() string {
+	if e.region != "" {
+		return fmt.Sprintf("%s (%s) stays in %s, which the stack has left, and %s", e.from, e.typ, e.region, exchangeReason)
+	}
+	if e.renamed {
+		return fmt.Sprintf("%s (%s) stays in a stack that this environment no longer declares, and %s%s", e.from, e.typ, exchangeReason, e.successors())
+	}
 	if e.user != "" {
 		return fmt.Sprintf("stack %s uses %s (%s), and %s", e.user, e.from, e.typ, e.reason())
 	}
 	return fmt.Sprintf("%s (%s) left the app, and %s", e.from, e.typ, e.reason())
 }
 
-func (e *ExchangeError) reason() string { return exchangeReason + e.successors() }
+func (e *ExchangeError) reason() string {
+	switch {
+	case e.region != "":
+		return "its data stays in " + e.region
+	case e.renamed:
+		return "its data stays in " + e.from.String()
+	}
+	return exchangeReason + e.successors()
+}
 
 func (e *ExchangeError) successors() string {
 	var names []string
@@ -125,6 +143,10 @@ func (e *ExchangeError) mapping() string {
 
 // Remedy returns the action that resolves the error.
 func (e *ExchangeError) Remedy() string {
+	if e.region != "" {
+		return fmt.Sprintf("to keep using its data, give the stack the region %s again; to start empty and leave that copy unchanged, set force-stateful-recreation: %s:%s",
+			e.region, e.from.Stack, e.from.LogicalID)
+	}
 	// The data store belongs to a stack outside the cloud assembly, so do not suggest the mapping
 	// file's delete list. Another app may still deploy that stack, and an entry in the list would
 	// fail that app's deploys.
@@ -155,6 +177,8 @@ type Pairing struct {
 type OutsideStore struct {
 	Row  *state.Resource
 	User string // the stack that stops using the store
+	// Renamed says that User succeeds the store's stack.
+	Renamed bool
 }
 
 // emptySuccessors returns the destinations of a possible move that would be created empty, without
@@ -193,7 +217,7 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 				if !v.Exchange || c.Exchange || owner.refusals[c.LogicalID] != nil {
 					continue
 				}
-				err := &ExchangeError{from: from, to: r.emptySuccessors(m, row), typ: m.Type, verdict: v, user: r.Outside[from].User}
+				err := &ExchangeError{from: from, to: r.emptySuccessors(m, row), typ: m.Type, verdict: v, user: r.Outside[from].User, renamed: r.Outside[from].Renamed}
 				if err.to == nil {
 					continue
 				}
@@ -215,6 +239,35 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 				if p.stack.Run.Options.DryRun {
 					p.stack.Report.Warn("%s", owner.refusalWarning(c))
 				}
+			}
+		}
+	}
+	return refused
+}
+
+// CheckLeftRegion refuses or warns of each data store that a new stack creates empty, although the same stack has
+// it in another region. rowAt returns the state entries there. p must be a top-level plan.
+func (p *Plan) CheckLeftRegion(region string, rowAt func(plan.Location) *state.Resource) (refused bool) {
+	for _, owner := range p.Tree() {
+		for _, c := range owner.Plan.Changes {
+			at := plan.Location{Stack: owner.Plan.Stack, LogicalID: c.LogicalID}
+			row := rowAt(at)
+			if row == nil || row.ResourceType != c.Type || c.Exchange || !slices.Contains(p.Plan.EmptyStores, at) {
+				continue
+			}
+			v := step.Decide(owner.stack, inventory.Depose(c.LogicalID, row, "Retain"), inventory.OnEmptyReplacement)
+			if !v.Exchange {
+				continue
+			}
+			c.Exchange = true
+			if v.Action() != inventory.Refuse {
+				p.stack.Report.Warn("%s", exchangeWarning(at, c.Type, " in another region", v))
+				continue
+			}
+			owner.refuse(c, &ExchangeError{from: at, to: []plan.Location{at}, typ: c.Type, verdict: v, user: p.target.Name, region: region})
+			refused = true
+			if p.stack.Run.Options.DryRun {
+				p.stack.Report.Warn("%s", owner.refusalWarning(c))
 			}
 		}
 	}

@@ -17,6 +17,7 @@ func (p *Plan) override(c *plan.Change, err error) *result.Override {
 	entries := []string{p.entryFor(id)}
 	o := &result.Override{LoseData: entries}
 	replacement, isReplacement := errors.AsType[*ReplacementError](err)
+	exchange, isExchange := errors.AsType[*ExchangeError](err)
 	switch {
 	case isReplacement && replacement.needsEdit:
 		return nil
@@ -32,7 +33,8 @@ func (p *Plan) override(c *plan.Change, err error) *result.Override {
 		if !needsConsent {
 			o.LoseData = nil
 		}
-	case c.Needs == plan.ConsentToDelete, run.Is[*ExchangeError](err):
+	case isExchange && exchange.region != "": // no entry moves a data store to another region
+	case c.Needs == plan.ConsentToDelete, isExchange:
 		o.Avoidable = true
 	case c.Needs == plan.ConsentToReplace:
 	// Any other check that consent lifts says so with this advice.

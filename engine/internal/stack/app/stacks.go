@@ -55,6 +55,8 @@ type AccountStacks struct {
 	// Listed returns the stacks that have state, as of its first successful call, up to the first that is
 	// not one of Targets or nested in one. It needs Store.
 	Listed func(context.Context) ([]state.Ref, error)
+
+	undeclared func(context.Context) ([]run.StackStatus, error) // caches readUndeclared
 }
 
 func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.Edges) *Stacks {
@@ -64,6 +66,7 @@ func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.
 		if a == nil {
 			a = &AccountStacks{Env: env.In(t.Account), Unselected: unselected, inApp: slices.Concat(targets, unselected), all: s}
 			a.Listed = run.Once(func(ctx context.Context) ([]state.Ref, error) { return a.Store.ListUntil(ctx, a.isOther) })
+			a.undeclared = run.Once(a.readUndeclared)
 			s.accounts = append(s.accounts, a)
 		}
 		a.Targets = append(a.Targets, t)

@@ -53,6 +53,9 @@ type Config struct {
 	// state file is missing. It may be called concurrently and several times for one stack. It is
 	// called both under the stack's lock and, as for plans and reports, without it.
 	CheckStack func(StackStatus) (warnings []error, refusal error)
+	// OwnsFormer, if set, reports whether a stack that has left the app certainly was one of an environment. A
+	// new stack of that environment then needs consent to start empty in its place. It may be called concurrently.
+	OwnsFormer func(ctx context.Context, environment string, former StackStatus) bool
 	// AppFlags are flag and value pairs that are added to the commands suggested in messages, if
 	// those commands read the app. --profile is added to the other commands too. A command that needs
 	// --context, --parameters or a masked value is described instead of printed.

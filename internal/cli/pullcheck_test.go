@@ -306,6 +306,7 @@ func TestCheckFailsForANewStackThatNoJobDeploys(t *testing.T) {
 
 func TestCheckComparesEnvironments(t *testing.T) {
 	const startsEmpty = checkFailed + ".*Orders.*empty data store.*" + howToAccept
+	const staysBehind = checkFailed + ".*" + howToAccept + ".*Refused.*Orders.*us-east-1.*empty data store"
 	for _, tt := range []struct {
 		name, base, head string
 		undeployed       bool
@@ -313,8 +314,8 @@ func TestCheckComparesEnvironments(t *testing.T) {
 		forFork          bool // a fork gets the same verdict
 		report           string
 	}{
-		{name: "changed region", base: "prod@B/us-east-1:Api=Orders", head: "prod@B/eu-west-1:Api=Orders", forFork: true, report: startsEmpty + ".*us-east-1"},
-		{name: "first region", base: "prod@B:Api=Orders", head: "prod@B/eu-west-1:Api=Orders", forFork: true, report: startsEmpty},
+		{name: "changed region", base: "prod@B/us-east-1:Api=Orders", head: "prod@B/eu-west-1:Api=Orders", forFork: true, report: staysBehind},
+		{name: "first region", base: "prod@B:Api=Orders", head: "prod@B/eu-west-1:Api=Orders", forFork: true, report: staysBehind},
 		{name: "the same region, spelled out", base: "prod@B:Api=Orders", head: "prod@B/us-east-1:Api=Orders", passes: true, forFork: true},
 		{name: "changed region without stores", base: "prod@B:Api=Jobs", head: "prod@B/eu-west-1:Api=Jobs", passes: true, forFork: true, report: "prod/Api in us-east-1.*no longer in the app"},
 		{name: "changed account", base: "prod@B:Api=Orders", head: "prod@A:Api=Orders", forFork: true, report: startsEmpty},

@@ -35,7 +35,7 @@ func (k *check) eachJob(work func(i int, env *run.Env)) {
 }
 
 func (k *check) planJob(ctx context.Context, env *run.Env, j job) *jobPlan {
-	selection := k.opt.Selection
+	selection := app.InParsed(k.opt.Selection, k.head)
 	selection.Selection = j.selection
 	if len(k.jobs.all) > 1 { // a parameter may be for another job
 		selection = app.WithAnyParameters(selection)
@@ -57,8 +57,8 @@ func (k *check) planMerged(ctx context.Context, env *run.Env, p *jobPlan) {
 	if len(stacks) == 0 {
 		return
 	}
-	selection := app.WithAnyParameters(k.opt.Selection)
-	selection.Assembly, selection.Selection = k.opt.Base, exactly(stacks)
+	selection := app.WithAnyParameters(app.InParsed(k.opt.Selection, k.base))
+	selection.Selection = exactly(stacks)
 	selection.Strict, selection.IgnoreErrors, selection.FailedLookups = false, true, nil
 	p.merged, _ = k.planner.Plan(ctx, env, selection, k.opt.BaseMoves) // without these plans, every change counts
 }

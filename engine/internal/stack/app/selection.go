@@ -31,6 +31,8 @@ type Selection struct {
 	// FailedLookups is the [synth.Result.Failed] of the assembly, if known. It only improves errors.
 	FailedLookups *synth.LookupError
 
+	parsed *assembly.Assembly // see InParsed
+
 	deploying           bool // see Deploying
 	besideFailedLookups bool // see BesideFailedLookups
 	anyLookupAccount    bool // see WithLookupsInAnyAccount
@@ -47,6 +49,12 @@ type Selection struct {
 // rejects invalid tags. Other commands accept them, so that such a stack can still be destroyed.
 func ApplyingTags(s Selection) Selection {
 	s.applyingTags = true
+	return s
+}
+
+// InParsed returns a selection in an assembly that was already read. No command changes it, so several may share it.
+func InParsed(s Selection, a *assembly.Assembly) Selection {
+	s.Assembly, s.parsed = a.Dir, a
 	return s
 }
 
@@ -218,8 +226,11 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 
 func readAndSelect(env *run.Env, s Selection) (*assembly.Assembly, []*assembly.Stack, error) {
 	read := assembly.Read
-	if s.asWritten {
+	switch {
+	case s.asWritten:
 		read = assembly.ReadAsWritten
+	case s.parsed != nil:
+		read = func(string) (*assembly.Assembly, error) { return s.parsed, nil }
 	}
 	a, err := read(s.Assembly)
 	if err != nil {

@@ -43,7 +43,7 @@ type Segment struct {
 	Operations []*Operation // in order of completion
 	Failed     []*Operation
 	// UsedStores lists the data stores, as ID or Nested/ID, that this run created and that a later run
-	// pointed a resource at. It outlasts the later run's operations.
+	// or a failed nested stack pointed a resource at. It outlasts that update.
 	UsedStores []string
 
 	// PreviousOutputs and PreviousReads hold a nested stack's outputs and cross-stack references

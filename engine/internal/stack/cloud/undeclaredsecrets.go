@@ -1,6 +1,8 @@
 package cloud
 
 import (
+	"strings"
+
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -30,15 +32,22 @@ func mapUndeclaredSecrets(found, declared *value.Object, edit func(text string) 
 	for name, v := range found.All() {
 		members, text := found.Object(name), found.String(name)
 		switch {
-		case declared.Has(name) && declared.Object(name) == nil: // it is declared as a whole
+		case declared.Has(name) && (declared.Object(name) == nil || members == nil): // declared as a whole, or returned as JSON text
 		case members != nil:
 			v = mapUndeclaredSecrets(members, declared.Object(name), edit)
-		case secret.IsSecretVariable(name, text):
+		case secret.IsSecretVariable(name, text) && !declaresSourceOf(declared, name):
 			v = edit(text)
 		}
 		out.Set(name, v)
 	}
 	return out
+}
+
+// declaresSourceOf reports whether a member is the text of a document that is declared in another form, as
+// DefinitionString is for Definition or DefinitionS3Location. Such code often looks like an assignment of a token.
+func declaresSourceOf(declared *value.Object, name string) bool {
+	document := strings.TrimSuffix(name, "String")
+	return declared.Has(document) || declared.Has(document+"S3Location")
 }
 
 // RememberOverwritten keeps a state entry's Overwritten field, with its secrets in plain text, for a rollback in

@@ -1,0 +1,21 @@
+package unit
+
+import (
+	"testing"
+
+	"github.com/org/cdkd-action/engine/internal/stack/cloud"
+	"github.com/org/cdkd-action/engine/secret"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+func TestDeclaredDocumentThatAWSReturnsAsTextIsNotMasked(t *testing.T) {
+	found := value.NewObject("DefinitionString", `{"TaskToken": "{% $states.context.Task.Token %}"}`)
+	if got := cloud.MaskUndeclared(found, nil); got.String("DefinitionString") != secret.Masked {
+		t.Fatalf("the text does not look like a secret: %s", value.JSON(got))
+	}
+	for _, property := range []string{"DefinitionString", "Definition", "DefinitionS3Location"} {
+		if got := cloud.MaskUndeclared(found, value.NewObject(property, value.NewObject())); !value.Equal(got, found) {
+			t.Errorf("with %s declared, got %s", property, value.JSON(got))
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -21,19 +22,42 @@ const (
 // answer for a stage with the version that had it before (cdkd issue 9805). The zero value is ready to use.
 type Writes struct {
 	mu    sync.Mutex
-	byARN map[string]write
+	byARN map[string]Write
 }
 
-type write struct{ current, replaced string }
+// A Write made one version of a secret current in place of another.
+type Write struct {
+	Current  string
+	Replaced string // "" if it is unknown
+	Stack    string // the stack that has the secret
+}
 
-// Add records that the version current has replaced another one, which is "" if it is unknown.
-func (w *Writes) Add(secretARN, current, replaced string) {
+// Add records the latest write of a secret.
+func (w *Writes) Add(secretARN string, last Write) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.byARN == nil {
-		w.byARN = map[string]write{}
+		w.byARN = map[string]Write{}
 	}
-	w.byARN[secretARN] = write{current, replaced}
+	w.byARN[secretARN] = last
+}
+
+// Stacks returns the stacks that wrote a secret with a name or ARN.
+func (w *Writes) Stacks(secretID string) (names []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for arn, last := range w.byARN {
+		if NamesSecret(secretID, arn) {
+			names = append(names, last.Stack)
+		}
+	}
+	return names
+}
+
+// NamesSecret reports whether secretID is the name, the ARN or the partial ARN of the secret with an ARN.
+func NamesSecret(secretID, arn string) bool {
+	partial := arn[:max(0, strings.LastIndex(arn, "-"))]
+	return secretID == arn || secretID == partial || strings.HasSuffix(partial, ":secret:"+secretID)
 }
 
 func (w *Writes) empty() bool {
@@ -46,9 +70,9 @@ func (w *Writes) empty() bool {
 }
 
 // of returns the last write of the secret that gave an answer, or the zero value.
-func (w *Writes) of(answer *secretsmanager.GetSecretValueOutput) write {
+func (w *Writes) of(answer *secretsmanager.GetSecretValueOutput) Write {
 	if answer == nil {
-		return write{}
+		return Write{}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -64,7 +88,7 @@ func (r *Resolver) secretValue(ctx context.Context, in *secretsmanager.GetSecret
 	if aws.ToString(in.VersionStage) == PreviousStage {
 		// Only an answer has the ARN, and there may seem to be no previous version yet.
 		current, _ := client.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: in.SecretId})
-		if replaced := r.Writes.of(current).replaced; replaced != "" {
+		if replaced := r.Writes.of(current).Replaced; replaced != "" {
 			out, err := client.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: in.SecretId, VersionId: &replaced})
 			if !isUnavailable(err) {
 				return out, err
@@ -76,10 +100,10 @@ func (r *Resolver) secretValue(ctx context.Context, in *secretsmanager.GetSecret
 	last := r.Writes.of(out)
 	wantsCurrent := in.VersionStage == nil || *in.VersionStage == CurrentStage
 	// Any other version is the run's own, or that of a later writer, such as a rotation.
-	if err != nil || !wantsCurrent || last.replaced == "" || aws.ToString(out.VersionId) != last.replaced {
+	if err != nil || !wantsCurrent || last.Replaced == "" || aws.ToString(out.VersionId) != last.Replaced {
 		return out, err
 	}
-	written, err := client.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: in.SecretId, VersionId: &last.current})
+	written, err := client.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: in.SecretId, VersionId: &last.Current})
 	if !isUnavailable(err) {
 		return written, err
 	}

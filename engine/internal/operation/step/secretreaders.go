@@ -50,8 +50,12 @@ func (x *Executor) deliverRotated(ctx context.Context, logicalID string) error {
 		return nil
 	}
 	req, decision, err := x.rollbackRequest(ctx, &state.Operation{LogicalID: logicalID, Previous: row}, row)
-	if err != nil || !x.cloud.AddRotated(ctx, req, row, row.Properties) {
+	if err != nil {
 		return err
+	}
+	req.Rollback = true
+	if !x.cloud.AddRotated(ctx, req, row, row.Properties) {
+		return nil
 	}
 	return x.Apply(ctx, Reapply{Request: req, Decision: decision}).Err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/org/cdkd-action/internal/dynamicref"
 	"github.com/org/cdkd-action/internal/provider"
 	"github.com/org/cdkd-action/internal/provider/awssdk"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // As in CloudFormation, any update of a resource delivers a rotated secret. State does not say which version
@@ -28,7 +29,7 @@ import (
 func (c *Client) NoteSecretUpdate(req *provider.Request, updated provider.Updated) {
 	resolver := c.env.Resolver(c.stack.Target.Region)
 	if current, replaced := awssdk.WrittenVersion(req, updated); current != "" {
-		resolver.Writes.Add(req.PhysicalID, current, replaced)
+		resolver.Writes.Add(req.PhysicalID, reference.Write{Current: current, Replaced: replaced, Stack: c.stack.Target.Name})
 	}
 	resolver.ForgetSecrets()
 	if scope := c.Scope(); scope != nil {
@@ -37,9 +38,15 @@ func (c *Client) NoteSecretUpdate(req *provider.Request, updated provider.Update
 }
 
 // AddRotated adds to an update the unchanged properties in which the resource has the previous value of a
-// secret, and reports whether there are any. stored is req.Properties in the form that state uses.
+// secret, and reports whether there are any. stored is req.Properties in the form that state uses. A rollback
+// considers only the secrets of its own stack.
 func (c *Client) AddRotated(ctx context.Context, req *provider.Request, row *state.Resource, stored *value.Object) bool {
-	paths := c.unsentReferences(req, row, stored)
+	referencesAt := func(path []string) []dynamicref.Reference {
+		return dynamicref.Find(staterow.Member(stored, path).(string))
+	}
+	paths := slices.DeleteFunc(c.unsentReferences(req, row, stored), func(path []string) bool {
+		return req.Rollback && !slices.ContainsFunc(referencesAt(path), c.isOwnSecret)
+	})
 	if len(paths) == 0 {
 		return false
 	}
@@ -57,10 +64,16 @@ func (c *Client) AddRotated(ctx context.Context, req *provider.Request, row *sta
 			continue
 		}
 		outdated, err := false, unread
-		if err == nil {
+		if err == nil && staterow.Member(live, path) == nil {
+			err = errNotReturned
+		} else if err == nil {
 			outdated, err = c.hasPreviousValue(ctx, found, staterow.Member(stored, path).(string))
 		}
 		switch name := strings.Join(path, "."); {
+		case outdated && !req.Rollback && slices.ContainsFunc(referencesAt(path), c.isWrittenByRelative):
+			if isVariable(req.Type, path) {
+				req.Warn(name + " keeps the previous value of its secret until the next update, because this deploy changed the secret in a parent or nested stack")
+			}
 		case outdated:
 			rotated = append(rotated, path)
 			req.Notice("sending the current value of the secret in " + name)
@@ -75,6 +88,28 @@ func (c *Client) AddRotated(ctx context.Context, req *provider.Request, row *sta
 		c.sendCurrentValues(req, live, rotated)
 	}
 	return rotated != nil
+}
+
+var errNotReturned = errors.New("AWS did not return it")
+
+// A rollback orders a secret and its readers only within one stack. Across parent and nested stacks it may revert a
+// reader first, which would then keep a value that the secret loses.
+
+// isWrittenByRelative reports whether this run wrote a secret in another stack under the same top-level one.
+func (c *Client) isWrittenByRelative(r dynamicref.Reference) bool {
+	own := c.stack.Target.Name
+	return slices.ContainsFunc(c.env.Resolver(c.stack.Target.Region).Writes.Stacks(r.Name), func(writer string) bool {
+		return writer != own && stackname.Top(writer) == stackname.Top(own)
+	})
+}
+
+func (c *Client) isOwnSecret(r dynamicref.Reference) bool {
+	for _, row := range c.stack.Inventory.All() {
+		if row.ResourceType == restype.Secret && reference.NamesSecret(r.Name, row.PhysicalID) {
+			return true
+		}
+	}
+	return false
 }
 
 // sendCurrentValues makes req replace the live values at paths. A function keeps its other live variables.

@@ -53,7 +53,7 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 			case u.stack.Pending.UnansweredCreates()[c.key]:
 			case restype.IsPart(c.entry.Type()):
 				u.prover.NoteAbandoned(ctx, c.key, c.entry, c.verdict, c.err)
-				report.Warn("%s: delete it manually if that run created it", c.problem)
+				report.Warn("%s: an existing one may be someone else's, so delete it manually only if nobody else needs it", c.problem)
 			default:
 				report.Unaddressed(c.key, c.entry.Type(), "", c.problem, c.remedy)
 			}

@@ -314,8 +314,8 @@ func TestOnlyAnUneditedDefaultTopicPolicyIsOverwritten(t *testing.T) {
 }
 
 // listSubscriptionsAs makes SNS list every subscription with status in place of its ARN. As SNS's API reference
-// says, one that is pending confirmation cannot be unsubscribed.
-func (s *tenant) listSubscriptionsAs(status string) {
+// says, one that is pending confirmation cannot be unsubscribed. That lasts until confirm is called.
+func (s *tenant) listSubscriptionsAs(status string) (confirm func()) {
 	answer := func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (out middleware.InitializeOutput, m middleware.Metadata, err error) {
 		if _, ok := in.Parameters.(*sns.UnsubscribeInput); ok {
 			return out, m, badRequest("InvalidParameter", "Cannot unsubscribe a subscription that is pending confirmation")
@@ -331,12 +331,79 @@ func (s *tenant) listSubscriptionsAs(status string) {
 		}
 		return out, m, err
 	}
-	s.config.AWS.APIOptions = append(s.config.AWS.APIOptions, func(stack *middleware.Stack) error {
+	before := s.config.AWS.APIOptions
+	s.config.AWS.APIOptions = append(slices.Clone(before), func(stack *middleware.Stack) error {
 		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Status", answer), middleware.Before)
 	})
+	return func() { s.config.AWS.APIOptions = before }
 }
 
-func TestUnconfirmedSubscriptionIsRefusedUnlessTheStackLeftIt(t *testing.T) {
+func (s *tenant) unsubscribed() bool {
+	return slices.ContainsFunc(s.writes, func(write string) bool { return strings.HasPrefix(write, "Unsubscribe ") })
+}
+
+// The subscription may be what an earlier preview's destroy left, or someone else's.
+func TestAnothersUnconfirmedSubscriptionIsUsedButNotDeleted(t *testing.T) {
+	t.Parallel()
+	account := newSharedAccount(t)
+	deploy := func(s *tenant, app string) { s.want(s.deploy(app), result.Success) }
+	for name, history := range map[string]func(s *tenant, app string){
+		"Deployed": deploy,
+		"Updated": func(s *tenant, app string) {
+			deploy(s, app)
+			deploy(s, strings.Replace(app, `"Protocol"`, `"FilterPolicy": {"kind": ["a"]}, "Protocol"`, 1))
+		},
+		"Renamed": func(s *tenant, app string) {
+			deploy(s, app)
+			deploy(s, strings.Replace(app, `"P"`, `"Q"`, 1))
+		},
+		"Destroyed": func(s *tenant, app string) {
+			deploy(s, app)
+			s.destroy()
+			deploy(s, app)
+		},
+		"Retained": func(s *tenant, app string) {
+			deploy(s, retaining(app))
+			s.destroy()
+			deploy(s, app)
+		},
+		"RolledBack": func(s *tenant, app string) {
+			s.want(s.deploy(app+failsAfterP), result.Failed)
+			deploy(s, app)
+		},
+		"Killed": func(s *tenant, app string) {
+			s.killAfterFirstWrite(app)
+			deploy(s, app)
+		},
+		"KilledAndDestroyed": func(s *tenant, app string) {
+			s.killAfterFirstWrite(app)
+			s.destroyApp()
+			deploy(s, app)
+		},
+		"SharedWithAnotherPreview": func(s *tenant, app string) {
+			first := *s
+			first.name, first.options = "First", enginetest.DeployAll(s.t, s.t.TempDir())
+			deploy(&first, app)
+			deploy(s, app)
+			first.destroy()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			owner, s := account.stack(t, name+"Owner"), account.stack(t, name)
+			app := subscriptionTo(outsideTopic(owner), "email", "a@example.com")
+			deploy(owner, app)
+			confirm := s.listSubscriptionsAs("PendingConfirmation")
+			history(s, app)
+			confirm()
+			if run := s.destroy(); s.unsubscribed() || run.Stacks[0].Warnings == nil {
+				t.Errorf("want a warning and no delete, got %v after %q", run.Stacks[0].Warnings, s.writes)
+			}
+		})
+	}
+}
+
+func TestStackTakesBackTheUnconfirmedSubscriptionThatItLeft(t *testing.T) {
 	t.Parallel()
 	account := newSharedAccount(t)
 	for name, leave := range map[string]func(s *tenant, app string){
@@ -361,14 +428,14 @@ func TestUnconfirmedSubscriptionIsRefusedUnlessTheStackLeftIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, other := account.stack(t, name), account.stack(t, name+"Copy")
-			s.listSubscriptionsAs("PendingConfirmation")
-			other.listSubscriptionsAs("PendingConfirmation")
+			s := account.stack(t, name)
+			confirm := s.listSubscriptionsAs("PendingConfirmation")
 			app := subscriptionTo(outsideTopic(s), "email", "a@example.com")
 			leave(s, app)
 			s.want(s.deploy(app), result.Success)
-			if got := enginetest.Failures(other.deploy(app)); !strings.Contains(got, "already exists") || other.writes != nil {
-				t.Errorf("want a conflict, got %q after %q", got, other.writes)
+			confirm()
+			if s.destroy(); !s.unsubscribed() {
+				t.Error("the destroy left the stack's own subscription")
 			}
 		})
 	}

@@ -86,7 +86,7 @@ func (s Create) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		resumeListing()
 		answered()
 	}
-	if err := x.prover.Intents.RecordSending(ctx, c, req, s.Resolved, s.Places); err != nil {
+	if err := s.recordSending(ctx, x); err != nil {
 		x.stack.Ledger.End(c.LogicalID, c.Type, "", run.ErrNotStarted)
 		return Outcome{Err: err}
 	}
@@ -125,6 +125,14 @@ func (s Create) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 		s.record(x, s.stabilizingRow(x, created, stabilizing.Unput))
 	}
 	return s.finish(ctx, x, created, earlier, err)
+}
+
+// recordSending stores what lets a later run take this create's resource for the stack's own.
+func (s Create) recordSending(ctx context.Context, x *Executor) error {
+	if s.Preexisting {
+		return nil
+	}
+	return x.prover.Intents.RecordSending(ctx, s.Change, s.Request, s.Resolved, x.prover.Places(s.Change, s.plaintext()))
 }
 
 // mayFallBack reports whether a create can be sent again through the CloudFormation provider

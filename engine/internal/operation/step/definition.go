@@ -16,7 +16,7 @@ type Definition struct {
 	Dependencies []string
 	Existing     *state.Existing        // the existing resource that the change adopts or overwrites, or nil
 	Foreign      *provider.ForeignError // an existing resource that the create must not adopt, or nil
-	Places       []string               // digests of the places outside the stack that the change writes to
+	Preexisting  bool                   // see [state.Resource.Preexisting]
 
 	DeletionPolicy, UpdateReplacePolicy string
 }
@@ -53,4 +53,5 @@ func (d Definition) pendingEntry(changeType string, previous *state.Resource) st
 func (d Definition) describe(row *state.Resource) {
 	row.ResourceType, row.Properties, row.Dependencies = d.Change.Type, d.stored(), d.Dependencies
 	row.ProvisionedBy, row.DeletionPolicy, row.UpdateReplacePolicy = d.ProvisionedBy(), d.DeletionPolicy, d.UpdateReplacePolicy
+	row.Preexisting = row.Preexisting || d.Preexisting
 }

@@ -168,6 +168,10 @@ func (s Delete) ownPart(ctx context.Context, x *Executor, effects SideEffects) (
 	if err != nil {
 		return nil, err
 	}
+	if s.Row.Preexisting {
+		x.report.Warn("%s (%s) %s was not deleted: it existed before this stack used it. Delete it manually only if nobody else needs it", s.LogicalID, s.Row.ResourceType, s.Row.PhysicalID)
+		return nil, nil
+	}
 	if part, err = effects.NarrowDelete(ctx, s.LogicalID, part); part == nil {
 		return nil, err
 	}

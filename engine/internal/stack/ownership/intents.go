@@ -388,7 +388,7 @@ func (in *Intents) readmit(ctx context.Context, c *plan.Change, req *provider.Re
 }
 
 // RecordSending adds to a create's entry in the create-token ledger the properties that a later run would need to
-// find the resource, and the places from [Prover.HoldPlaces]. It waits for the write only if there are places.
+// find the resource, and the places from [Prover.Places]. It waits for the write only if there are places.
 // After an error the create must not be sent.
 func (in *Intents) RecordSending(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, places []string) error {
 	properties, vacant := in.propertiesToRecord(ctx, c, req, resolved)

@@ -23,30 +23,40 @@ import (
 const anyPlace = "?"
 
 // HoldPlaces keeps the other stacks of the run from the places outside the stack that a change writes to, until
-// release is called. Otherwise they could find the result before it is in state. places has their digests.
-func (p *Prover) HoldPlaces(ctx context.Context, c *plan.Change, properties *value.Object) (places []string, release func(), err error) {
-	hosts := map[string]string{}
-	for _, s := range p.outsideSlots(c, properties) {
-		hosts[s.digest(c.LogicalID)] = s.host
-	}
+// release is called. Otherwise they could find the result before it is in state.
+func (p *Prover) HoldPlaces(ctx context.Context, c *plan.Change, properties *value.Object) (release func(), err error) {
+	hosts := p.outsideHosts(c, properties)
 	var releases []func()
 	release = func() {
 		for _, release := range releases {
 			release()
 		}
 	}
-	places = slices.Sorted(maps.Keys(hosts)) // all stacks take them in one order
-	for _, place := range places {
+	for _, place := range slices.Sorted(maps.Keys(hosts)) { // all stacks take them in one order
 		ev := run.Event{LogicalID: c.LogicalID, Type: c.Type, Action: c.Action}
 		description := strings.TrimSpace("an " + c.Type + " " + p.Stack.Run.Env.MaskName(hosts[place]))
 		held, err := p.Claims.hold(ctx, ev, place, description)
 		if err != nil {
 			release()
-			return nil, nil, err
+			return nil, err
 		}
 		releases = append(releases, held)
 	}
-	return places, release, nil
+	return release, nil
+}
+
+// Places returns the digests of the places outside the stack that a change writes to.
+func (p *Prover) Places(c *plan.Change, properties *value.Object) []string {
+	return slices.Sorted(maps.Keys(p.outsideHosts(c, properties)))
+}
+
+// outsideHosts maps the digest of each of [Prover.outsideSlots] to its host.
+func (p *Prover) outsideHosts(c *plan.Change, properties *value.Object) map[string]string {
+	hosts := map[string]string{}
+	for _, s := range p.outsideSlots(c, properties) {
+		hosts[s.digest(c.LogicalID)] = s.host
+	}
+	return hosts
 }
 
 // outsideSlots returns the places that a change writes to and in which equal content does not show ownership.

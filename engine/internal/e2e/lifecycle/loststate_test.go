@@ -80,6 +80,13 @@ func TestStateRemovedOnPurposeIsNotReported(t *testing.T) {
 		"an earlier release's destroy": func(s *handledStack) { s.Process().Destroy(); s.dropMark() },
 		"an orphan":                    (*handledStack).orphanStack,
 		"a destroy, deploy and orphan": func(s *handledStack) { s.Process().Destroy(); s.deploy(result.Success); s.orphanStack() },
+		"an earlier release's destroy that left a destination open": func(s *handledStack) {
+			s.deploy(result.Success, siteAt("Site", "v2", keepsAll))
+			s.dropMark()
+			list := s.Object(retainedList)
+			s.Process().Destroy()
+			s.S3.PutObject(enginetest.Bucket, retainedList, []byte(list))
+		},
 		"an orphan and a failed first deploy": func(s *handledStack) {
 			s.orphanStack()
 			s.rollBack(siteAt("Site", "v3"))

@@ -50,6 +50,10 @@ func TestWiderPruningOfOthersObjectsIsRefused(t *testing.T) {
 			s.wantPruningRefused(siteAt("Site", "v1"))
 			s.wantObjects("uploads", "v1/index", "v1/photo")
 		},
+		"if a deployment that does not prune includes them by a wildcard": func(t *testing.T) {
+			s := startWithImage(t, siteAt("Site", "v2", keepsImages), siteAt("Logo", "v2", keepsAll, `"Exclude": ["*"], "Include": ["index", "images/*"]`))
+			s.wantPruningRefused(site)
+		},
 		"if the deployment pruned them before they were uploaded": func(t *testing.T) {
 			s := startHandled(t, site)
 			s.deploy(result.Success, siteAt("Site", "v2", keepsImages))
@@ -131,6 +135,10 @@ func TestHarmlessEditsOfPruningPass(t *testing.T) {
 			s := startHandled(t, siteAt("Site", "v2", keepsIndex), siteAt("Page", "v2", `"Exclude": ["*"], "Include": ["index"]`))
 			s.deploy(result.Success, site)
 		},
+		"a merge with a deployment that names the excluded file, and does not prune": func(t *testing.T) {
+			s := startHandled(t, siteAt("Site", "v2", keepsIndex), siteAt("Page", "v2", keepsAll, `"Exclude": ["*"], "Include": ["index"]`))
+			s.deploy(result.Success, site)
+		},
 		"a denied listing": func(t *testing.T) {
 			s := startHandled(t, siteAt("Site", "v2", keepsAll))
 			s.AddFault(sandbox.Fault{Action: "ListObjectsV2", Mentions: "uploads", Status: 403, Code: "AccessDenied", Optional: true})
@@ -207,6 +215,21 @@ func TestResumedReleaseMayPruneItsNewBucket(t *testing.T) {
 			s := startHandled(t, bucket, seed)
 			s.leaveUnfinished(bucket, seed)
 			s.wantPruningRefused(bucket, seed, site)
+		},
+		"but not that of a release that a rerun finished": func(t *testing.T) {
+			s := startHandled(t)
+			s.leaveUnfinished(bucket, seed)
+			s.deploy(result.NoChange, bucket, seed)
+			s.wantPruningRefused(bucket, seed, site)
+		},
+		"but not that of a finished nested stack": func(t *testing.T) {
+			s, child := startHandled(t), enginetest.NestedStack("Child", "child.json")
+			s.Write("child.json", `{"Resources": {`+bucket+`, `+seed+`}}`)
+			s.deploy(result.Success, child)
+			s.Write("child.json", `{"Resources": {`+bucket+`, `+seed+`, `+site+`}}`)
+			if st := s.deploy(result.Failed, child); !strings.Contains(fmt.Sprint(st.Failures), "did not upload") {
+				t.Errorf("failures %+v, want a refusal to prune", st.Failures)
+			}
 		},
 		"but not one that it took back": func(t *testing.T) {
 			s := startHandled(t, bucket)

@@ -21,8 +21,8 @@ import (
 	"github.com/org/cdkd-action/internal/routine"
 )
 
-// An object belongs to the app if an earlier BucketDeployment of the app would have pruned it. The sources are no
-// evidence, because bundlers rename files in each build.
+// An object belongs to the app if an earlier BucketDeployment of the app would have pruned it, or includes it by
+// name. The sources are no evidence, because bundlers rename files in each build.
 
 // PrunesMore reports whether properties make a BucketDeployment prune a destination that it does not have yet,
 // or more of the one that it has. row is nil for a create.
@@ -123,8 +123,14 @@ const keptAtError = 2 * time.Second
 func pruningsOf(rows []pastResource, typ string, stored, clear restype.HandlerTarget) (found []pastPruning) {
 	for _, row := range rows {
 		e, prunes := restype.PruningOf(row.ResourceType, row.Properties)
-		if row.ResourceType != typ || !prunes || e.Name != stored.Name {
+		if row.ResourceType != typ || e.Name != stored.Name {
 			continue
+		}
+		if !prunes {
+			if row.announced { // the list does not record when such a deployment leaves
+				continue
+			}
+			e = e.Named()
 		}
 		e.Name = clear.Name
 		if e.Directory == stored.Directory {

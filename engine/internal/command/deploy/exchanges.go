@@ -120,7 +120,11 @@ func (v *preview) awaitsOthers(t *app.Target) bool {
 func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run.Locked, res *result.Run) {
 	for _, p := range checkData(ctx, stacks, v.proposals, true, everyProposal) {
 		if v.failOnRefusal {
+			hidesError := p.err != nil && !run.Is[planner.PredictedRefusal](p.err)
 			p.err = p.planned.PredictRefusal()
+			if hidesError {
+				p.stack.report.Edit(dropOverrides)
+			}
 			if s := p.stack.outcome(p.err); result.Worse(res.Outcome, s.Outcome) != res.Outcome {
 				res.Outcome, res.Reason = s.Outcome, s.Reason
 			}
@@ -131,6 +135,13 @@ func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run
 			report := v.proposals[t.Key()].stack.report
 			report.Observe(run.Event{Kind: run.StackFinished, Result: report.Result(), Among: among, Elapsed: report.Result().Duration})
 		}
+	}
+}
+
+// dropOverrides is for a stack whose deploy would fail even if its refusals were lifted.
+func dropOverrides(s *result.Stack) {
+	for i := range s.Refusals {
+		s.Refusals[i].Override = nil
 	}
 }
 

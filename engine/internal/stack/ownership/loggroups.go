@@ -50,7 +50,8 @@ func (p *Prover) CheckExpiry(logicalID string, own *Own, properties *value.Objec
 	return &run.RemedyError{
 		Err: fmt.Errorf("log group %s has existed since %s, and a retention of %s would delete its older logs",
 			own.Held.PhysicalID, created.UTC().Format(time.DateOnly), amount.Of(wanted, "day")),
-		Next: keep + "; or, to accept that loss, " + p.Stack.Target.ConsentAdvice(logicalID),
+		Next:         keep + "; or, to accept that loss, " + p.Stack.Target.ConsentAdvice(logicalID),
+		NeedsConsent: true,
 	}
 }
 

@@ -83,6 +83,7 @@ func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, row *state.Re
 			shown.Name, shown.Directory, object.Modified.UTC().Format(time.DateOnly)),
 		next: "set prune to false, exclude those objects, or use a destinationKeyPrefix that has no objects; to accept the loss, " +
 			p.Stack.Target.ConsentAdvice(c.LogicalID),
+		NeedsConsent: true,
 	}, unread
 }
 

@@ -58,6 +58,8 @@ type RemedyError struct {
 	Err  error
 	// Orphans is the logical ID of the resource that Next advises removing from state, if any.
 	Orphans string
+	// NeedsConsent is set if listing the resource in force-stateful-recreation lifts the error.
+	NeedsConsent bool
 }
 
 func (e *RemedyError) Error() string { return e.Err.Error() }

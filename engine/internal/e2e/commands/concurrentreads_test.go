@@ -65,7 +65,7 @@ func TestNewReaderNeverKeepsAnOutputThatAnotherRunWithdrew(t *testing.T) {
 	}
 }
 
-// The race detector checks this test in .ci/full: the data check of each table reads the plans that gain nested ones.
+// .ci/run repeats this test under the race detector: the data check of each table reads the plans that gain nested ones.
 func TestNestedPlansAreAddedWhileOtherStacksCheckTheirData(t *testing.T) {
 	t.Parallel()
 	app := enginetest.Stacks{}
@@ -84,5 +84,20 @@ func TestNestedPlansAreAddedWhileOtherStacksCheckTheirData(t *testing.T) {
 	wantRun(t, run, result.Success)
 	if got := len(run.Stacks[0].Plan.Children); got != len(nested) {
 		t.Errorf("the plan of %s has %d nested plans, want %d", run.Stacks[0].Name, got, len(nested))
+	}
+}
+
+// .ci/run repeats this test under the race detector: the data check of each table reads the plans of finishing stacks.
+func TestMovesAreReportedWhileOtherStacksCheckTheirData(t *testing.T) {
+	before, after, moves := revision{}, revision{}, mapping{}
+	for i := range 30 {
+		name := fmt.Sprint("Data", i)
+		before[name], after[name] = declare("Old"), declare("New", "T")
+		moves[name+".Old"] = name + ".New"
+	}
+	for _, st := range newRefactoring(t, before).deploy(after, moves, 0).Stacks {
+		if len(st.Plan.Moves) != 1 {
+			t.Errorf("%s reports the moves %v, want one", st.Name, st.Plan.Moves)
+		}
 	}
 }

@@ -95,7 +95,25 @@ func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.R
 		}
 		return "", p.Intents.Restart(ctx, c, req)
 	}
+	if !value.Equal(sent, resolved.Stored) {
+		if id := f.editedSubscription(ctx, &asSent, entry); id != "" {
+			return id, nil
+		}
+	}
 	return f.BeforeResend(ctx, &asSent, entry)
+}
+
+// editedSubscription returns the SNS subscription that an earlier create produced, or "". SNS rejects a repeated
+// create with other attributes, so that subscription must be updated instead. A failed search leaves it to the create.
+func (f *Finder) editedSubscription(ctx context.Context, asSent *provider.Request, entry state.Entry) string {
+	if asSent.Type != "AWS::SNS::Subscription" || entry.PlannedOtherwise(asSent.Properties) {
+		return ""
+	}
+	v, err := f.match(ctx, f.cloud.Router().Driver(asSent.Type), asSent, f.entryWindow(ctx, entry))
+	if err != nil || v.Status != Ours {
+		return ""
+	}
+	return v.PhysicalID
 }
 
 // resultOf searches once for the resource that an earlier create produced. entry is that create's

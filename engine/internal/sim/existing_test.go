@@ -18,13 +18,16 @@ type sharedAccount struct {
 	// existing has the resources that others own, by their word. A policy is represented by its queue.
 	existing map[string]*resource
 	written  bool    // there is a cloud assembly
+	current  release // the words of that assembly
 	declared release // the first variant of each collider that a deploy has had
-	// left has the subscriptions that a run told the user to delete. The user deploys again instead.
+	// displaced has the resources that an import removed from state, by their word.
+	displaced map[string]*resource
+	// left has what the stack must take back: a displaced stream, and the subscriptions that the user was told to delete.
 	left []*resource
 }
 
 func (c collision) play(w *world) {
-	a := &sharedAccount{world: w, existing: map[string]*resource{}, declared: release{}}
+	a := &sharedAccount{world: w, existing: map[string]*resource{}, declared: release{}, displaced: map[string]*resource{}}
 	w.timing, w.skipDiffs, w.onDenied, w.leaves = c.timing, true, a.exempt, a.leave
 	w.cloud.create(&resource{typ: vpcType, id: outsideVPC, props: properties{"CidrBlock": "10.0.0.0/16"}, foreign: true})
 	for _, v := range []variant{"a0", "b0"} {
@@ -58,8 +61,22 @@ func (c collision) play(w *world) {
 	}
 	w.tracef("# again %s", strings.Join(a.declared.words(), " "))
 	a.write(a.declared)
+	a.redeclareDisplaced()
 	if a.finish(step{command: "deploy"}, deployStuck, false) {
 		a.destroy()
+	}
+}
+
+// redeclareDisplaced prepares for a deploy that may declare a displaced resource again. An import lists a data store
+// as retained, so the stack takes it back by its name. Any other resource is now someone else's.
+func (a *sharedAccount) redeclareDisplaced() {
+	for word, r := range a.displaced {
+		switch name := colliders[word].props(a.declared[word])["Name"]; {
+		case r.typ == streamType && r.id == name:
+			r.changeable, a.left = true, append(a.left, r)
+		case a.existing[word] == nil:
+			a.existing[word] = r
+		}
 	}
 }
 
@@ -106,7 +123,7 @@ func (a *sharedAccount) write(words release) {
 	if err := synthesizeColliders(words).write(a.dir, string(words["broken"])); err != nil {
 		a.t.Fatal(err)
 	}
-	a.written = true
+	a.written, a.current = true, words
 	for word, v := range words {
 		if _, collides := colliders[word]; collides && !a.declared.has(word) {
 			a.declared[word] = v
@@ -138,7 +155,7 @@ func (a *sharedAccount) runCommand(s step) (p *process) {
 }
 
 // finish runs a command without faults until it succeeds. After each refusal, the user imports the existing
-// resource if imports is set and the error advises that. Otherwise its owner deletes it.
+// resource if imports is set, the app declares it and the error advises that. Otherwise its owner deletes it.
 func (a *sharedAccount) finish(s step, stuck check, imports bool) bool {
 	for attempt := 1; a.violation == nil; attempt++ {
 		p := a.runCommand(s)
@@ -150,7 +167,7 @@ func (a *sharedAccount) finish(s step, stuck check, imports bool) bool {
 		switch existing := a.existing[f.LogicalID]; {
 		case attempt == 8:
 			a.violate(stuck, nil, "%s %s: %s", f.Type, kindOf(f), f.Message)
-		case advised != nil && imports:
+		case advised != nil && imports && a.current.has(advised[2]):
 			physicalID := advised[3]
 			if physicalID == "PHYSICAL-ID" && existing != nil { // the user looks it up
 				physicalID = existing.id
@@ -178,7 +195,7 @@ func (a *sharedAccount) importExisting(word, physicalID string, force bool) {
 	}
 	a.counts["imports"]++
 	for _, r := range a.untracked { // the import displaced it, as its advice says
-		r.foreign = true
+		r.foreign, a.displaced[word] = true, r
 	}
 	a.untracked = nil
 	if r := a.existing[word]; r != nil && r.id == physicalID {

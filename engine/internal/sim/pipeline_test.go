@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -109,9 +110,38 @@ func (p *pipeline) deploy(a action) {
 		case lacksID: // the user tries again
 		case kindOf(f) == guide.LeftOver && attempt < 3:
 			p.sleep(5 * time.Minute)
+		case attempt == 1 && p.isLostCreate(f):
+			p.discardPending(f)
 		default:
 			p.violate(deployStuck, nil, "%s %s: %s", f.Type, kindOf(f), f.Message)
 		}
+	}
+}
+
+// isLostCreate reports whether a deploy stopped at a create that never reached AWS, and that it does not resend
+// because the app no longer has the resource.
+func (p *pipeline) isLostCreate(f result.Failure) bool {
+	unwanted := kindOf(f) == guide.OperationUnresolved && strings.Contains(f.Message, "no longer needed")
+	unrecorded := p.cloud.first(func(r *resource) bool { return r.typ == f.Type && p.bucket.current(r) == nil })
+	return unwanted && unrecorded == nil
+}
+
+var advisedCreateDiscard = regexp.MustCompile(`discard the pending operation: .cdkd-action state orphan '?([\w~]+)'? .*--pending (\w+)`)
+
+// discardPending runs the command that a failure advises for its pending operation.
+func (p *pipeline) discardPending(f result.Failure) {
+	advised := advisedCreateDiscard.FindStringSubmatch(f.Remedy)
+	if advised == nil {
+		p.violate(remedyFailed, nil, "no command discards the operation: %s", f.Remedy)
+		return
+	}
+	var err error
+	p.execute(step{command: "orphan"}, func(ctx context.Context, e *engine.Engine) *result.Run {
+		_, err = e.StateOrphan(ctx, engine.OrphanOptions{Stacks: advised[1:2], Region: region, Pending: advised[2:]})
+		return &result.Run{}
+	})
+	if err != nil {
+		p.violate(remedyFailed, nil, "state orphan --pending %s: %v", advised[2], err)
 	}
 }
 

@@ -31,7 +31,7 @@ func (s *step) resolveInEnvironment(ctx context.Context) error {
 	case needsApp || slices.ContainsFunc(s.stacks.Entries, func(entry string) bool { return selection.HasStack(app, entry) }):
 		match, _ := s.stacks.Match(app) // selectInApp reports the error
 		if names := match.NamesOutside(s.stacks.Region); names != nil && !needsApp {
-			return s.selectStored(ctx, names, false)
+			return s.selectStored(ctx, names, true) // in that region, the name may be another environment's
 		}
 		return s.selectInApp(ctx, app)
 	}

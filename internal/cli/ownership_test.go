@@ -239,6 +239,20 @@ func TestManualWorkflowFollowsAChangedRegion(t *testing.T) {
 	w.want(true, w.manual("prod", "state list", ""), "eu-west-1", "!DevPortal")
 }
 
+func TestPathInAnotherRegionDoesNotReachAnotherEnvironment(t *testing.T) {
+	w := newSelectionWorld(t)
+	w.deploy(twoRegions)
+	w.forgetOwners()
+	// The app chooses the regions, so the file has none.
+	w.write("cdkd-environments.json", `{"environments": [{"name": "dev", "context": {"env": "dev"}}, {"name": "prod", "context": {"env": "prod"}}]}`)
+	for name, region := range map[string]string{"dev": "us-east-1", "prod": "eu-west-1"} {
+		w.write("source/"+name+"/manifest.json", `{"version": "48.0.0", "artifacts": {"Api": {"type": "aws:cloudformation:stack", "displayName": "Api",
+			"environment": "aws://unknown-account/`+region+`", "properties": {"templateFile": "Api.json"}}}}`)
+	}
+	w.wantRefused(inTerminal("state destroy", "dev/Api stack-region=eu-west-1"), "may belong to the environment prod")
+	w.wantWritten(inTerminal("state destroy", "prod/Api stack-region=eu-west-1"), "Api/eu-west-1")
+}
+
 func TestEarlierCommitWithoutTheEnvironmentAdvisesARevert(t *testing.T) {
 	w := newSelectionWorld(t)
 	w.deploy(sharedRegion)

@@ -61,6 +61,26 @@ func TestNewStackDoesNotStartOnEmptyStoresBesideItsFormerSelf(t *testing.T) {
 	}
 }
 
+func TestCopyThatAVariableNamesIsNoRename(t *testing.T) {
+	w := newPullWorld(t)
+	w.hub.Push("main", merged, "")
+	w.deployed("dev@A/us-east-1:Api~Api-ci=Orders,Log30", "A")
+	w.write("cdkd-environments.json", `{"environments": [{"name": "dev", "context": {"user": "${CDK_USER}"}}]}`)
+	with := map[string]string{"command": "deploy", "app": "cdk.out", "stacks": "dev/**", "role-arn": roleIn("A"), "comment": "off"}
+
+	w.env = append(w.env, "CDK_USER=ci")
+	w.synth("cdk.out", "dev@A/us-east-1:Movies~Movies-ci=Orders,Log30")
+	if log, passed := w.step(with, "push"); passed || !strings.Contains(log, "force-stateful-recreation") {
+		t.Errorf("the rename was not refused:\n%s", log)
+	}
+
+	w.env = append(w.env, "CDK_USER=alice")
+	w.synth("cdk.out", "dev@A/us-east-1:Api~Api-alice=Orders,Log30")
+	if log, passed := w.step(with, "push"); !passed {
+		t.Errorf("the deploy of a copy failed:\n%s", log)
+	}
+}
+
 func TestCheckOfAChangedRegionAdvisesTheLabelAndNoDestroy(t *testing.T) {
 	const base = "prod@B/us-east-1:Api=Orders"
 	w := newPullWorld(t)

@@ -11,6 +11,9 @@ import (
 
 // ownsFormer reports whether a stack that has left the app can only be of this app and of one environment.
 func (s *step) ownsFormer(ctx context.Context, environment string, former engine.StackStatus) bool {
+	if s.stacks.IsOtherCopy(environment, former.Stack, s.surface.Getenv) {
+		return false
+	}
 	guard := s.guard()
 	if !guard.InWorkflow {
 		guard.Caller.Repository, guard.Directory = scaffold.Locate(ctx, guard.Directory)

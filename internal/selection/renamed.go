@@ -52,6 +52,19 @@ func (g Guard) OwnsFormer(environment string, status engine.StackStatus) bool {
 	return g.checkDeployer(job, status) == nil
 }
 
+// IsOtherCopy reports whether a stack that the app lacks may only be named after another value of a variable,
+// such as a person's or a branch's name.
+func (s Selection) IsOtherCopy(environment, stack string, getenv func(string) string) bool {
+	var names []string
+	for _, known := range s.Known {
+		if known.Environment == environment {
+			names = append(names, known.Name)
+		}
+	}
+	i := slices.Index(environments.Names(s.Declared), environment)
+	return i >= 0 && s.Declared[i].IsOtherCopy(stack, names, getenv)
+}
+
 // otherOwner returns the environment to which a renamed stack belongs instead of its successor's, or "".
 func (g Guard) otherOwner(status engine.StackStatus) string {
 	successor := status.Successor

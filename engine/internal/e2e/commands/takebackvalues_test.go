@@ -27,7 +27,7 @@ func TestTakingBackAnUnchangedSecretOrParameterKeepsItsValue(t *testing.T) {
 		"NoEcho":          {secret, `"SecretString": {"Ref": "Word"}`, true},
 		"GeneratedNoEcho": {secret, fmt.Sprintf(generator, "Word"), true},
 		"Parameter":       {parameter, `"Type": "String", "Value": {"Ref": "G"}`, true},
-		"Described":       {parameter, `"Type": "String", "Value": "REPLACE_ME", "Description": {"Ref": "G"}`, true},
+		"Described":       {parameter, `"Type": "String", "Value": "REPLACE_ME", "Description": {"Ref": "G"}`, false},
 	} {
 		for _, route := range []string{"Destroy", "Rollback"} {
 			t.Run(name+route, func(t *testing.T) {

@@ -152,6 +152,7 @@
                   - s3:ListBucketVersions
                   - s3:ListTagsForResource
                   - scheduler:GetScheduleGroup
+                  - scheduler:ListSchedules
                   - scheduler:ListTagsForResource
                   - secretsmanager:DescribeSecret
                   - secretsmanager:GetResourcePolicy

@@ -35,7 +35,7 @@ func refuseOthersMembers(ctx context.Context, r *provider.Request, kind string, 
 		return err
 	}
 	names := strings.Join(others[:min(len(others), namedMembers)], ", ")
-	return &provider.ForceError{Loss: fmt.Sprintf("%s that this stack did not add, such as %s", kind, names), Alternative: "remove those " + kind}
+	return &provider.ForceError{Loss: fmt.Sprintf("%s that this stack did not add, such as %s", kind, names), Alternative: "move those " + kind + " to another group, or remove them"}
 }
 
 // trackedIn returns the stack's resources of a type whose property names the group r, alone or in a list.

@@ -275,11 +275,13 @@ func (c *chooser) enter(home string, hasAssembly bool) error {
 		c.Entries = c.within(home, c.Entries)
 	}
 	positive := slices.ContainsFunc(c.Entries, func(entry string) bool { return !isExclusion(entry) })
+	// Drift needs a selection, and has none left if it only excluded the stacks of another environment.
+	readsAllState := c.Source == ci.FromState && (c.Command != ci.Drift || c.All)
 	switch {
 	case positive:
 	case c.Command == ci.Rollback:
 		return Errorf("name it, as in "+home+"/STACK", "rollback needs a stack, because it could otherwise select another environment's")
-	case len(c.Entries) > 0, c.Source == ci.FromState, c.Describes:
+	case len(c.Entries) > 0, readsAllState, c.Describes:
 		// These would otherwise cover every environment of the assembly, or everything in state.
 		c.Entries, c.All = slices.Concat([]string{assembly.Prefix(home) + "**"}, c.Entries), false
 	case c.All && home == "":

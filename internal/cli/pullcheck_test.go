@@ -171,15 +171,22 @@ func TestCheckDistrustsABaseFromAnEditedWorkflow(t *testing.T) {
 
 	const renamed = "dev@A:Api=Orders,Log30 prod@B:Api~Other=Orders,Log30"
 	propose(renamed, "old\n")
-	w.want(false, "data stores of prod/Api start empty", howToAccept)
-	propose(renamed, "") // the first workflows, for an app that is not deployed yet
-	w.want(true)
+	w.want(false, "data stores of prod/Api start empty", "looks renamed")
 
 	w.fork = true
 	w.push()
 	propose(shorterLog, "old\n")
 	w.want(false)
 	w.label()
+	w.want(true)
+}
+
+func TestFirstWorkflowsPassForAnAppThatIsNotDeployedYet(t *testing.T) {
+	const app = "dev@A:Api=Orders,Log30 prod@B:Api~Other=Orders,Log30"
+	w := newPullWorld(t)
+	w.propose(app, app)
+	w.write("cdk.out/cdkd-action-workflow.txt", "new\n")
+	w.write("base/cdk.out/cdkd-action-workflow.txt", "")
 	w.want(true)
 }
 

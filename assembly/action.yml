@@ -46,9 +46,7 @@ runs:
       env:
         ARTIFACT: ${{ steps.planned.outputs.artifact || inputs.artifact }}
         OUTPUT: ${{ inputs.working-directory || '.' }}/cdk.out
-      run: |
-        rm -rf -- "$OUTPUT" # a job that continues must not use a committed assembly
-        echo "::error title=cdkd-action assembly::Cannot download the artifact '$ARTIFACT'. If the app did not synthesize, the log of that job says why. If the artifact has expired, rerun all jobs."
+      run: bash "$GITHUB_ACTION_PATH/report-missing.sh"
     - name: Unpack the assembly
       shell: bash
       env:

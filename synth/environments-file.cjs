@@ -3,7 +3,7 @@ const fs = require('node:fs');
 const { Failure } = require('./annotations.cjs');
 
 const FILE = 'cdkd-environments.json';
-const MEMBERS = ['name', 'account', 'region', 'context', 'variables'];
+const MEMBERS = ['name', 'account', 'region', 'context', 'variables', 'stacks', 'deploy', 'branch'];
 const MEMBER_THAT_SETS = { CDK_DEFAULT_ACCOUNT: 'account', CDK_DEFAULT_REGION: 'region', AWS_REGION: 'region', AWS_DEFAULT_REGION: 'region' };
 const REFERENCE = /^\$\{([A-Za-z_]\w*)\}$/;
 
@@ -67,18 +67,40 @@ function strings(entries) {
 
 function parseEnvironment(entry) {
   for (const [key] of members(entry)) {
-    demand(MEMBERS.includes(key), `unknown member ${quote(key)}; the members are name, account, region, context and variables`);
+    demand(MEMBERS.includes(key), `unknown member ${quote(key)}; the members are name, account, region, context, variables, stacks, deploy and branch`);
   }
-  const { name = '', account = '', region = '', context = {}, variables = {} } = entry;
-  strings(members({ name, account, region }));
+  const { name = '', account = '', region = '', context = {}, variables = {}, stacks, deploy = '', branch = '' } = entry;
+  strings(members({ name, account, region, deploy, branch }));
   demand(/^[A-Za-z][\w-]*$/.test(name), `the name ${quote(name)} must start with a letter, and have only letters, digits, - and _`);
-  return checkValues({
+  const environment = checkValues({
     name,
     account,
     region,
     context: within('context', () => strings(members(context))),
     variables: within('variables', () => strings(members(variables))),
+    stacks,
+    deploy,
+    branch,
   });
+  checkFlow(environment);
+  if (stacks !== undefined) checkStacks(environment);
+  return environment;
+}
+
+function checkFlow({ deploy, branch }) {
+  demand(['', 'push', 'manual', 'never'].includes(deploy), `"deploy" must be push, manual or never, not ${quote(deploy)}`);
+  const isBranch = /^\w[\w-]*([./]\w[\w-]*)*$/.test(branch) && !branch.startsWith('refs/');
+  demand(branch === '' || isBranch, `the branch ${quote(branch)} must be a name such as develop, without wildcards or refs/heads/`);
+}
+
+function checkStacks({ stacks, account, region, context, variables }) {
+  demand(Array.isArray(stacks), '"stacks" must be a list of patterns, such as ["Prod/**"]');
+  for (const pattern of stacks) {
+    demand(typeof pattern === 'string' && /^!?[^!\x00-\x1f][^\x00-\x1f]*$/.test(pattern), `${quote(pattern)} is not a pattern of stacks`);
+  }
+  demand(stacks.some((pattern) => !pattern.startsWith('!')), '"stacks" needs a pattern that is not an exclusion, such as "Prod/**"');
+  const hasSettings = account || region || context.length > 0 || variables.length > 0;
+  demand(!hasSettings, '"stacks" names a part of one synthesis, so it cannot be combined with account, region, context or variables');
 }
 
 function checkValues(environment) {
@@ -103,10 +125,14 @@ function parse(bytes) {
   // Each name is a folder, and some file systems ignore letter case.
   const folders = all.map(({ name }) => name.toLowerCase());
   all.forEach(({ name }, index) => demand(folders.indexOf(folders[index]) === index, `two environments are named ${name}`));
+  for (const { name, stacks } of all) {
+    demand(!stacks === !all[0].stacks, `only one of the environments ${all[0].name} and ${name} has "stacks"; give it to all or to none`);
+  }
   return all;
 }
 
-function resolve({ name, account, region, context, variables }) {
+function resolve(environment) {
+  const { account, region, context, variables } = environment;
   const read = (value) => {
     const variable = REFERENCE.exec(value)?.[1];
     if (!variable) return value;
@@ -115,13 +141,26 @@ function resolve({ name, account, region, context, variables }) {
     return process.env[variable];
   };
   const readAll = (entries) => entries.map(([key, value]) => [key, read(value)]);
-  return checkValues({ name, account: read(account), region: read(region), context: readAll(context), variables: readAll(variables) });
+  return checkValues({ ...environment, account: read(account), region: read(region), context: readAll(context), variables: readAll(variables) });
 }
 
-// readEnvironments returns the environments in the file's order, with the values of the job's variables.
-// Their context and variables are lists of [name, value].
+// readEnvironments returns the environments that workflows do not skip, in the file's order, with the values of
+// the job's variables. Their context and variables are lists of [name, value].
 function readEnvironments() {
-  return within(FILE, () => parse(fs.readFileSync(FILE)).map((environment) => within(`environment ${environment.name}`, () => resolve(environment))));
+  return within(FILE, () => {
+    const used = parse(fs.readFileSync(FILE)).filter(({ deploy }) => deploy !== 'never');
+    demand(used.length > 0, 'every environment has "deploy": "never", so there is nothing to synthesize');
+    return used.map((environment) => within(`environment ${environment.name}`, () => resolve(environment)));
+  });
 }
 
-module.exports = { FILE, readEnvironments };
+// namesParts reports whether the file's entries only name parts of one synthesis.
+function namesParts() {
+  try {
+    return parse(fs.readFileSync(FILE))[0].stacks !== undefined;
+  } catch {
+    return false; // readEnvironments reports an invalid file
+  }
+}
+
+module.exports = { FILE, namesParts, readEnvironments };

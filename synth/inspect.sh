@@ -113,8 +113,8 @@ if [[ -n ${ACTIONS_ID_TOKEN_REQUEST_URL:-} ]]; then
 fi
 
 cd -- "$SYNTH_DIRECTORY"
-# A preview has its own Stage and context.
-if [[ -f cdkd-environments.json && -z $SYNTH_PREVIEW ]]; then
+# A preview has its own Stage and context. Entries with "stacks" share one synthesis.
+if [[ -f cdkd-environments.json && -z $SYNTH_PREVIEW && $(query environments-are-parts) != true ]]; then
 	output environments true
 fi
 choose_installer

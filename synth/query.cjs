@@ -1,5 +1,6 @@
-// Answers questions about the npm package in the current directory, without running any of its code.
+// Answers questions about the project in the current directory, without running any of its code.
 const fs = require('node:fs');
+const { namesParts } = require('./environments-file.cjs');
 
 function read(file) {
   try {
@@ -25,6 +26,7 @@ const queries = {
     const { name, bin } = read('package.json');
     return typeof bin === 'string' ? /(^|\/)cdk$/.test(name) : Boolean(bin?.cdk);
   },
+  'environments-are-parts': namesParts,
 };
 
 process.stdout.write(String(queries[process.argv[2]]()));

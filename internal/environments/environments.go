@@ -2,11 +2,17 @@
 //
 // An environment is one way to run the app: context values and variables, and optionally a default account
 // and region. Its name prefixes the paths by which its stacks are selected, as in prod/Api. Only the record of
-// a workflow's deploy has the name. The synth action reads the same file, so the two must accept the same texts.
+// a workflow's deploy has the name.
+//
+// An entry with "stacks" instead only names a part of an app that has one synthesis, such as a Stage. Its stacks
+// keep their paths, and only workflows read it. See [AreParts].
+//
+// The synth action reads the same file, so the two must accept the same texts.
 package environments
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,21 +28,36 @@ import (
 // File is the name of the file, which is beside cdk.json.
 const File = "cdkd-environments.json"
 
-// An Environment is one entry of the file. Until [Environment.Resolve], any of its values may be a
-// reference to a variable, written ${NAME}.
+// An Environment is one entry of the file. Until [Environment.Resolve], its account, region, context
+// and variables may refer to variables, written ${NAME}.
 type Environment struct {
 	Name      string            `json:"name"`
 	Account   string            `json:"account,omitempty"`
 	Region    string            `json:"region,omitempty"`
 	Context   map[string]string `json:"context,omitempty"`
 	Variables map[string]string `json:"variables,omitempty"`
+	Stacks    []string          `json:"stacks,omitempty"` // patterns of construct paths
+	Deploy    Trigger           `json:"deploy,omitempty"` // "" means OnPush
+	Branch    string            `json:"branch,omitempty"` // "" means the default branch
 }
+
+// A Trigger says when a workflow deploys an environment.
+type Trigger string
+
+// The values of the member "deploy".
+const (
+	OnPush Trigger = "push"
+	Manual Trigger = "manual"
+	Never  Trigger = "never" // for personal copies
+)
 
 var (
 	validName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
 	validAccount  = regexp.MustCompile(`^\d{12}$`)
 	validRegion   = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-\d+$`)
 	validVariable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	validBranch   = regexp.MustCompile(`^\w[\w-]*([./]\w[\w-]*)*$`)
+	validPattern  = regexp.MustCompile(`^!?[^!\x00-\x1f][^\x00-\x1f]*$`)
 	reference     = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)\}$`)
 )
 
@@ -105,8 +126,18 @@ func (e *Environment) decodeMember(name string, member json.RawMessage) (err err
 		e.Context, err = decodeStrings(name, member)
 	case "variables":
 		e.Variables, err = decodeStrings(name, member)
+	case "stacks":
+		if json.Unmarshal(member, &e.Stacks) != nil || e.Stacks == nil {
+			err = errors.New(`"stacks" must be a list of patterns, such as ["Prod/**"]`)
+		}
+	case "deploy":
+		var text string
+		text, err = decodeString(name, member)
+		e.Deploy = Trigger(text)
+	case "branch":
+		e.Branch, err = decodeString(name, member)
 	default:
-		err = fmt.Errorf("unknown member %q; the members are name, account, region, context and variables", name)
+		err = fmt.Errorf("unknown member %q; the members are name, account, region, context, variables, stacks, deploy and branch", name)
 	}
 	return err
 }
@@ -143,9 +174,41 @@ func check(all []Environment) error {
 		if slices.ContainsFunc(all[:i], func(other Environment) bool { return strings.EqualFold(other.Name, e.Name) }) {
 			return fmt.Errorf("two environments are named %s", e.Name)
 		}
-		if err := e.checkValues(); err != nil {
+		if err := cmp.Or(e.checkValues(), e.checkFlow(), e.checkStacks()); err != nil {
 			return fmt.Errorf("environment %s: %w", e.Name, err)
 		}
+		if (e.Stacks != nil) != AreParts(all) {
+			return fmt.Errorf(`only one of the environments %s and %s has "stacks"; give it to all or to none`, all[0].Name, e.Name)
+		}
+	}
+	return nil
+}
+
+func (e Environment) checkFlow() error {
+	if !slices.Contains([]Trigger{"", OnPush, Manual, Never}, e.Deploy) {
+		return fmt.Errorf(`"deploy" must be push, manual or never, not %q`, e.Deploy)
+	}
+	isBranch := validBranch.MatchString(e.Branch) && !strings.HasPrefix(e.Branch, "refs/")
+	if e.Branch != "" && !isBranch {
+		return fmt.Errorf("the branch %q must be a name such as develop, without wildcards or refs/heads/", e.Branch)
+	}
+	return nil
+}
+
+func (e Environment) checkStacks() error {
+	if e.Stacks == nil {
+		return nil
+	}
+	for _, pattern := range e.Stacks {
+		if !validPattern.MatchString(pattern) {
+			return fmt.Errorf("%q is not a pattern of stacks", pattern)
+		}
+	}
+	if !slices.ContainsFunc(e.Stacks, func(pattern string) bool { return !strings.HasPrefix(pattern, "!") }) {
+		return errors.New(`"stacks" needs a pattern that is not an exclusion, such as "Prod/**"`)
+	}
+	if e.Account != "" || e.Region != "" || len(e.Context) > 0 || len(e.Variables) > 0 {
+		return errors.New(`"stacks" names a part of one synthesis, so it cannot be combined with account, region, context or variables`)
 	}
 	return nil
 }

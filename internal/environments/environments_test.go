@@ -11,7 +11,7 @@ import (
 func TestFileReadsTheSameInEveryEncoding(t *testing.T) {
 	want := []Environment{
 		{Name: "dev", Account: "111111111111", Region: "us-east-1", Context: map[string]string{"city": "München"}, Variables: map[string]string{"API_URL": "${DEV_API_URL}"}},
-		{Name: "prod"},
+		{Name: "prod", Deploy: Manual, Branch: "release/1.x"},
 	}
 	body, err := Marshal(want)
 	if err != nil {
@@ -44,6 +44,17 @@ func TestInvalidFilesAreRejected(t *testing.T) {
 		`{"name": "dev", "context": {"a": null}}`:  "must be a string",
 		`{"name": "dev", "context": {"a=b": ""}}`:  "not a context key",
 		`{"name": "a", "variables": {"A B": ""}}`:  "not the name of a variable",
+
+		`{"name": "a", "deploy": "tag"}`:                        "push, manual or never",
+		`{"name": "a", "branch": "release/*"}`:                  "without wildcards",
+		`{"name": "a", "branch": "refs/heads/a"}`:               "refs/heads/",
+		`{"name": "a", "stacks": "A/**"}`:                       "must be a list",
+		`{"name": "a", "stacks": []}`:                           "needs a pattern",
+		`{"name": "a", "stacks": ["!B/**"]}`:                    "not an exclusion",
+		`{"name": "a", "stacks": ["A", null]}`:                  "not a pattern",
+		`{"name": "a", "stacks": ["A"], "region": "us-east-1"}`: "cannot be combined",
+		`{"name": "a", "stacks": ["A"]}, {"name": "b"}`:         "to all or to none",
+		`{"name": "a"}, {"name": "b", "stacks": ["B"]}`:         "to all or to none",
 	} {
 		_, err := Parse([]byte(`{"environments": [` + list + `]}`))
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -35,7 +35,9 @@ func (e Environment) Resolve(getenv func(string) string) (Environment, error) {
 		}
 		return resolved
 	}
-	resolved := Environment{Name: e.Name, Account: read(e.Account), Region: read(e.Region), Context: readAll(e.Context), Variables: readAll(e.Variables)}
+	resolved := e
+	resolved.Account, resolved.Region = read(e.Account), read(e.Region)
+	resolved.Context, resolved.Variables = readAll(e.Context), readAll(e.Variables)
 	if unset != nil {
 		return Environment{}, unset
 	}

@@ -113,6 +113,18 @@ func TestABuildWithoutEnvironmentsRunsOnceInItsOwnStep(t *testing.T) {
 	}
 }
 
+func TestEntriesWithStacksShareOnePlainSynthesis(t *testing.T) {
+	r := withApp(t, "cp built cdk.out", environments.File, `{"environments": [{"name": "dev", "stacks": ["Dev/**"]}, {"name": "prod", "stacks": ["Prod/**"]}]}`)
+	r.run(synthJob("install: false, build: echo once >>built"), "push")
+	wantFiles(t, r.uploaded(), map[string]string{"built": "once\n", "dev/manifest.json": ""})
+}
+
+func TestAPersonalCopyIsNotSynthesized(t *testing.T) {
+	r := withApp(t, "echo ran >cdk.out/seen", environments.File, `{"environments": [{"name": "me", "deploy": "never", "context": {"env": "${NOT_SET}"}}, {"name": "dev"}]}`)
+	r.run(synthJob("install: false"), "push")
+	wantFiles(t, r.uploaded(), map[string]string{"dev/seen": "ran\n", "me/seen": ""})
+}
+
 func TestAPreviewIgnoresTheEnvironmentsAndIsMarked(t *testing.T) {
 	r := withApp(t, "", environments.File, "not JSON")
 	r.run(synthJob("install: false, preview: Preview-1"), "pull_request")
@@ -288,6 +300,7 @@ func inUTF16(order binary.AppendByteOrder, text string) string {
 // readInGo returns the resolved environments as a file, and readInScript does so with the action's reader.
 func readInGo(text string, variables map[string]string) ([]byte, error) {
 	all, err := environments.Parse([]byte(text))
+	all = environments.InWorkflows(all)
 	for i := 0; err == nil && i < len(all); i++ {
 		all[i], err = all[i].Resolve(func(name string) string { return variables[name] })
 	}
@@ -337,6 +350,9 @@ func TestTheActionReadsTheSameFilesAsTheProgram(t *testing.T) {
 		`"context": null`, `"context": []`, `"context": {"a": true}`, `"context": {"a": "1", "a": "2"}`, `"context": {"a=b": ""}`, `"context": {"": ""}`,
 		`"context": {"a": "${toString}"}`, `"variables": {"A-B": ""}`, `"variables": {"A": "${NOT_SET_ANYWHERE}"}`, `"variables": {"AWS_REGION": "eu-west-1"}`,
 		`"variables": {"AWS_DEFAULT_REGION": ""}`, `"variables": {"CDK_DEFAULT_REGION": ""}`, `"variables": {"CDK_DEFAULT_ACCOUNT": ""}`, `"variables": {"constructor": ""}`,
+		`"deploy": "manual", "branch": "release/1.x"`, `"deploy": "never"`, `"deploy": "Push"`, `"deploy": false`, `"branch": "a*"`, `"branch": "refs/heads/a"`, `"branch": "a\n"`,
+		`"stacks": ["**", "!Prod/**"]`, `"stacks": null`, `"stacks": []`, `"stacks": "A"`, `"stacks": ["!A"]`, `"stacks": ["A", "!"]`, `"stacks": ["A", 1]`, `"stacks": ["A\n"]`,
+		`"stacks": ["A"], "context": {"a": ""}`, `"stacks": ["A"]}, {"name": "prod"`, `"region": ""}, {"name": "me", "deploy": "never", "account": "${EMPTY}"`,
 	} {
 		texts = append(texts, one(", "+members))
 	}

@@ -242,7 +242,7 @@ var commands = []Command{
 		traits:            Traits{Source: FromState, Destroys: true, Reports: true},
 		Description:       "Destroy stacks without the app.",
 		examples:          []string{"Preview-42 --yes"},
-		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && in.AllowedStacks == nil },
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && !in.limitsStacks() },
 		validate:          validateStateDestroy},
 	{Name: Sweep, MinStacks: 1, MaxStacks: -1, Consent: "deletes the resources of the stacks of closed pull requests",
 		traits:            Traits{Destroys: true, Reports: true},
@@ -348,19 +348,22 @@ func requireStacksOrAll(in *Inputs) (input, want string) {
 	return "", ""
 }
 
-// validateStateDestroy limits a destroy with allowed-stacks to one exact name, and to what its plan shows.
+// limitsStacks reports whether the job may change only some stacks.
+func (in *Inputs) limitsStacks() bool { return in.AllowedStacks != nil || in.Targets != nil }
+
+// validateStateDestroy limits a destroy with allowed-stacks or target to one exact name, and to what its plan shows.
 func validateStateDestroy(in *Inputs) (input, want string) {
 	switch {
-	case in.AllowedStacks == nil && in.ApprovedPlan != "":
-		return "approved-plan", "state destroy takes it only with allowed-stacks"
-	case in.AllowedStacks == nil:
+	case !in.limitsStacks() && in.ApprovedPlan != "":
+		return "approved-plan", "state destroy takes it only with allowed-stacks or target"
+	case !in.limitsStacks():
 		return requireStacksOrAll(in)
 	case len(in.Stacks) != 1 || strings.ContainsAny(in.Stacks[0], "*?[{!/~"):
-		return "stacks", "expected the name of one top-level stack, as state list shows it; paths and patterns are not allowed with allowed-stacks"
+		return "stacks", "expected the name of one top-level stack, as state list shows it; paths and patterns are not allowed with allowed-stacks or target"
 	case in.RemoveProtection:
-		return "remove-protection", "not allowed with allowed-stacks"
+		return "remove-protection", "not allowed with allowed-stacks or target"
 	case in.SkipFinalSnapshot:
-		return "skip-final-snapshot", "not allowed with allowed-stacks"
+		return "skip-final-snapshot", "not allowed with allowed-stacks or target"
 	}
 	return "", ""
 }

@@ -23,7 +23,7 @@ var palette = []struct {
 }{
 	{regexp.MustCompile(`^(?:  )?(Refused:|Destructive changes:|(?:A deploy|Deploy|Destroy|Rollback|Diff|Check) of .*|\S+(?: stacks were| was) not destroyed.*)`), boldRed},
 	{regexp.MustCompile(`^(?:  )?(Likely to fail:|Not checked:)`), boldAmber},
-	{regexp.MustCompile(`^((?:Stack|Nested stack:) .*:$|Access changes:|Already merged but not deployed:|(?:Plan:|A rollback would|No (?:new )?changes in|Deployed|Destroyed|Rolled back) .*)`), bold},
+	{regexp.MustCompile(`^((?:Stack|Nested stack:) .*:$|Access changes:|Already merged but not deployed:|Awaits release to .*:$|(?:Plan:|A rollback would|No (?:new )?changes in|Deployed|Destroyed|Rolled back) .*)`), bold},
 	{regexp.MustCompile(`^ *(Next:)`), bold},
 	{regexp.MustCompile(`^\S.*?: (warning:)`), yellow},
 	{regexp.MustCompile(`^  (delete|replace|may replace|\[-\]) `), boldRed},

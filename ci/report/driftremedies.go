@@ -114,14 +114,30 @@ func (p *page) driftRemedies(run *result.DriftRun, s *result.DriftedStack) {
 		if risks := remedyRisks(s, remedy, code, prose); risks != nil {
 			p.alert("WARNING", "- "+strings.Join(risks, "\n- ")+"\n")
 		}
-		if run.ManualWorkflowURL != "" && remedy.Effect != nil {
+		switch {
+		case remedy.Effect == nil:
+		case remedy.Effect.Requests != nil:
+			p.requests(remedy.Effect.Requests)
+		case run.ManualWorkflowURL != "" && !run.TakesRequests:
 			p.line("In the workflow: " + manualForm(s, remedy.Effect))
 		}
 		p.line(adviceBlocks("", offeredRemedy(remedy)))
 	}
 }
 
-// manualCommands has the options of the generated manual workflow's command field.
+// requests writes the commands that start the manual workflow, before the one for a terminal. Each has its own
+// block, because gh does not wait for the run.
+func (p *page) requests(commands []string) {
+	lead := "With the manual workflow:"
+	for _, command := range commands {
+		p.line(lead)
+		p.line(fence("sh", Line(command)))
+		lead = "When that run has succeeded:"
+	}
+	p.line("Or in a terminal:")
+}
+
+// manualCommands has the options of the command field, in a manual workflow that has a field for each input.
 var manualCommands = map[result.DriftAction]string{
 	result.RevertDeclared:   "drift --revert",
 	result.RevertUndeclared: "drift --revert (also undeclared)",

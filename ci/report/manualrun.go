@@ -21,6 +21,10 @@ func (st style) manualRuns(run *result.Run) string {
 	if st.markdown && plainURL.MatchString(run.ManualWorkflowURL) {
 		workflow = "[" + workflow + "](" + run.ManualWorkflowURL + ")"
 	}
+	if run.TakesRequests {
+		return st.strong("No deploy reads the label.") + " To deploy the refused changes after the merge, run the " + workflow + ". " +
+			"It shows the plan, and prints the command that approves it.\n" + st.manualRequests(run)
+	}
 	var b strings.Builder
 	b.WriteString(st.strong("The merge's deploy refuses this, also with the label.") + " To deploy it after the merge, run the " + workflow + ":\n")
 	for _, m := range run.ManualRuns() {
@@ -33,7 +37,27 @@ func (st style) manualRuns(run *result.Run) string {
 	return b.String() + "\nThe first run only shows the plan. Repeat it with the plan's digest as " + st.quote("approved-plan") + "."
 }
 
-// manualDeploy says what to enter in the form of the generated manual workflow.
+// manualRequests returns the commands that start those deploys.
+func (st style) manualRequests(run *result.Run) string {
+	var b strings.Builder
+	for _, m := range run.ManualRuns() {
+		first := m.Stacks[0]
+		if first.Request == "" {
+			continue
+		}
+		if first.ReleasedTo != "" {
+			b.WriteString("\nIn " + st.quote(first.ReleasedTo) + ", this also releases all other merged changes:\n")
+		}
+		if st.markdown {
+			b.WriteString("\n" + fence("sh", Line(first.Request)))
+		} else {
+			b.WriteString("  " + Line(first.Request) + "\n")
+		}
+	}
+	return b.String()
+}
+
+// manualDeploy says what to enter in a manual workflow that has a field for each input.
 func (st style) manualDeploy(o result.Override) string {
 	fields := []string{"command " + st.quote("deploy")}
 	if o.Recreate != nil {

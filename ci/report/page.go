@@ -90,6 +90,7 @@ func (o *outline) body() string {
 	p.renames(o, renames)
 	p.block(o.access.markdown())
 	p.warnings(o)
+	p.block(o.shipped(run.Release))
 	p.removedStacks()
 	p.appErrors()
 	if !planned(run) {
@@ -100,6 +101,7 @@ func (o *outline) body() string {
 		p.changes(o)
 		p.pending(o)
 		p.routine(o)
+		p.awaitedRelease(o)
 	} else {
 		p.pastPlans(o)
 	}
@@ -115,6 +117,7 @@ type page struct {
 
 	renameShown    bool // the advice on a likely rename precedes the errors
 	omissionsShown bool // they precede that advice
+	inFold         bool // GitHub renders no alert there
 }
 
 // block writes Markdown that may be empty.
@@ -134,7 +137,9 @@ func (p *page) line(text string) {
 // alert writes a GitHub alert block.
 func (p *page) alert(kind, markdown string) {
 	var b strings.Builder
-	b.WriteString("> [!" + kind + "]\n")
+	if !p.inFold {
+		b.WriteString("> [!" + kind + "]\n")
+	}
 	for line := range strings.Lines(markdown) {
 		b.WriteString("> " + line)
 	}

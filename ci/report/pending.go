@@ -36,15 +36,15 @@ func ownPart(run *result.Run) *result.Run {
 
 func runOf(stacks ...*result.Stack) *result.Run { return &result.Run{Command: "diff", Stacks: stacks} }
 
-// mergedPart returns the changes that are already merged, with the rest of the app as unchanged stacks so
+// mergedPart returns some changes that are already merged, with the rest of the app as unchanged stacks so
 // that their resources keep their names.
-func mergedPart(run *result.Run) *result.Run {
+func mergedPart(run, pending *result.Run) *result.Run {
 	merged := runOf()
 	merged.ShowValues, merged.Version = run.ShowValues, run.Version
-	merged.PossibleMoves, merged.Mapping, merged.NoEarlierStacks = run.Pending.PossibleMoves, run.Mapping, run.NoEarlierStacks
+	merged.PossibleMoves, merged.Mapping, merged.NoEarlierStacks = pending.PossibleMoves, run.Mapping, run.NoEarlierStacks
 	for _, s := range run.Stacks {
-		if i := slices.IndexFunc(run.Pending.Stacks, sameStack(s)); i >= 0 {
-			merged.Add(run.Pending.Stacks[i])
+		if i := slices.IndexFunc(pending.Stacks, sameStack(s)); i >= 0 {
+			merged.Add(pending.Stacks[i])
 		} else if s.Plan != nil {
 			merged.Add(&result.Stack{Name: s.Name, DisplayName: s.DisplayName, Region: s.Region, Account: s.Account, Plan: unchanged(s.Plan)})
 		}
@@ -68,25 +68,33 @@ func unchanged(p *plan.Plan) *plan.Plan {
 }
 
 // pendingNote says in the verdict that the next deploy does more than this pull request.
-func (o *outline) pendingNote() string {
+func (o *outline) pendingNote(pending *result.Run) string {
 	note := "The base branch also has changes that are not deployed yet"
-	if mayUndoDeploy(o.run.Pending) {
+	if mayUndoDeploy(pending) {
 		note = "The deployed stacks also differ from this run's base branch"
 	}
-	var risks []string
-	if n := Destructive(o.run.Pending); n > 0 {
-		risks = append(risks, amount.Of(n, "destructive change"))
-	}
-	if n := len(LikelyFailures(o.run.Pending)); n > 0 {
-		risks = append(risks, amount.Of(n, "likely failure"))
-	}
-	if n := refusedCount(o.run.Pending); n > 0 {
-		risks = append(risks, amount.Of(n, "refused change"))
-	}
-	if risks != nil {
-		note += ", with " + o.strong(plainStyle.series(risks))
+	if risks := pendingRisks(pending); risks != "" {
+		note += ", with " + o.strong(risks)
 	}
 	return note + "."
+}
+
+// pendingRisks counts the risks of changes that are already merged, or returns "".
+func pendingRisks(pending *result.Run) string {
+	var risks []string
+	if n := Destructive(pending); n > 0 {
+		risks = append(risks, amount.Of(n, "destructive change"))
+	}
+	if n := len(LikelyFailures(pending)); n > 0 {
+		risks = append(risks, amount.Of(n, "likely failure"))
+	}
+	if n := refusedCount(pending); n > 0 {
+		risks = append(risks, amount.Of(n, "refused change"))
+	}
+	if risks == nil {
+		return ""
+	}
+	return plainStyle.series(risks)
 }
 
 func refusedCount(run *result.Run) (n int) {
@@ -114,25 +122,26 @@ func (o *outline) mergedSentence() string {
 	return text + " " + ending
 }
 
-// pending writes the changes that are already merged. Only their rows are folded.
+func mergedOutline(run, pending *result.Run) *outline {
+	o := outlineOf(mergedPart(run, pending), markdownStyle)
+	o.merged, o.common, o.access.implied = true, nil, nil
+	return o
+}
+
+// pending writes the merged changes that should have been deployed. Only their rows are folded.
 func (p *page) pending(own *outline) {
-	if own.run.Pending == nil {
+	overdue, _ := dividePending(own.run.Pending)
+	if overdue == nil {
 		return
 	}
-	o := outlineOf(mergedPart(own.source), markdownStyle)
-	o.merged, o.common, o.access.implied = true, nil, nil
+	o := mergedOutline(own.source, overdue)
 	part := &page{run: o.run}
-	part.line("#### " + pendingTitle(own.run.Pending))
+	part.line("#### " + pendingTitle(overdue))
 	part.line(o.mergedSentence())
-	part.refusals(o)
-	part.risks(o)
-	part.destructive(o)
-	part.block(o.access.markdown())
-	part.warnings(o)
-	part.block(renameAdviceMarkdown(o.source))
+	part.mergedRisks(o)
 	if sheets := o.sheets(func(*row) bool { return true }); sheets != nil {
 		summary := "Merged changes"
-		if mayUndoDeploy(own.run.Pending) {
+		if mayUndoDeploy(overdue) {
 			summary = "Other changes"
 		}
 		part.folded(summary, false, func() { part.sheets(o, sheets) })
@@ -141,13 +150,30 @@ func (p *page) pending(own *outline) {
 	p.line(part.b.String())
 }
 
+// mergedRisks writes all that a report says about merged changes, apart from their rows.
+func (p *page) mergedRisks(o *outline) {
+	p.refusals(o)
+	p.risks(o)
+	p.destructive(o)
+	p.block(o.access.markdown())
+	p.warnings(o)
+	p.block(renameAdviceMarkdown(o.source))
+}
+
 // pending writes the changes that are already merged. In a pipe, their rows are among the others.
 func (t *layout) pending() {
-	if t.run.Pending == nil {
-		return
+	overdue, awaiting := dividePending(t.run.Pending)
+	if overdue != nil {
+		t.mergedChanges(overdue, pendingTitle(overdue), (*outline).mergedSentence)
 	}
-	merged := t.TextOptions.layout(mergedPart(t.source))
-	t.paragraph(pendingTitle(t.run.Pending) + ":\n" + t.fill("", "", merged.mergedSentence()))
+	if awaiting != nil {
+		t.mergedChanges(awaiting, releaseTitle+releasedTo(awaiting, oneLine), (*outline).releaseSentence)
+	}
+}
+
+func (t *layout) mergedChanges(pending *result.Run, title string, introduce func(*outline) string) {
+	merged := t.TextOptions.layout(mergedPart(t.source, pending))
+	t.paragraph(title + ":\n" + t.fill("", "", introduce(merged.outline)))
 	if t.Terminal {
 		merged.plans()
 	}
@@ -170,7 +196,7 @@ func mergedAppendix(run *result.Run) string {
 	if run.Check == nil || run.Pending == nil {
 		return ""
 	}
-	appendix := outlineOf(mergedPart(ownPart(run)), markdownStyle).appendix(true)
+	appendix := outlineOf(mergedPart(ownPart(run), run.Pending), markdownStyle).appendix(true)
 	if appendix == "" {
 		return ""
 	}

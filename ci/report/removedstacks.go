@@ -40,13 +40,21 @@ func (p *page) removedStacks() {
 		return
 	}
 	how := "[destroy it](" + guide.Destroying.URL(p.run.Version) + ")."
-	if at := p.run.ManualWorkflowURL; plainURL.MatchString(at) {
+	if at := p.run.ManualWorkflowURL; plainURL.MatchString(at) && !p.run.TakesRequests {
 		how = "run the [manual workflow](" + at + ") for its environment, with the command `destroy`. The first run only shows what would be deleted."
+	}
+	if slices.ContainsFunc(removed, func(s *result.Stack) bool { return s.Request != "" }) {
+		how += " The first run only shows what would be deleted."
 	}
 	var b strings.Builder
 	b.WriteString("**To delete a removed stack and its data,** wait until this change is deployed. Then " + how + "\n")
 	for _, s := range removed {
 		b.WriteString("- " + code(s.DisplayName) + ": stack " + code(s.Name) + " in " + placeMarkdown(s.Region, s.Plan.Account) + "\n")
+		if s.Request != "" {
+			for line := range strings.Lines(fence("sh", Line(s.Request))) {
+				b.WriteString("  " + line)
+			}
+		}
 	}
 	p.line(b.String())
 }

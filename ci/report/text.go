@@ -66,6 +66,7 @@ func (opt TextOptions) Text(run *result.Run) string {
 			t.paragraph(t.fill("", "", onlyTemplates))
 		}
 	}
+	t.paragraph(t.shipped(run.Release))
 	t.paragraph(t.results())
 	t.paragraph(t.destructive())
 	t.paragraph(renames)

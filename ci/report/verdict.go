@@ -117,8 +117,9 @@ func (o *outline) sumUpPlan() {
 	if n := len(o.omitted); n > 0 {
 		o.notes = append(o.notes, "A deploy needs the NoEcho "+amount.Form(n, "parameter ", "parameters ")+o.each(o.omitted)+".")
 	}
-	if run.Pending != nil {
-		o.notes = append(o.notes, o.pendingNote())
+	overdue, _ := dividePending(run.Pending)
+	if overdue != nil {
+		o.notes = append(o.notes, o.pendingNote(overdue))
 	} else if slices.ContainsFunc(o.listings, (*listing).hasInherited) {
 		o.notes = append(o.notes, "The base branch also has the changes marked \""+inheritedLabel+"\". "+workflowMayLack)
 	}

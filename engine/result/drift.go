@@ -46,6 +46,7 @@ type DriftRun struct {
 	Omissions             []string // as in [Run]
 	// ManualWorkflowURL, if set, is the page of the generated workflow that can run the remedies.
 	ManualWorkflowURL string
+	TakesRequests     bool // as in [Run]
 }
 
 // Add appends a stack and updates the run's outcome.
@@ -105,6 +106,8 @@ type DriftEffect struct {
 	Risks     []DriftRisk
 	// Withheld lists the flags of the run that the command needs but lacks, because their values may be secret.
 	Withheld []string
+	// Requests are the commands that start the manual workflow to do the same, in order. The engine does not set them.
+	Requests []string
 }
 
 // A DriftAction is a way to resolve drift.

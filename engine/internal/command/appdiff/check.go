@@ -35,6 +35,8 @@ type CheckOptions struct {
 	WithoutState bool
 	// Fails reports whether the plans of a run fail the check.
 	Fails func(*result.Run) bool
+	// ReleasedTo returns the environment of a stack if that is released by hand, or else "". It may be nil.
+	ReleasedTo func(displayName string) string
 }
 
 // A Planner plans deploys against state.
@@ -55,6 +57,8 @@ type check struct {
 	jobs     *jobs
 	workflow workflowChange
 	res      *result.Run
+
+	addedUpdates []resourceKey // see [check.awaitingRelease]
 }
 
 // Check plans a pull request, and sets its own changes apart in [result.Run.Own]. The result is never nil.
@@ -170,6 +174,7 @@ func (k *check) addComparison(ctx context.Context) {
 			own.Stacks = append(own.Stacks, between.result)
 		case own.Stacks[i].Plan != nil:
 			whole := k.res.Stacks[slices.IndexFunc(k.res.Stacks, named(between.DisplayName))]
+			k.restoreAddedUpdates(own.Stacks[i], between.result)
 			own.Stacks[i] = k.withUndeployed(own.Stacks[i], whole, between.result)
 			if k.workflow == editedWorkflow && !between.isNew() {
 				noteUnknownOrigin(k.res, whole, workflowRelocates)

@@ -133,7 +133,10 @@ func (k *check) addStack(s, merged *result.Stack) {
 		k.addGap(gap)
 		return
 	}
-	own, pending := separateAgainstState(s, merged)
+	if k.opt.ReleasedTo != nil {
+		s.ReleasedTo = k.opt.ReleasedTo(s.DisplayName)
+	}
+	own, pending := separateAgainstState(s, k.awaitingRelease(s, merged))
 	res.Stacks, res.Own.Stacks = append(res.Stacks, s), append(res.Own.Stacks, own)
 	if pending != nil {
 		res.Pending.Add(pending)

@@ -11,6 +11,12 @@ fail() {
 	exit 1
 }
 
+# The search only saves a synthesis, so an outage must not stop the deploy.
+give_up() {
+	annotate warning "$1 A new assembly deploys only if it gives the same plan."
+	exit
+}
+
 api() { curl -fsS --retry 3 -H "Authorization: Bearer $TOKEN" "$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/actions/$1"; }
 
 # difference RUN prints how a run differs from a trusted one. head_sha also rules out a tag with the
@@ -27,13 +33,13 @@ difference() {
 }
 
 [[ -n $WORKFLOWS && -n $BRANCH ]] || fail "The plan input needs planned-by and branch, which say whose assemblies to trust."
-hash curl jq || fail "The plan input needs curl and jq on the runner."
+hash curl jq || give_up "Cannot search for the plan's assembly without curl and jq on the runner."
 
 artifact=$(tr '[:upper:]' '[:lower:]' <<<"plan-$DIGEST-$COMMIT" | tr -cd 'a-z0-9-')
 runs=$(api "artifacts?name=$artifact&per_page=100" | jq '.artifacts[] | select(.expired | not) | .workflow_run.id // empty') ||
-	fail "Cannot list the repository's artifacts. Check that the job has the permission actions: read."
+	give_up "Cannot list the repository's artifacts. Check that the job has the permission actions: read."
 for run in $runs; do
-	wrong=$(difference "$run") || fail "Cannot read run $run, which has an assembly for this plan. Run the job again."
+	wrong=$(difference "$run") || give_up "Cannot read run $run, which has an assembly for this plan."
 	if [[ $wrong == nothing ]]; then
 		printf 'run=%s\nartifact=%s\n' "$run" "$artifact" >>"$GITHUB_OUTPUT"
 		echo "Using the assembly of run $run."

@@ -28,6 +28,8 @@ type Command struct {
 	validate func(*Inputs) (input, want string)
 	// TerminalOnly commands cannot be the Action's input "command".
 	TerminalOnly bool
+	// ActionOnly commands are not in the CLI.
+	ActionOnly bool
 	// examples are argument lists for the help.
 	examples []string
 	traits   Traits
@@ -312,6 +314,10 @@ var commands = []Command{
 	{Name: Doctor, MaxStacks: 0,
 		Description: "Check the prerequisites for a deploy. Covers credentials, clock, region, state, locks, asset storage, Docker, workflow tokens and the app. Changes nothing, and exits with 1 if a deploy would fail.",
 		examples:    []string{"--region eu-west-1"}},
+	{Name: ManualCheck, MaxStacks: 0, ActionOnly: true,
+		Description: "Validate the `request` of the manual workflow, and answer it if it only reads."},
+	{Name: ManualRun, MaxStacks: 0, ActionOnly: true,
+		Description: "Validate the `request` of the manual workflow again, and run it."},
 	{Name: Demo, MaxStacks: 0, TerminalOnly: true,
 		Description: "Run a demo against a built-in emulator. No AWS account is needed."},
 	{Name: SmokeTest, MaxStacks: 0, TerminalOnly: true, Consent: "creates billable resources",

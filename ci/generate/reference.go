@@ -101,15 +101,18 @@ func relative(link guide.Link) string {
 
 func writeCommands(b *strings.Builder) {
 	b.WriteString("\n## Commands\n\n| Command | Description |\n| --- | --- |\n")
-	var terminalOnly []string
+	var terminalOnly, actionOnly []string
 	for _, c := range ci.Commands() {
 		summary, _, _ := strings.Cut(c.Description, ". ")
 		fmt.Fprintf(b, "| `%s` | %s. |\n", c.Name, strings.TrimSuffix(summary, "."))
 		if c.TerminalOnly {
 			terminalOnly = append(terminalOnly, string(c.Name))
 		}
+		if c.ActionOnly {
+			actionOnly = append(actionOnly, string(c.Name))
+		}
 	}
-	fmt.Fprintf(b, "\nOnly the CLI has %s.\n", codeList(terminalOnly, "and"))
+	fmt.Fprintf(b, "\nOnly the CLI has %s. Only the Action has %s.\n", codeList(terminalOnly, "and"), codeList(actionOnly, "and"))
 }
 
 // writeInputs writes one table for each section.

@@ -63,6 +63,9 @@ func (s *step) repeats(in ci.Input, next ci.Name) bool {
 // flagsOf returns the flags that set an input as the command line or the step did. A value that may be
 // secret is masked.
 func (s *step) flagsOf(in ci.Input) (flags [][2]string) {
+	if text, isDecided := s.in.Manual.Decided[in.Name]; isDecided {
+		return stepFlags(in, text)
+	}
 	if s.flags == nil || s.flags.Lookup(in.Name) == nil {
 		return stepFlags(in, strings.TrimSpace(s.surface.Getenv("INPUT_"+strings.ToUpper(in.Name))))
 	}

@@ -38,12 +38,16 @@ func (s *step) checkStack(status engine.StackStatus) (warnings []error, refusal 
 	if guard.NewJobWarning(status) != nil {
 		s.changesJob.Store(true)
 	}
-	return guard.Check(status)
+	warnings, refusal = guard.Check(status)
+	if refusal == nil && s.chosen != nil {
+		refusal = s.chosen.admit(status)
+	}
+	return warnings, refusal
 }
 
 func (s *step) guard() selection.Guard {
 	return selection.Guard{
 		Selection: s.stacks, Place: placeOf(s.engine), Caller: s.caller().Origin, InWorkflow: s.hasCommit(), Directory: s.appDirectory(),
-		TakeOverFrom: s.in.TakeOverFrom, EarlierCommit: s.in.EarlierCommit,
+		TakeOverFrom: s.in.TakeOverFrom,
 	}
 }

@@ -24,8 +24,8 @@ type Guard struct {
 	// InWorkflow says that the run has a repository and a commit.
 	InWorkflow bool
 	Directory  string // of the app, within the repository
-	// TakeOverFrom and EarlierCommit are the inputs of those names.
-	TakeOverFrom, EarlierCommit string
+	// TakeOverFrom is the input of that name.
+	TakeOverFrom string
 }
 
 // Check decides whether the run may use a stack, for every command. It checks allowed-stacks, and then the
@@ -50,7 +50,7 @@ func (g Guard) Check(status engine.StackStatus) (warnings []error, refusal error
 			warnings = append(warnings, problem)
 		}
 	}
-	return warnings, g.checkEarlierCommit(status)
+	return warnings, nil
 }
 
 // CheckAllowed refuses a stack that allowed-stacks does not select.
@@ -133,30 +133,4 @@ func (g Guard) checkMissing(status engine.StackStatus) (refuse bool, _ error) {
 		return false, status.Missing
 	}
 	return true, status.Missing
-}
-
-// checkEarlierCommit rejects the earlier-commit input unless the stack's history has a successful
-// deploy of that commit. It is not enough for the commit to be in the branch's history, because the
-// intermediate commits of a merged pull request may never have been reviewed.
-func (g Guard) checkEarlierCommit(status engine.StackStatus) error {
-	if g.EarlierCommit == "" {
-		return nil
-	}
-	var deployed []string
-	for _, d := range status.Deployments.Entries {
-		if d.Outcome == state.DeploymentSucceeded && d.Commit != "" && !slices.Contains(deployed, d.Commit) {
-			deployed = append(deployed, d.Commit)
-		}
-	}
-	if slices.Contains(deployed, g.EarlierCommit) {
-		return nil
-	}
-	err := &engine.InputError{
-		What: fmt.Sprintf("stack %s has no successful deploy of commit %q in its record", status.Stack, g.EarlierCommit),
-		Next: "merge a revert", Page: guide.OlderCommit,
-	}
-	if deployed != nil {
-		err.Next += ", or enter the full hash of a deployed commit; the latest are " + report.Line(strings.Join(deployed[:min(5, len(deployed))], ", "))
-	}
-	return cmp.Or(status.Unread, error(err))
 }

@@ -48,7 +48,7 @@ var writeNoState = []ci.Name{
 func everyWriter(ts *testscript.TestScript, _ bool, stacks []string) {
 	var lines []string
 	for _, c := range ci.Commands() {
-		if stateWriters[c.Name] == nil && !slices.Contains(writeNoState, c.Name) {
+		if stateWriters[c.Name] == nil && !c.ActionOnly && !slices.Contains(writeNoState, c.Name) {
 			ts.Fatalf("add %s to stateWriters or writeNoState", c.Name)
 		}
 		for _, arguments := range stateWriters[c.Name] {

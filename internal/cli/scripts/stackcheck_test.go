@@ -47,7 +47,7 @@ var changeNoStack = []ci.Name{
 func everyCommand(ts *testscript.TestScript, _ bool, args []string) {
 	var missed []string
 	for _, c := range ci.Commands() {
-		if slices.Contains(changeNoStack, c.Name) || slices.Contains(args[1:], string(c.Name)) {
+		if c.ActionOnly || slices.Contains(changeNoStack, c.Name) || slices.Contains(args[1:], string(c.Name)) {
 			continue
 		}
 		if changingArguments[c.Name] == nil {

@@ -46,6 +46,9 @@ func TestEveryCommandIsListedInAHelpGroup(t *testing.T) {
 func TestShortHelpListsFewFlagsAndSaysWhereTheRestAre(t *testing.T) {
 	flagLine := regexp.MustCompile(`(?m)^  (?:-\w,|   ) --(?:\[no-\])?([a-z-]+)`)
 	for _, c := range commands {
+		if c.ActionOnly {
+			continue
+		}
 		output := func(args string) string {
 			_, out, err := start(t, nil, strings.Fields(args)...)
 			if err != nil {

@@ -32,7 +32,7 @@ func (p Program) checkUnknown(variables []string, mayChange bool) error {
 }
 
 // readOnly lists the commands that change neither resources nor state, whatever their inputs are.
-var readOnly = []Name{Diff, Check, Synth, List, Permissions, Doctor, Events, StateInfo, StateList, StateShow, StateRows, ManualCheck}
+var readOnly = []Name{Diff, Check, Synth, List, Permissions, Doctor, Events, StateInfo, StateList, StateShow, StateRows}
 
 // mayChange reports whether the inputs name a command that can change resources or state.
 func (g given) mayChange() bool {

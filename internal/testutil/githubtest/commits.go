@@ -13,10 +13,11 @@ type history struct {
 	branches map[string]string
 	heads    map[pullKey]string
 	merged   map[pullKey]time.Time
+	rebased  map[pullKey]string // the last commit, which is the merge_commit_sha
 }
 
 func newHistory() history {
-	return history{map[string]string{}, map[string]string{}, map[pullKey]string{}, map[pullKey]time.Time{}}
+	return history{map[string]string{}, map[string]string{}, map[pullKey]string{}, map[pullKey]time.Time{}, map[pullKey]string{}}
 }
 
 // Push adds a commit and points a branch at it. A root commit has the parent "".
@@ -40,6 +41,9 @@ func (h history) describe(key pullKey, pull map[string]any) {
 	pull["merged_at"] = nil
 	if at, ok := h.merged[key]; ok {
 		pull["merged_at"] = at
+	}
+	if last := h.rebased[key]; last != "" {
+		pull["merge_commit_sha"] = last
 	}
 	if head := h.heads[key]; head != "" {
 		pull["head"].(map[string]any)["sha"] = head

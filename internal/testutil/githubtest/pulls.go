@@ -19,6 +19,16 @@ func (s *Server) Merge(repo, commit string, number int) {
 	s.history.merged[pullKey{repo, number}] = time.Now().UTC()
 }
 
+// Rebase is like [Server.Merge] for a pull request that has put several commits on its base, oldest first.
+func (s *Server) Rebase(repo string, number int, commits ...string) {
+	for _, commit := range commits {
+		s.Merge(repo, commit, number)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.history.rebased[pullKey{repo, number}] = commits[len(commits)-1]
+}
+
 // Pull makes a pull request that is "open" or "closed".
 func (s *Server) Pull(repo string, number int, state string) {
 	s.mu.Lock()

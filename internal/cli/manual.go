@@ -76,6 +76,14 @@ func (m manualStep) checkRef(own environments.Environment, declared []environmen
 	return manualErrorf("run "+m.dispatch(branch, m.request()), "the environment %s follows the branch %s, but this run is of %s", own.Name, branch, report.Line(ref))
 }
 
+// leaveOutDependencies leaves out the dependencies that no environment selects, unless the commit is the run's own.
+// Other environments share them, and may already need a later commit.
+func (m manualStep) leaveOutDependencies() {
+	if m.in.Manual.Step != "" && !m.chosen.isOwn() {
+		m.in.Exclusively, m.in.Manual.Decided["exclusively"] = true, "true"
+	}
+}
+
 // onlyChecks reports whether a later job runs the request.
 func (m manualStep) onlyChecks() bool {
 	return m.in.Manual.Step == ci.ManualCheck && m.request().Next() != request.Nothing

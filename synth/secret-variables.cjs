@@ -36,10 +36,19 @@ const CREDENTIALS = [
   /\bBasic ([0-9A-Za-z+/]+[0-9A-Z][0-9A-Za-z+/=]{9,})/g,
   /(?:hooks\.slack\.com\/[a-z]+\/|discord\.com\/api\/webhooks\/)([\w/-]{20,})/g,
   /--password +["']?([^\s"'$({\\-][^\s"'\\]*)/g,
-  /:\/\/(?<=[A-Za-z][A-Za-z0-9+.-]*:\/\/)[^/\s:@]*:([^/\s@]+)@/g,
   /(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*[=:]\s*("[^"]*"|'[^']*')/gi,
   /(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*(?:=\s*|:\s+)([^\s"',;&)}\]{([]{4,})/gi,
 ];
+
+// A URL's user, password and host. The password may have an unescaped @ or /.
+const URL_LOGIN = /[A-Za-z0-9]:\/\/([^/\s:"[]*):([^\s"]+?)@([^\s@/?,"']*)(?:[\s/?,"']|$)/g;
+// A port with what follows it, or the syntax of a placeholder.
+const NOT_PASSWORD = /^(?:\d{2,5}|\{\}|\$\w+|port)[/?,;']|^(?:\$[A-Z_]+|\$\(.*\)|[$#]?\{.*\}|<.*>|\[.*\]|%s|\*+)$/;
+const SAMPLE_PASSWORD = /^(?:(?:my|your|db)?[_-]*pass(?:word)?_*|pwd?|secret|changeme|example|dummy|placeholder|test|x+)$/i;
+const LOOPBACK = /^(?:localhost|127\.0\.0\.1|\[::1\])(?::|$)/;
+
+// A word that abbreviates "password" or joins it to another, as in DB_PASS and PGPASSWORD.
+const SHORT_PASSWORD = /^(?:db|ssh)?pass$|.passw(?:or)?d$/;
 
 const STAND_IN = /\{\{resolve:[^}]*\}\}|\$\{\w+\}|\barn:aws[^\s"',]*/g;
 
@@ -56,10 +65,12 @@ function withoutEnvironment(name) {
   return name.slice(0, -last.length).replace(/[_.-]+$/, '');
 }
 
+const spelledOut = (name) => (SHORT_PASSWORD.test(wordsOf(name).at(-1) ?? '') ? `${name}_password` : name);
+
 function isSecretVariableName(name) {
   if (isExempt(name)) return false;
   const stem = withoutEnvironment(name);
-  const words = wordsOf(stem);
+  const words = wordsOf(spelledOut(stem));
   const endings = words.map((_, index) => words.slice(index).join(''));
   const endsIn = (list) => endings.some((ending) => list.includes(ending));
   return /_KEY$/i.test(stem) || (endsIn(SECRET_WORDS) && !endsIn(NOT_SECRET));
@@ -82,16 +93,28 @@ function isSecretAccessKey(text) {
   return /^[0-9A-Za-z/+]{40}$/.test(text) && !isIdOrHash && !isPath(text) && looksRandom(text);
 }
 
+function isDistinctive(text) {
+  const length = Buffer.byteLength(text);
+  return length >= 16 || (length >= 8 && /\d/.test(text));
+}
+
 function isCredential([match, part = match]) {
   const text = part.replace(/^["']+|["']+$/g, '');
-  const length = Buffer.byteLength(text);
-  const isDistinctive = length >= 16 || (length >= 8 && /\d/.test(text));
-  return match.startsWith('sk-') ? looksRandom(match) : isDistinctive && !PLAIN_PATH.test(text);
+  return match.startsWith('sk-') ? looksRandom(match) : isDistinctive(text) && !PLAIN_PATH.test(text);
+}
+
+function isLogin([, user, password, host]) {
+  const isRepository = user.includes('.') && password.includes('/') && !looksRandom(password);
+  const isImage = host.startsWith('sha256:');
+  if (isRepository || isImage || NOT_PASSWORD.test(password)) return false;
+  const isSample = password === user || SAMPLE_PASSWORD.test(password) || LOOPBACK.test(host);
+  return !isSample || isDistinctive(password);
 }
 
 function hasCredential(value) {
   const text = value.replace(STAND_IN, '{}');
-  return isSecretAccessKey(text) || CREDENTIALS.some((shape) => [...text.matchAll(shape)].some(isCredential));
+  const hasLogin = [...text.matchAll(URL_LOGIN)].some(isLogin);
+  return hasLogin || isSecretAccessKey(text) || CREDENTIALS.some((shape) => [...text.matchAll(shape)].some(isCredential));
 }
 
 const isReference = (value) => value.startsWith('{{resolve:') && value.indexOf('}}') === value.length - 2;
@@ -101,8 +124,12 @@ function isSecretVariable(name, value) {
   const { length } = [...value];
   const isMixed = /\d/.test(value) && /\p{L}/u.test(value);
   const isLongEnough = length >= 16 || (length >= 8 && isMixed);
-  const namesResource = withoutEnvironment(name) !== name && PLAIN_PATH.test(value);
-  return (isSecretVariableName(name) && isLongEnough && !namesResource) || hasCredential(value);
+  const stem = withoutEnvironment(name);
+  const isVague = spelledOut(stem) !== stem; // as nginx's PROXY_PASS is
+  const namesResource = (stem !== name || isVague) && PLAIN_PATH.test(value);
+  const isAddress = isVague && value.includes('://');
+  const isSecretByName = isSecretVariableName(name) && isLongEnough && !namesResource && !isAddress;
+  return isSecretByName || hasCredential(value);
 }
 
 module.exports = { hasCredential, isReference, isSecretVariable, isSecretVariableName };

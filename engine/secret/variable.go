@@ -25,8 +25,11 @@ func InVariable(name, value string) []string {
 	length := utf8.RuneCountInString(value)
 	isMixed := strings.ContainsAny(value, "0123456789") && strings.ContainsFunc(value, unicode.IsLetter)
 	isLongEnough := length >= 16 || (length >= 8 && isMixed)
-	namesResource := withoutEnvironment(name) != name && plainPath.MatchString(value)
-	if IsSecretVariableName(name) && isLongEnough && !namesResource {
+	stem := withoutEnvironment(name)
+	isVague := spelledOut(stem) != stem // as nginx's PROXY_PASS is
+	namesResource := (stem != name || isVague) && plainPath.MatchString(value)
+	isAddress := isVague && strings.Contains(value, "://")
+	if IsSecretVariableName(name) && isLongEnough && !namesResource && !isAddress {
 		return []string{value}
 	}
 	return credentialsIn(value)
@@ -42,7 +45,19 @@ func IsSecretVariableName(name string) bool {
 		return false
 	}
 	stem := withoutEnvironment(name)
-	return SensitiveName(stem) || strings.HasSuffix(strings.ToUpper(stem), "_KEY")
+	return SensitiveName(spelledOut(stem)) || strings.HasSuffix(strings.ToUpper(stem), "_KEY")
+}
+
+// shortPassword matches a word that abbreviates "password" or joins it to another, as in DB_PASS and PGPASSWORD.
+var shortPassword = regexp.MustCompile(`^(?:db|ssh)?pass$|.passw(?:or)?d$`)
+
+// spelledOut adds the word "password" to a name whose last word stands for it.
+func spelledOut(name string) string {
+	parts := words(name)
+	if len(parts) == 0 || !shortPassword.MatchString(parts[len(parts)-1]) {
+		return name
+	}
+	return name + "_password"
 }
 
 func isExemptVariable(name string) bool {
@@ -83,12 +98,44 @@ func credentialsIn(value string) (found []string) {
 		return []string{text}
 	}
 	for _, c := range credentials {
-		found = append(found, c.distinctiveIn(text)...)
+		if !slices.Contains(c.signs, "://") {
+			found = append(found, c.distinctiveIn(text)...)
+		}
+	}
+	return append(found, urlPasswordsIn(text)...)
+}
+
+var (
+	// urlLogin captures a URL's user, password and host. The password may have an unescaped @ or /.
+	urlLogin = regexp.MustCompile(`[A-Za-z0-9]://([^/\s:"\[]*):([^\s"]+?)@([^\s@/?,"']*)(?:[\s/?,"']|$)`)
+	// notPassword matches a port with what follows it, and the syntax of placeholders.
+	notPassword = regexp.MustCompile(`^(?:\d{2,5}|\{\}|\$\w+|port)[/?,;']|^(?:\$[A-Z_]+|\$\(.*\)|[$#]?\{.*\}|<.*>|\[.*\]|%s|\*+)$`)
+	// samplePassword matches what examples have in place of a password.
+	samplePassword = regexp.MustCompile(`(?i)^(?:(?:my|your|db)?[_-]*pass(?:word)?_*|pwd?|secret|changeme|example|dummy|placeholder|test|x+)$`)
+	loopback       = regexp.MustCompile(`^(?:localhost|127\.0\.0\.1|\[::1\])(?::|$)`)
+)
+
+// urlPasswordsIn returns the passwords of URLs, unless they are as ordinary as that of postgres://postgres:postgres@db.
+func urlPasswordsIn(text string) (found []string) {
+	for _, match := range urlLogin.FindAllStringSubmatch(text, -1) {
+		user, password, host := match[1], match[2], match[3]
+		// These are ssh://github.com:acme/shop@v1 and docker://node:alpine@sha256:….
+		isRepository := strings.Contains(user, ".") && strings.Contains(password, "/") && !looksRandom(password)
+		isImage := strings.HasPrefix(host, "sha256:")
+		isSample := password == user || samplePassword.MatchString(password) || loopback.MatchString(host)
+		switch {
+		case isRepository, isImage, notPassword.MatchString(password):
+		case isSample && !IsDistinctive(password):
+		case len(password) < 8: // reports would hide such a short word wherever it occurs
+			found = append(found, ":"+password+"@")
+		default:
+			found = append(found, password)
+		}
 	}
 	return found
 }
 
-// distinctiveIn returns the secret part of each match, unless it is as ordinary as that of postgres://me:postgres@localhost.
+// distinctiveIn returns the secret part of each match, unless it is as ordinary as that of password=example.
 func (c credential) distinctiveIn(text string) (found []string) {
 	for _, match := range c.shape.FindAllStringSubmatch(text, -1) {
 		part := match[0]

@@ -33,10 +33,11 @@ func TestCommandThatNeedsASecretIsOnlyDescribed(t *testing.T) {
 	mask := strings.NewReplacer("hunter2", "***").Replace
 	for _, flag := range [][2]string{{"--context", "a=b"}, {"--parameters", "A=b"}, {"--app", "node app.js hunter2"}, {"--app", "PASSWORD=Xq7Zr41b9 node app.js"}} {
 		same := " (with the same " + flag[0] + ")"
+		afterRepair := strings.Replace(same, "--context", "--context for the deploy", 1)
 		wantCompleted(t, advice.Inputs{Flags: [][2]string{flag}, Mask: mask}, map[string]string{
 			"cdkd-action deploy A":                           "repeat your command as `deploy A`" + same,
 			"run `cdkd-action import A --resource B=c`":      "run your command as `import A --resource B=c`" + same,
-			"cdkd-action rollback A && cdkd-action deploy A": "repeat your command as `rollback A` and then as `deploy A`" + same,
+			"cdkd-action rollback A && cdkd-action deploy A": "repeat your command as `rollback A` and then as `deploy A`" + afterRepair,
 			"cdkd-action rollback A":                         "cdkd-action rollback A",
 			"aws ssm get-parameter --name hunter2":           "run the AWS CLI as `ssm get-parameter --name ***` (with the hidden value filled in)",
 		})

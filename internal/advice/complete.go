@@ -168,7 +168,7 @@ func Offer(command string, withheld ...string) string { return offer(Part{Line, 
 func offer(command Part, withheld []string) string {
 	var needs []string
 	if flags := strings.Join(withheld, ", "); flags != "" {
-		needs = append(needs, "the same "+flags)
+		needs = append(needs, "the same "+flags+lastOfChain(command.Text, withheld))
 	}
 	if hasSecret(command.Text) {
 		needs = append(needs, "the hidden value filled in")
@@ -177,6 +177,14 @@ func offer(command Part, withheld []string) string {
 		return command.String()
 	}
 	return Describe(command, needs...)
+}
+
+// lastOfChain limits --context to the deploy that follows a repair, because a repair by name refuses it.
+func lastOfChain(command string, withheld []string) string {
+	if slices.Contains(withheld, "--context") && strings.Contains(command, " && "+Command("deploy")) {
+		return " for the deploy"
+	}
+	return ""
 }
 
 // Describe tells the user how to write a command that needs more than can be printed.

@@ -20,6 +20,13 @@ import (
 // use one name in several environments. The app is not run if only stack names are given, so that
 // these commands work when the app is broken.
 func (s *step) resolveStackPaths(ctx context.Context) error {
+	if s.stacks.IgnoresContext() {
+		unused := "context has no effect, because " + string(s.in.Command) + " finds stacks by their names in state, without the app"
+		if s.hasFlag("context") {
+			return selection.Errorf("leave out --context, and name the stack as `cdkd-action state list` shows it", "--%s", unused)
+		}
+		s.log.Info().Msg(unused) // a workflow may give every step the same context
+	}
 	fromState := s.stacks.Source == ci.FromState
 	inEnvironment := fromState && s.stacks.Environment() != ""
 	// Drift can compare the stacks of several regions, for which it needs the app.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
@@ -33,6 +34,12 @@ func DefaultName(path string) string { return strings.ReplaceAll(path, "/", "-")
 // HasStack reports whether an entry selects a stack or nested stack of the app.
 func HasStack(app *assembly.Assembly, entry string) bool {
 	return nestedStacksByName(app)[entry] != nil || slices.ContainsFunc(app.Stacks, func(stack *assembly.Stack) bool { return stack.Matches(entry) })
+}
+
+// IgnoresContext reports whether a command that changes stacks was given context, but finds them without the app.
+func (s Selection) IgnoresContext() bool {
+	readsApp := s.Source != ci.FromState || s.Chosen != nil || s.HasPaths() || s.DestroysRemoved()
+	return len(s.Context) > 0 && !s.ReadOnly && !readsApp
 }
 
 // A Match is the stacks and nested stacks of the app that the entries select.

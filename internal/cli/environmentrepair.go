@@ -30,7 +30,7 @@ func (s *step) resolveInEnvironment(ctx context.Context) error {
 		s.log.Info().Msg(report.Line("continuing without the app: " + s.firstLine(err)))
 	case needsApp || slices.ContainsFunc(s.stacks.Entries, func(entry string) bool { return selection.HasStack(app, entry) }):
 		match, _ := s.stacks.Match(app) // selectInApp reports the error
-		if names := match.NamesOutside(s.stacks.Region); names != nil && !needsApp {
+		if names := match.NamesOutside(s.stacks.Region); names != nil && !needsApp && mayBeStored(ctx, s.engine, names, s.stacks.Region) {
 			return s.selectStored(ctx, names, true) // in that region, the name may be another environment's
 		}
 		return s.selectInApp(ctx, app)
@@ -87,6 +87,15 @@ func statusesOf(ctx context.Context, e *engine.Engine, names []string, region st
 		refs = append(refs, state.Ref{Stack: name, Region: region})
 	}
 	return e.Statuses(ctx, refs)
+}
+
+// mayBeStored reports whether each stack has state in a region. A failed listing must not prevent a repair.
+func mayBeStored(ctx context.Context, e *engine.Engine, names []string, region string) bool {
+	stored, err := e.StateListDestroyable(ctx)
+	isAbsent := func(name string) bool {
+		return !slices.ContainsFunc(stored, func(ref state.Ref) bool { return ref.Stack == name && ref.Region == region })
+	}
+	return err != nil || !slices.ContainsFunc(names, isAbsent)
 }
 
 // storedRegion returns the region of stacks whose environment declares none.

@@ -81,6 +81,44 @@ func TestCopyThatAVariableNamesIsNoRename(t *testing.T) {
 	}
 }
 
+func TestCopyThatDependsOnTheJobIsNoRenameOrChangedRegion(t *testing.T) {
+	const (
+		api      = "dev@A/us-east-1:Api=Orders,Log30"
+		inEurope = "dev@A/eu-west-1:Api=Orders,Log30"
+		fixed    = `"region": "us-east-1"`
+	)
+	named := func(name string) string { return "dev@A/us-east-1:" + name + "=Orders,Log30" }
+	for name, tt := range map[string]struct {
+		deployed, app, entry, variables string
+		refused                         bool
+	}{
+		"another person's copy":          {named("Api-runner"), named("Api-alice"), fixed, "USER=alice", false},
+		"a copy of the shared stack":     {api, named("JaneDoeApi"), fixed, "DEVELOPER=jane.doe", false},
+		"a renamed copy":                 {named("Api-alice"), named("Movies-alice"), fixed, "USER=alice", true},
+		"a name that a variable has":     {api, named("Movies"), fixed, "PROJECT=movies", true},
+		"the environment's name":         {api, named("Api-dev"), fixed, "STAGE=dev", true},
+		"a version":                      {api, named("Api2"), fixed, "SHLVL=2", true},
+		"a region from a variable":       {api, inEurope, `"region": "${REGION}"`, "", false},
+		"the job's region":               {api, inEurope, `"variables": {}`, "AWS_REGION=eu-west-1", false},
+		"a region that the app reads":    {api, inEurope, fixed, "TARGET=eu-west-1", false},
+		"a region that the app changed":  {api, inEurope, fixed, "", true},
+		"a region that the file changed": {api, inEurope, `"region": "eu-west-1"`, "AWS_REGION=eu-west-1", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPullWorld(t)
+			w.hub.Push("main", merged, "")
+			w.deployed(tt.deployed, "A")
+			w.write("cdkd-environments.json", `{"environments": [{"name": "dev", `+tt.entry+`}]}`)
+			w.synth("cdk.out", tt.app)
+			w.env = append(w.env, strings.Fields(tt.variables)...)
+			with := map[string]string{"command": "diff", "app": "cdk.out", "stacks": "dev/**", "role-arn": roleIn("A"), "comment": "off"}
+			if log, passed := w.step(with, "push"); passed == tt.refused || strings.Contains(log, "its data stays in") != tt.refused {
+				t.Errorf("passed: %t; want a refusal: %t:\n%s", passed, tt.refused, log)
+			}
+		})
+	}
+}
+
 func TestCheckOfAChangedRegionAdvisesTheLabelAndNoDestroy(t *testing.T) {
 	const base = "prod@B/us-east-1:Api=Orders"
 	w := newPullWorld(t)

@@ -2,19 +2,28 @@ package cli
 
 import (
 	"context"
+	"os"
+	"strings"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/scaffold"
 )
 
 // ownsFormer reports whether a stack that has left the app can only be of this app and of one environment.
 func (s *step) ownsFormer(ctx context.Context, environment string, former engine.StackStatus) bool {
-	if s.stacks.IsOtherCopy(environment, former.Stack, s.surface.Getenv) {
+	guard := s.guard()
+	inFile, _ := readEnvironments(s.path(environments.File)) // chooseEnvironments has reported the error
+	variables := map[string]string{}
+	for _, entry := range os.Environ() {
+		name, text, _ := strings.Cut(entry, "=")
+		variables[name] = text
+	}
+	if guard.IsOtherCopy(environment, former.Stack, inFile, variables) {
 		return false
 	}
-	guard := s.guard()
 	if !guard.InWorkflow {
 		guard.Caller.Repository, guard.Directory = scaffold.Locate(ctx, guard.Directory)
 	}

@@ -40,24 +40,6 @@ func Rivals(all []Environment, own Environment, stack Stored) (names []string) {
 	return names
 }
 
-// IsOtherCopy reports whether a stack may be the environment's under another value of a variable that it reads,
-// as Api-ci is if the app now has Api-alice. app has the names of the environment's stacks. e must be unresolved.
-func (e Environment) IsOtherCopy(stack string, app []string, getenv func(string) string) bool {
-	for _, settings := range []map[string]string{e.Context, e.Variables} {
-		for _, setting := range settings {
-			variable, ok := Reference(setting)
-			if !ok {
-				continue
-			}
-			hasValue := func(name string) bool { return strings.Contains(words(name), words(getenv(variable))) }
-			if slices.ContainsFunc(app, hasValue) && !hasValue(stack) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 func mayEqual(declared, actual string) bool {
 	return declared == "" || actual == "" || declared == actual
 }

@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -52,17 +53,25 @@ func (g Guard) OwnsFormer(environment string, status engine.StackStatus) bool {
 	return g.checkDeployer(job, status) == nil
 }
 
-// IsOtherCopy reports whether a stack that the app lacks may only be named after another value of a variable,
-// such as a person's or a branch's name.
-func (s Selection) IsOtherCopy(environment, stack string, getenv func(string) string) bool {
-	var names []string
-	for _, known := range s.Known {
-		if known.Environment == environment {
-			names = append(names, known.Name)
-		}
+// IsOtherCopy reports whether a stack that the app lacks may only be a copy for another value of a variable, such
+// as a person's name or a matrix's region. inFile has the environments as written, which an assembly does not keep.
+func (g Guard) IsOtherCopy(environment, stack string, inFile []environments.Environment, variables map[string]string) bool {
+	all := slices.Concat(inFile, g.Declared)
+	i := slices.Index(environments.Names(all), environment)
+	if i < 0 {
+		return false
 	}
-	i := slices.Index(environments.Names(s.Declared), environment)
-	return i >= 0 && s.Declared[i].IsOtherCopy(stack, names, getenv)
+	var names []string
+	for _, known := range g.Known {
+		if known.Environment != environment {
+			continue
+		}
+		if known.Name == stack {
+			return all[i].MayVaryRegion(cmp.Or(known.Region, g.Place.Region), g.Place.Region, variables)
+		}
+		names = append(names, known.Name)
+	}
+	return all[i].IsOtherCopy(stack, names, variables)
 }
 
 // otherOwner returns the environment to which a renamed stack belongs instead of its successor's, or "".

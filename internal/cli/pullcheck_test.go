@@ -171,7 +171,9 @@ func TestCheckDistrustsABaseFromAnEditedWorkflow(t *testing.T) {
 
 	const renamed = "dev@A:Api=Orders,Log30 prod@B:Api~Other=Orders,Log30"
 	propose(renamed, "old\n")
-	w.want(false, "data stores of prod/Api start empty", "looks renamed")
+	w.want(false, "data stores of prod/Api start empty", "looks renamed", `its data stays in Api\.Orders`, "!dev/Api/Orders")
+	propose(renamed, "") // the first workflows
+	w.want(false, "looks renamed", `its data stays in Api\.Orders`)
 
 	w.fork = true
 	w.push()

@@ -40,6 +40,9 @@ func (g *Segment) Remember(before *Record) {
 	if before.ExportNames != nil {
 		g.PreviousOutputs.Set("exportNames", value.FromStrings(before.ExportNames))
 	}
+	if before.OutputOrigins.Len() > 0 {
+		g.PreviousOutputs.Set("outputOrigins", before.OutputOrigins)
+	}
 	w := writer{g.PreviousReads}
 	w.list("imports", importObjects(before.Imports))
 	w.outputReads(before.OutputReads)
@@ -49,7 +52,7 @@ func (g *Segment) Remember(before *Record) {
 func (g *Segment) Restore(r *Record) {
 	if g.PreviousOutputs != nil {
 		r.Outputs, _ = g.PreviousOutputs.Value("outputs").(*value.Object)
-		r.ExportNames = parseExportNames(g.PreviousOutputs)
+		r.ExportNames, r.OutputOrigins = parseExportNames(g.PreviousOutputs), g.PreviousOutputs.Object("outputOrigins")
 	}
 	if g.PreviousReads != nil {
 		in := reader{g.PreviousReads, "", new([]string)}

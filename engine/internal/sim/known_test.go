@@ -3,7 +3,6 @@ package sim
 import (
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/engine/result"
@@ -20,12 +19,6 @@ var knownFailures = []struct {
 		return v.is(deployStuck, missing) && slices.ContainsFunc(v.processes, func(p *process) bool {
 			return p.command == "destroy" && p.fault.kind == cancelLate && p.faultedCall != nil && p.faultedCall.operation == "PutObject" &&
 				filepath.Base(p.faultedCall.subject) == stateFile && p.result != nil && p.result.Outcome == result.Success
-		})
-	}},
-	{"output-keeps-id-of-deleted-resource", func(v *violation) bool {
-		output := outputNames["id"]
-		return v.is(wrongValue) && strings.HasPrefix(v.detail, output+"Reader.Value ") && slices.ContainsFunc(v.processes, func(p *process) bool {
-			return p.result != nil && strings.Contains(p.printed(), "output "+output+" keeps its old value")
 		})
 	}},
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// An output is outdated if it cannot be resolved after a change of a resource that it reads.
+// An output is outdated if it cannot be resolved after a change of a resource that it reads, or if it no
+// longer reads the resource that its value came from.
 
 // mayBeRead reports whether the state of another stack, in any account of the run, records that it reads an
 // output. Unreadable state counts. Templates do not, because a new reader must not get an outdated value.
@@ -39,7 +40,7 @@ func recordsRead(ctx context.Context, env *run.Env, read state.OutputRead) (bool
 	return slices.ContainsFunc(stacks, func(s state.Surveyed) bool { return s.Err != nil || slices.Contains(s.Record.OutputReads, read) }), err
 }
 
-const returnAttribute = "make the handler return the attribute, or change the output, and deploy again"
+const returnAttribute = "make the handler return the attribute and change a property of the resource, or change the output, and deploy again"
 
 // omittedByHandler returns the cause of err if that is an attribute that a custom resource lacks, or nil.
 func omittedByHandler(err error) *planner.NoAttributeError {

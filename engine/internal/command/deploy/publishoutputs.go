@@ -30,7 +30,7 @@ func (d *deployer) publishOutputs(ctx context.Context, h hold) error {
 		err = cp.State.FlushOrFail()
 	}
 	if err != nil {
-		cp.Inventory.Apply(inventory.OutputsSet{Values: old.Outputs, ExportNames: old.ExportNames}, storedHold(old))
+		cp.Inventory.Apply(inventory.OutputsOf(old), storedHold(old))
 		return err
 	}
 	d.published = true

@@ -82,7 +82,7 @@ func (g *goal) restoreOutputs() error {
 			outputs.Set(name, v)
 		}
 	}
-	g.stack.Commit(inventory.OutputsSet{Values: outputs, ExportNames: g.before.ExportNames})
+	g.stack.Commit(inventory.OutputsSet{Values: outputs, ExportNames: g.before.ExportNames, Origins: g.before.OutputOrigins})
 	if err := g.stack.State.FlushOrFail(); err != nil {
 		g.progress.report(&state.Operation{}, fmt.Errorf("its outputs could not be restored, so its new resources were not deleted: %w", err))
 		return err

@@ -207,7 +207,7 @@ func (e *Edit) copyHeaders(app App) {
 				new.NestedName = cmp.Or(old.NestedName, name)
 			}
 			new.Outputs, new.ExportNames, new.Imports, new.OutputReads = old.Outputs, old.ExportNames, old.Imports, old.OutputReads
-			new.Orphans, new.TerminationProtection, new.ValuesRead = old.Orphans, old.TerminationProtection, nil
+			new.OutputOrigins, new.Orphans, new.TerminationProtection, new.ValuesRead = old.OutputOrigins, old.Orphans, old.TerminationProtection, nil
 			new.FormerNames = slices.DeleteFunc(slices.Clone(old.FormerNames), func(former string) bool { return former == new.StackName })
 		}
 	}
@@ -218,7 +218,7 @@ func (e *Edit) clearHeaders() {
 	for _, r := range e.Renames {
 		for _, name := range e.After.stacksOf(r.From) {
 			old := e.record(name)
-			old.Outputs, old.ExportNames, old.Imports, old.OutputReads = nil, []string{}, nil, nil
+			old.Outputs, old.ExportNames, old.OutputOrigins, old.Imports, old.OutputReads = nil, []string{}, nil, nil, nil
 			old.Orphans, old.TerminationProtection, old.ValuesRead, old.FormerNames = nil, false, nil, nil
 		}
 	}

@@ -40,10 +40,17 @@ func (t Described) apply(v *Inventory) {
 type OutputsSet struct {
 	Values      *value.Object
 	ExportNames []string
+	Origins     *value.Object // see [state.Record.OutputOrigins]
+}
+
+// OutputsOf returns the transition that restores the outputs of r.
+func OutputsOf(r *state.Record) OutputsSet {
+	return OutputsSet{Values: r.Outputs, ExportNames: r.ExportNames, Origins: r.OutputOrigins}
 }
 
 func (t OutputsSet) apply(v *Inventory) {
-	v.current.record.Outputs, v.current.record.ExportNames = t.Values, t.ExportNames
+	r := v.current.record
+	r.Outputs, r.ExportNames, r.OutputOrigins = t.Values, t.ExportNames, t.Origins
 }
 
 // OutputsRestored restores the outputs and cross-stack references that were saved in Segment, one
@@ -99,7 +106,7 @@ type TeardownStarted struct{}
 
 func (TeardownStarted) apply(v *Inventory) {
 	r := v.current.record
-	r.Outputs, r.ExportNames = &value.Object{}, []string{}
+	r.Outputs, r.ExportNames, r.OutputOrigins = &value.Object{}, []string{}, nil
 	v.emptying = true
 }
 

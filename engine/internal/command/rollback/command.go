@@ -83,7 +83,7 @@ func (s *Stack) Command(ctx context.Context, opt Options) error {
 	in := scope{orphan: opt.Orphan, revertFailed: opt.RevertFailed}
 	p, err := s.plan(reads, record, journal, in, nil)
 	s.prover.SetDesired(&app.Desired{Plan: p})
-	if err != nil || s.family.outlook.refuseBrokenReferences(s.report) || !s.confirm(p, journal, opt) {
+	if err != nil || s.family.outlook.refuseBrokenReferences(s.report) || !s.confirm(reads, p, journal, opt) {
 		return err
 	}
 	if err := s.settler.Unconfirmed.SetAsideForRollback(reads, journal); err != nil {
@@ -134,6 +134,7 @@ func (s *Stack) Preview(ctx context.Context, opt Options, unfinished bool) error
 	if err != nil || s.family.outlook.refuseBrokenReferences(s.report) {
 		return err
 	}
+	s.family.outlook.foreseeHeldStores(ctx)
 	s.report.Observe(run.Event{Kind: run.StackPlanned, Plan: p})
 	for _, text := range s.family.outlook.warnings(s.report) {
 		s.report.Warn("%s", text)
@@ -169,7 +170,10 @@ func (s *Stack) lockAndRead(ctx context.Context, wait time.Duration) (checkpoint
 }
 
 // confirm shows the plan and reports whether to carry it out.
-func (s *Stack) confirm(p *plan.Plan, journal *state.Journal, opt Options) bool {
+func (s *Stack) confirm(ctx context.Context, p *plan.Plan, journal *state.Journal, opt Options) bool {
+	if opt.Consent != nil {
+		s.family.outlook.foreseeHeldStores(ctx)
+	}
 	s.report.Observe(run.Event{Kind: run.StackPlanned, Plan: p})
 	for _, segment := range journal.Segments {
 		if segment.RoleARN != "" && segment.RoleARN != s.stack.Run.Env.Config.RoleARN {

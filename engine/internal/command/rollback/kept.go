@@ -14,19 +14,18 @@ import (
 // A runIn identifies what one run did to the resource at a path.
 type runIn struct{ runID, path string }
 
-// noteUpdates remembers the run's updates that can send data to a store. Those of a nested stack take the place of
+// noteUpdates remembers a run's updates that can send data to a store. Those of a nested stack take the place of
 // its parent's update of it, which only passes parameters.
-func (g *goal) noteUpdates() {
-	f := g.owner.family
+func (f *family) noteUpdates(s *Stack, runID string, operations []*state.Operation) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, op := range slices.Concat(g.operations, g.failed) {
+	for _, op := range operations {
 		if op.ChangeType == state.OpUpdate && op.Previous != nil && !restype.OnlyGrants(op.ResourceType) {
-			f.updates[op] = runIn{g.scope.runID, g.owner.pathOf(op.LogicalID)}
+			f.updates[op] = runIn{runID, s.pathOf(op.LogicalID)}
 		}
 	}
-	if parent := g.owner.parent; parent != nil {
-		f.inspected.Add(runIn{g.scope.runID, parent.pathOf(g.stack.Target.ParentLogicalID)})
+	if s.parent != nil {
+		f.inspected.Add(runIn{runID, s.parent.pathOf(s.stack.Target.ParentLogicalID)})
 	}
 }
 

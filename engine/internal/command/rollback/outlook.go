@@ -25,6 +25,10 @@ type outlook struct {
 	failedUpdates []string  // the paths of all updates that are known to have failed
 	restorations  []restoration
 	survivors     []*state.Resource
+
+	stacks []plannedStack // each stack precedes those nested in it
+	// kept and deletedIfEmpty are set by [outlook.foreseeHeldStores].
+	kept, deletedIfEmpty []located
 }
 
 // located is a resource in a stack or one of its nested stacks.
@@ -59,8 +63,9 @@ func list(resources []located) string {
 	return strings.Join(names, ", ")
 }
 
-// add adds the consequences of one stack's plan.
+// add adds the consequences of one stack's plan. Its nested stacks must be added first.
 func (o *outlook) add(s *Stack, p *plan.Plan, record *state.Record, journal *state.Journal, in scope) {
+	o.stacks = slices.Insert(o.stacks, 0, plannedStack{s, p, record, journal})
 	oldest := map[string]*state.Resource{}
 	for _, segment := range slices.Backward(journal.Segments) {
 		for _, op := range segment.Failed {
@@ -152,14 +157,17 @@ func (o *outlook) warnings(report *run.Reporter) (all []string) {
 			all = append(all, fmt.Sprintf(format, list(resources)))
 		}
 	}
-	if o.stores != nil {
+	deleted, deletedIfEmpty, kept := o.storesByFate()
+	if deleted != nil {
 		var paths []string
-		for _, store := range o.stores {
+		for _, store := range deleted {
 			paths = append(paths, store.path())
 		}
-		all = append(all, fmt.Sprintf("the rollback deletes these data stores and their data, unless a resource that it leaves unchanged uses them, or an update has let users write to them: %s. To keep them, add `--orphan %s`",
-			list(o.stores), strings.Join(paths, ",")))
+		all = append(all, fmt.Sprintf("the rollback deletes these data stores and their data, unless a resource that it leaves unchanged uses them: %s. To keep them, add `--orphan %s`",
+			list(deleted), strings.Join(paths, ",")))
 	}
+	add("the release may have served traffic, so the rollback deletes these new data stores only if they are empty: %s", deletedIfEmpty)
+	add("the release may have served traffic, so the rollback keeps these data stores in the stack, with the resources that they use: %s", kept)
 	add("the rollback cannot restore these resources, which the deploy deleted: %s", o.deleted)
 	add("these resources have pending operations, so their rollback is undecided until it runs: %s", slices.DeleteFunc(slices.Clone(o.pending), func(l located) bool {
 		return slices.Contains(o.failedUpdates, l.path())

@@ -3,13 +3,14 @@ package awssdk
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/provider"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Some update calls replace all settings, including one that teams change outside the app, such as the state
@@ -42,9 +43,18 @@ func preserving(read func(context.Context, *provider.Request) (string, error), b
 
 func adviceOnPreserved(r *provider.Request, property string) string {
 	if r.Properties.Has(property) {
-		return "to restore the app's, run `drift --revert`"
+		return "to restore the app's, run " + advice.Code(revertCommand(r))
 	}
 	return "to change it, declare it in the app"
+}
+
+// revertCommand reverts the drift of only r's resource.
+func revertCommand(r *provider.Request) string {
+	resource := r.LogicalID
+	if stackname.Nested(r.Stack.Name) {
+		resource = r.Stack.Name + ":" + resource
+	}
+	return advice.Command("drift", stackname.Top(r.Stack.Name), "--revert", "--declared-only", "--resource", resource)
 }
 
 // withPreserved returns a copy of r that sends a live value. r itself is the source of what state stores.
@@ -55,18 +65,12 @@ func withPreserved[V string | *value.Object](r *provider.Request, live V) *provi
 	return &changed
 }
 
-var errEncrypted = errors.New("it is encrypted")
-
 // tolerateUnread filters the error of reading a preserved property. A role that may update the resource but
 // not read it must still deploy, and the update itself reports a resource that is gone.
 func tolerateUnread(r *provider.Request, err error) error {
-	if !provider.AccessDenied(err) && !errors.Is(err, errEncrypted) {
+	if !provider.AccessDenied(err) {
 		return ignoreNotFound(err, []string{"ResourceNotFoundException"})
 	}
-	text := fmt.Sprintf("could not read its %s, so this update overwrites any that was set outside the app: %v", catalog.Of(r.Type).Preserved, err)
-	if r.Type == "AWS::SSM::Parameter" {
-		text += "; to find the earlier value, run `aws ssm get-parameter-history --with-decryption --name " + r.PhysicalID + "`"
-	}
-	warn(r, text)
+	warn(r, fmt.Sprintf("could not read its %s, so this update overwrites any that was set outside the app: %v", catalog.Of(r.Type).Preserved, err))
 	return nil
 }

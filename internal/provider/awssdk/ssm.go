@@ -2,7 +2,6 @@ package awssdk
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -104,25 +103,6 @@ func parameter() provider.Resource {
 		Lookup:       provider.OneByOne(ssmHolder(types.ResourceTypeForTaggingParameter)),
 		LookupProves: true,
 	}
-}
-
-// parameterValue reads a parameter without decrypting it. It uses the action that drift detection needs too.
-func parameterValue(ctx context.Context, r *provider.Request) (string, error) {
-	out, err := ssmClient(r.Session).GetParameters(ctx, &ssm.GetParametersInput{Names: []string{r.PhysicalID}})
-	switch {
-	case err != nil, len(out.Parameters) == 0:
-		return "", err
-	case out.Parameters[0].Type == types.ParameterTypeSecureString && text(r.Properties, "Type") != "SecureString":
-		return "", errSecureString
-	case out.Parameters[0].Type == types.ParameterTypeSecureString:
-		return "", errEncrypted
-	}
-	return aws.ToString(out.Parameters[0].Value), nil
-}
-
-var errSecureString = &advisedError{
-	errors.New("the parameter was changed to a SecureString outside the app, and this update would overwrite it"),
-	"revert this change, or change the parameter's Value in the app to overwrite it",
 }
 
 var associationInput = provider.Shape[ssm.CreateAssociationInput](func(v any) any {

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
+	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -98,7 +99,7 @@ func TestUpdateKeepsASettingThatWasChangedOutsideTheApp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a := s.deployAndSet(t)
-			a.wantWarning(a.try(s.is(s.declared), description("edited")), "drift --revert")
+			a.wantWarning(a.try(s.is(s.declared), description("edited")), "`cdkd-action drift Slow --revert --declared-only --resource It`")
 			a.wantInAWS(s.get(a), s.byHand)
 
 			a.failAndRollBack(s.is(s.declared), description("rolled back"))
@@ -110,7 +111,7 @@ func TestUpdateKeepsASettingThatWasChangedOutsideTheApp(t *testing.T) {
 				t.Errorf("state has the live value: %v", row)
 			}
 
-			if run := a.drift(revert); run.Outcome.ExitCode() != 0 {
+			if run := a.drift(engine.DriftOptions{Mode: result.DriftRevert, DeclaredOnly: true, Resources: []string{"It"}}); run.Outcome.ExitCode() != 0 {
 				t.Fatalf("drift --revert: %s %s", run.Message, reported(run))
 			}
 			a.wantInAWS(s.get(a), s.declared)
@@ -169,6 +170,32 @@ func TestUpdateRefusesAParameterThatBecameASecureString(t *testing.T) {
 	// Both remedies work.
 	a.Want(a.try(s.is(s.declared)), result.NoChange)
 	a.wantInAWS(s.get(a), s.byHand)
+	a.release(s.is(s.own), description("edited"))
+	a.wantInAWS(s.get(a), s.own)
+}
+
+func TestUpdateRefusesToOverwriteASecureStringThatWasFilledIn(t *testing.T) {
+	t.Parallel()
+	s := liveSettings["parameter"]
+	a := newAdopter(t, sandbox.Moto, s.typ, `"Name": "it", "Type": "SecureString"`)
+	a.release(s.is(s.declared))
+	a.wantWarning(a.try(s.is(s.declared), description("first")), "")
+
+	putParameter(a, ssmtypes.ParameterTypeSecureString)
+	a.Want(a.try(s.is(s.declared), description("edited")), result.Failed)
+	a.WantSettled()
+	a.wantInAWS(s.get(a), s.byHand)
+	if stored := enginetest.Must(a.SavedState().Marshal()); strings.Contains(a.Output.String()+string(stored), s.byHand) {
+		t.Errorf("the log or state has the live value:\n%s\n%s", &a.Output, stored)
+	}
+
+	denial := a.AddFault(sandbox.Fault{Action: s.read, Mentions: "WithDecryption", Status: 400, Code: "AccessDeniedException"})
+	a.Want(a.try(s.is(s.declared), description("edited")), result.Failed)
+	a.RemoveFault(denial)
+	a.wantInAWS(s.get(a), s.byHand)
+
+	// Both remedies work.
+	a.Want(a.try(s.is(s.declared), description("first")), result.NoChange)
 	a.release(s.is(s.own), description("edited"))
 	a.wantInAWS(s.get(a), s.own)
 }

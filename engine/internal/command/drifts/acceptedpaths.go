@@ -53,7 +53,8 @@ func stillAccepted(previous, row *state.Resource, baseline *value.Object) (paths
 	}
 	for _, path := range row.Accepted() {
 		was, is := staterow.Member(previous.Observed, path), staterow.Member(baseline, path)
-		unchanged := is != nil && (previous.Observed == nil || was == state.Masked || value.Equal(was, is))
+		wasUnknown := previous.Observed == nil || was == state.Masked
+		unchanged := is != nil && (wasUnknown || value.Equal(was, is))
 		if unchanged || keepsAcceptedIndexes(previous, row, path[0]) {
 			paths = append(paths, path)
 		}

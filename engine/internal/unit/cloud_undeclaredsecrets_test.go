@@ -19,3 +19,10 @@ func TestDeclaredDocumentThatAWSReturnsAsTextIsNotMasked(t *testing.T) {
 		}
 	}
 }
+
+func TestVariableIsMaskedBesideADeclaredOneWithAShorterName(t *testing.T) {
+	found := value.NewObject("ConnectionString", "postgres://shop:Xq7Zr41b9Lw4Tn8R@db.example.com/shop")
+	if got := cloud.MaskUndeclared(found, value.NewObject("Connection", "pooled")); got.String("ConnectionString") != secret.Masked {
+		t.Errorf("got %s, want a mask", value.JSON(got))
+	}
+}

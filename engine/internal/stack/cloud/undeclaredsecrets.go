@@ -1,8 +1,6 @@
 package cloud
 
 import (
-	"strings"
-
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -46,8 +44,10 @@ func mapUndeclaredSecrets(found, declared *value.Object, edit func(text string) 
 // declaresSourceOf reports whether a member is the text of a document that is declared in another form, as
 // DefinitionString is for Definition or DefinitionS3Location. Such code often looks like an assignment of a token.
 func declaresSourceOf(declared *value.Object, name string) bool {
-	document := strings.TrimSuffix(name, "String")
-	return declared.Has(document) || declared.Has(document+"S3Location")
+	if name == "DefinitionString" {
+		name = "Definition"
+	}
+	return declared.Has(name) || declared.Has(name+"S3Location")
 }
 
 // RememberOverwritten keeps a state entry's Overwritten field, with its secrets in plain text, for a rollback in

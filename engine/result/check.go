@@ -9,6 +9,8 @@ type Check struct {
 	Gaps []Gap
 	// Unassigned has the display names of the stacks that the pull request adds and no job deploys.
 	Unassigned []string
+	// HasTargets says that the jobs are those of named environments. The engine does not set it.
+	HasTargets bool
 	// Jobs has the display names of each deploy job's stacks.
 	Jobs [][]string
 }

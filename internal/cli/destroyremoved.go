@@ -12,10 +12,11 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/selection"
 )
 
-// This file has state destroy with allowed-stacks, in which a person names a stack that has left the app.
+// This file has state destroy with allowed-stacks or target, in which a person names a stack that has left the app.
 
 func (s *step) destroyRemoved(ctx context.Context) error {
 	app, err := s.wholeApp(ctx)
@@ -25,7 +26,10 @@ func (s *step) destroyRemoved(ctx context.Context) error {
 	removed := engine.RemovedStack{
 		Name: strings.TrimPrefix(s.stacks.Entries[0], s.stacks.Prefix()), Region: s.stacks.Region, ApprovedPlan: s.in.ApprovedPlan, App: app,
 		Admit: func(status engine.StackStatus) error {
-			return cmp.Or(s.guard().CheckRemoved(app, status), s.checkBranch(status))
+			if err := cmp.Or(s.guard().CheckRemoved(app, status), s.checkBranch(status)); err != nil {
+				return err
+			}
+			return selection.CheckReleased(status, s.engine.Statuses(ctx, s.guard().ReleasedWith(app, status)))
 		},
 	}
 	if removed.Region == "" && s.stacks.Environment() != "" {
@@ -52,7 +56,7 @@ func (s *step) wholeApp(ctx context.Context) ([]*assembly.Stack, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range s.stacks.Declared {
+	for _, e := range environments.InWorkflows(s.stacks.Declared) {
 		if !slices.ContainsFunc(app.Environments, func(in assembly.Environment) bool { return in.Name == e.Name }) {
 			return nil, selection.RemovalErrorf("synthesize every environment, and set app to that assembly", "the assembly lacks the environment %s, which may declare the stack", e.Name)
 		}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/environments"
@@ -23,9 +24,20 @@ import (
 
 // chooseEnvironments completes s.stacks, before the app runs and before any request.
 func (s *step) chooseEnvironments() (err error) {
-	project := selection.Project{HasAssembly: s.givenAssembly() != "", RegionIsCopy: copiesRegion(s.surface.Getenv, s.in.StackRegion), Getenv: s.surface.Getenv}
-	if s.stacks.UsesEnvironments() {
-		project.Declared, project.Invalid = s.declaredEnvironments()
+	getenv := s.surface.Getenv
+	project := selection.Project{
+		HasAssembly: s.givenAssembly() != "", RegionIsCopy: copiesRegion(getenv, s.in.StackRegion), Getenv: getenv,
+		InWorkflow: s.surface.InStep(), Dispatched: getenv("GITHUB_EVENT_NAME") == "workflow_dispatch",
+	}
+	isPreview := project.HasAssembly && assembly.IsPreview(s.givenAssembly()) && !s.runs(ci.StateList)
+	if s.in.Targets != nil || (s.stacks.UsesEnvironments() && !isPreview) {
+		project.File, project.Invalid = readEnvironments(s.path(environments.File))
+	}
+	if s.stacks.UsesEnvironments() && !isPreview && project.Invalid == nil {
+		project.Declared, project.Invalid = s.declaredEnvironments(withOwnSyntheses(project.File))
+	}
+	if s.in.Targets != nil && s.in.OnlyNewChanges {
+		project.DefaultBranch = github.NewHistory(getenv, github.Options{}).DefaultBranch()
 	}
 	s.stacks, err = selection.Choose(s.in, project)
 	if s.stacks.DefaultRegion != "" {
@@ -62,20 +74,23 @@ func readEnvironments(file string) ([]environments.Environment, error) {
 	return all, nil
 }
 
+// withOwnSyntheses returns the entries of a file, unless they only name parts of one synthesis.
+func withOwnSyntheses(file []environments.Environment) []environments.Environment {
+	if environments.AreParts(file) {
+		return nil
+	}
+	return file
+}
+
 // declaredEnvironments returns the environments of the app, which an existing assembly overrides.
-func (s *step) declaredEnvironments() ([]environments.Environment, error) {
-	dir, file := s.givenAssembly(), s.path(environments.File)
+func (s *step) declaredEnvironments(inFile []environments.Environment) ([]environments.Environment, error) {
+	dir := s.givenAssembly()
 	if dir == "" || s.runs(ci.StateList) {
-		return readEnvironments(file)
-	}
-	if assembly.IsPreview(dir) {
-		return nil, nil
-	}
-	inFile, err := readEnvironments(file)
-	if err != nil {
-		return nil, err
+		return inFile, nil
 	}
 	switch synthesized, unreadable := assembly.EnvironmentsIn(dir); {
+	case synthesized != nil && s.stacks.Source == ci.FromApp && s.in.EarlierCommit != "":
+		return selection.Synthesized(synthesized, inFile), s.stacks.CheckSynthesized(synthesized)
 	case synthesized != nil:
 		return selection.Synthesized(synthesized, inFile), nil
 	case s.stacks.Source == ci.FromState && !s.stacks.HasPaths():
@@ -90,7 +105,7 @@ func (s *step) declaredEnvironments() ([]environments.Environment, error) {
 // which environment it is for, and its stacks would go to the account and region of the shell.
 func checkOrdinaryAssembly(dir string, hasFile bool) error {
 	parent := filepath.Join(dir, "..")
-	_, missing := os.Stat(filepath.Join(parent, environments.File))
+	beside, invalid := readEnvironments(filepath.Join(parent, environments.File))
 	around, _ := assembly.EnvironmentsIn(parent) // an ordinary directory has no manifest
 	isFolder := slices.ContainsFunc(around, func(e assembly.Environment) bool { return sameFile(e.Dir, dir) })
 	next := "leave out app, so that the command runs the app for its environment; or use the assembly of the synth action, or of this program's synth command"
@@ -98,7 +113,7 @@ func checkOrdinaryAssembly(dir string, hasFile bool) error {
 	case isFolder:
 		next = "set app to " + parent + ", and select stacks with their environment's prefix"
 	case hasFile:
-	case missing == nil:
+	case invalid != nil || withOwnSyntheses(beside) != nil:
 		next = "set working-directory to " + parent + ", and " + next
 	default:
 		return nil

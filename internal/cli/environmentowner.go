@@ -28,7 +28,11 @@ func (s *step) checkStacksAreOwn(ctx context.Context, own environments.Environme
 	for _, stack := range stacks {
 		rivals = append(rivals, environments.Rivals(s.stacks.Placed, own, environments.Stored{Name: stack.Name, Account: stack.AccountID, Region: stack.Region, FromPath: true})...)
 	}
-	for _, e := range s.stacks.Declared {
+	others := s.stacks.Declared
+	if s.surface.InStep() {
+		others = environments.InWorkflows(others)
+	}
+	for _, e := range others {
 		// An environment without a region is in that of the shell, which own's region has replaced.
 		if !slices.Contains(rivals, e.Name) || (e.Region == "" && own.Region != "") {
 			continue

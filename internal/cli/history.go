@@ -29,10 +29,8 @@ func (s *step) events(ctx context.Context) error {
 		return s.refuse(err)
 	}
 	paths, stack := s.newPathFinder(), state.Ref{Stack: h.Stack, Region: h.Region}
-	if s.stacks.Allowed != nil && s.stacks.Chosen == nil { // its record may name an excluded Stage
-		if err := s.guard().CheckAllowed(s.engine.Status(ctx, stack)); err != nil {
-			return s.refuse(err)
-		}
+	if err := checkShown(ctx, s.engine, s.guard(), stack); err != nil {
+		return s.refuse(err)
 	}
 	if s.in.Resources != nil {
 		if h, err = s.resourceFilter(paths, stack).history(ctx, h); err != nil {
@@ -54,6 +52,14 @@ func (s *step) events(ctx context.Context) error {
 		s.surface.Print(format.HistoryText(h, names))
 		return nil
 	}
+}
+
+// checkShown refuses the history of a stack whose record names another Stage than the job's.
+func checkShown(ctx context.Context, e *engine.Engine, guard selection.Guard, stack state.Ref) error {
+	if guard.Allowed == nil || guard.Chosen != nil {
+		return nil
+	}
+	return guard.CheckAllowed(e.Status(ctx, stack))
 }
 
 // withFormerNames tells a person where the earlier history of a renamed stack is.
@@ -87,6 +93,9 @@ func (s *step) formerArgument(paths *pathFinder, name, region string) string {
 
 func (s *step) runEvents(ctx context.Context) error {
 	h, err := s.engine.RunEvents(ctx, s.stacks.Entries[0], s.stacks.Region, s.in.Run)
+	if err == nil {
+		err = checkShown(ctx, s.engine, s.guard(), state.Ref{Stack: h.Stack, Region: h.Region})
+	}
 	if err != nil {
 		return s.refuse(err)
 	}

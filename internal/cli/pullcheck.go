@@ -53,18 +53,19 @@ func (s *step) offerDestroy(ctx context.Context, run *result.Run) {
 }
 
 func (s *step) planPullRequest(ctx context.Context) (*result.Run, error) {
-	opt := engine.PullRequestOptions{Jobs: s.in.StackGroups, WithoutState: s.comparesWithBase(ctx)}
+	opt := engine.PullRequestOptions{WithoutState: s.comparesWithBase(ctx)}
 	opt.Parameters, opt.GiveUpExports = s.in.Parameters, s.in.ExportsInUse == ci.ExportsWarn
 	opt.Consent = !s.checksFork() // no comment would show a fork's entry to the reviewers
 	opt.Fails = func(run *result.Run) bool { return s.in.FailOn.Findings(run) != nil }
 	var err error
 	opt.Selection, err = s.selection(ctx)
-	if err != nil && s.checksFork() { // a fork lacks the secrets that the app may need
+	if err != nil && s.checksFork() && opt.Assembly == "" { // a fork lacks the secrets that the app may need
 		return &result.Run{Command: "diff", Outcome: result.NoChange, Inconclusive: "the app was not synthesized"}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
+	opt.Jobs = s.stacks.Jobs
 	if opt.Moves, err = s.moves(); err != nil {
 		return nil, err
 	}
@@ -81,6 +82,7 @@ func (s *step) planPullRequest(ctx context.Context) (*result.Run, error) {
 		s.noteTemplatesOnly()
 	}
 	run, _ := s.engine.CheckPullRequest(ctx, opt, diff)
+	run.Check.HasTargets = s.stacks.Targets != nil
 	if run.Inconclusive != "" {
 		run.Inconclusive = cmp.Or(missing, run.Inconclusive)
 	}

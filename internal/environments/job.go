@@ -80,3 +80,23 @@ func longestPrefix(paths []string, name string) (longest int) {
 	}
 	return longest
 }
+
+// PartNamed returns the entry with "stacks" that selects the path for which a name is the default, or "". It is a
+// guess, for a stack without a record.
+func PartNamed(parts []Environment, name string) (part string) {
+	stack, longest := &assembly.Stack{DisplayName: name}, 0
+	asName := strings.NewReplacer("/", "-", "**", "*")
+	for _, e := range parts {
+		var job Job
+		for _, pattern := range e.Stacks {
+			job.Patterns = append(job.Patterns, asName.Replace(pattern))
+		}
+		// Prod-Eu-Api matches Prod-* too, but belongs to Prod-Eu.
+		for _, pattern := range job.Patterns {
+			if len(pattern) > longest && stack.Matches(pattern) && job.Selects(stack) {
+				part, longest = e.Name, len(pattern)
+			}
+		}
+	}
+	return part
+}

@@ -109,6 +109,9 @@ func (a Allowed) CheckListed(app *assembly.Assembly, list []engine.Listed) error
 
 // CheckAllowedNames applies allowed-stacks to the entries, for the repairs that must work without the app.
 func (s Selection) CheckAllowedNames() error {
+	if s.TargetsParts() { // its patterns match paths, so the record decides
+		return nil
+	}
 	for _, name := range s.Entries {
 		if err := s.checkAllowedName(name, nil); err != nil {
 			return err

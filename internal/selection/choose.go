@@ -17,18 +17,27 @@ import (
 
 // A Project is what a command finds where it runs.
 type Project struct {
-	Declared []environments.Environment // nil if the app has no environments
+	// File has the entries of the environments file. It is nil if there is none, or for a preview.
+	File []environments.Environment
+	// Declared has the environments with their own syntheses, from the file and the assembly.
+	Declared []environments.Environment
 	// Invalid is the reason why they are unknown.
 	Invalid error
 	// HasAssembly says that the app is already synthesized.
 	HasAssembly bool
 	// RegionIsCopy says that stack-region is only a workflow's copy of the environment's region.
 	RegionIsCopy bool
-	Getenv       func(string) string
+	// Dispatched says that a person started the workflow.
+	InWorkflow, Dispatched bool
+	DefaultBranch          string // "" if unknown
+	Getenv                 func(string) string
 }
 
 // UsesEnvironments reports whether [Choose] needs the project's environments.
 func (s Selection) UsesEnvironments() bool {
+	if s.Targets != nil {
+		return true
+	}
 	if s.Command == ci.StateList {
 		return strings.Contains(strings.Join(s.Allowed, ""), "/")
 	}
@@ -48,17 +57,29 @@ func contextOf(entries []string) map[string]string {
 // Choose returns what the inputs select in a project.
 func Choose(in *ci.Inputs, p Project) (Selection, error) {
 	plain := Of(in)
+	isUnlimited := plain.Allowed == nil && plain.Targets == nil && len(plain.Context) == 0
 	switch {
 	case !plain.UsesEnvironments():
 		return plain, nil
-	case p.Invalid != nil && plain.addressesState() && plain.Allowed == nil && len(plain.Context) == 0:
+	case p.Invalid != nil && plain.addressesState() && isUnlimited:
 		return plain, nil // an invalid file must not prevent a repair
 	case p.Invalid != nil:
 		return plain, p.Invalid
 	}
-	c := chooser{Selection: plain, in: in, given: environments.Given{Context: contextOf(in.Context), Getenv: p.Getenv}}
+	plain, err := plain.withTargets(p)
+	if err != nil {
+		return plain, err
+	}
+	plain.trigger = triggerOf(in, p)
+	if environments.AreParts(p.File) && (p.InWorkflow || plain.Targets != nil) {
+		plain.Parts = p.File
+	}
+	if plain.TargetsParts() {
+		target, _ := environments.Find(plain.Parts, plain.Targets[0])
+		return plain, plain.checkTrigger(target)
+	}
+	c := chooser{Selection: plain, inWorkflow: p.InWorkflow, in: in, given: environments.Given{Context: contextOf(in.Context), Getenv: p.Getenv}}
 	c.Declared, c.Placed = p.Declared, placed(p.Declared, p.Getenv)
-	var err error
 	switch {
 	case c.Command == ci.StateList:
 		err = c.chooseListed()
@@ -77,8 +98,17 @@ func Choose(in *ci.Inputs, p Project) (Selection, error) {
 // A chooser completes one selection.
 type chooser struct {
 	Selection
-	in    *ci.Inputs
-	given environments.Given
+	in         *ci.Inputs
+	given      environments.Given
+	inWorkflow bool
+}
+
+// implied returns the names of the environments that a command covers without being given them.
+func (c *chooser) implied() []string {
+	if c.inWorkflow {
+		return environments.Names(environments.InWorkflows(c.Declared))
+	}
+	return environments.Names(c.Declared)
 }
 
 func placed(declared []environments.Environment, getenv func(string) string) []environments.Environment {
@@ -176,12 +206,12 @@ func (c *chooser) selectedEnvironments(home string) ([]string, error) {
 	case !c.ReadOnly && (names == nil || others != nil):
 		return nil, c.unnamedEnvironment()
 	case names == nil && others == nil:
-		return environments.Names(c.Declared), nil
+		return c.implied(), nil
 	default:
 		for _, entry := range others {
 			matched := c.matching(entry)
 			if len(matched) == 0 && c.in.BaseApp != "" { // it may select stacks of the base branch
-				return environments.Names(c.Declared), nil
+				return c.implied(), nil
 			}
 			if len(matched) == 0 {
 				return nil, c.unnamedEnvironment()
@@ -193,7 +223,7 @@ func (c *chooser) selectedEnvironments(home string) ([]string, error) {
 	switch {
 	case len(names) < 2:
 	case home != "" && slices.Equal(allowed, []string{home}):
-		return nil, Errorf("select that stack's environment", "allowed-stacks limits this job to the environment %s, but stacks also selects another", home)
+		return nil, Errorf("select that stack's environment", "%s limits this job to the environment %s, but stacks also selects another", c.limitingInput(), home)
 	case home == "" && !c.ReadOnly:
 		return nil, Errorf("run it once for each", "%s changes one environment at a time, but the selection covers %s", c.Command, strings.Join(names, " and "))
 	}
@@ -206,7 +236,7 @@ func (c *chooser) matching(pattern string) []string {
 	if !hasSlash && first != "**" {
 		return nil
 	}
-	return slices.DeleteFunc(environments.Names(c.Declared), func(name string) bool { return !doublestar.MatchUnvalidated(first, name) })
+	return slices.DeleteFunc(c.implied(), func(name string) bool { return !doublestar.MatchUnvalidated(first, name) })
 }
 
 func (c *chooser) unnamedEnvironment() error {
@@ -226,6 +256,9 @@ func (c *chooser) admit(names []string) error {
 		}
 		if setting := selector.Contradiction(e, c.given); setting != "" {
 			return Errorf("leave it out, or select the stacks of its environment", "%s contradicts the environment %s in %s", setting, e.Name, environments.File)
+		}
+		if err := c.checkTrigger(e); err != nil {
+			return err
 		}
 		place, err := Resolve(environments.Environment{Name: e.Name, Account: e.Account, Region: e.Region}, c.given.Getenv)
 		if err != nil {

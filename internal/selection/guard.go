@@ -32,9 +32,12 @@ type Guard struct {
 // stack's record of past deploys: which environment and repository deployed it, and whether its state file has
 // gone missing.
 func (g Guard) Check(status engine.StackStatus) (warnings []error, refusal error) {
-	if status.Successor.Name != "" {
+	switch {
+	case status.Successor.Name != "" && g.Parts != nil:
+		refusal = cmp.Or(g.CheckOwner(status), g.checkRenamed(status))
+	case status.Successor.Name != "":
 		refusal = g.checkRenamed(status)
-	} else {
+	default:
 		refusal = cmp.Or(g.CheckAllowed(status), g.CheckOwner(status))
 	}
 	if refusal != nil {
@@ -57,6 +60,9 @@ func (g Guard) Check(status engine.StackStatus) (warnings []error, refusal error
 func (g Guard) CheckAllowed(status engine.StackStatus) error {
 	if g.DestroysRemoved() { // see CheckRemoved
 		return nil
+	}
+	if g.AllowsByName && g.TargetsParts() {
+		return g.checkNamedInPart(status)
 	}
 	if g.AllowsByName {
 		return g.checkAllowedName(status.Stack, g.recorded(status))

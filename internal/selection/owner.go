@@ -24,11 +24,14 @@ import (
 // It returns "" if none does, as after a terminal's deploys, or once that environment is renamed or removed.
 func (g Guard) Owner(status engine.StackStatus) string {
 	deployed := g.recorded(status)
-	if deployed == nil || deployed.Environment == "" {
+	switch {
+	case deployed == nil:
 		return ""
+	case deployed.Environment == "":
+		return g.partOf(deployed.DisplayName)
 	}
 	for _, e := range g.Declared {
-		if (environments.Job{Patterns: patternsOf(e.Name)}).Selects(deployed) {
+		if (environments.Job{Patterns: e.Patterns()}).Selects(deployed) {
 			return e.Name
 		}
 	}
@@ -54,6 +57,9 @@ func deployedAs(name string, latest *state.Deployment) *assembly.Stack {
 
 // environmentOf returns the environment for which the run uses a stack, or "".
 func (g Guard) environmentOf(status engine.StackStatus) string {
+	if g.Parts != nil {
+		return g.partFor(status)
+	}
 	if name := cmp.Or(status.Declared.Environment, g.Environment()); name != "" {
 		return name
 	}
@@ -139,6 +145,12 @@ func (g Guard) NewJobWarning(status engine.StackStatus) error {
 	}
 	was, _, hadJob := strings.Cut(deployed.DisplayName, "/")
 	is, _, hasJob := strings.Cut(status.Declared.DisplayName, "/")
+	if g.TargetsParts() { // its jobs are named after the file's entries
+		owner := g.Owner(status)
+		was, hadJob = cmp.Or(owner, was), hadJob || owner != ""
+		is = g.partOf(status.Declared.DisplayName)
+		hasJob = is != ""
+	}
 	if !hadJob || !hasJob || strings.EqualFold(was, is) {
 		return nil
 	}

@@ -20,7 +20,42 @@ import (
 // CheckRemoved decides whether a job may destroy a stack. app has the stacks of all jobs.
 func (g Guard) CheckRemoved(app []*assembly.Stack, status engine.StackStatus) error {
 	job := environments.Job{Patterns: g.Allowed, App: app, Declared: g.Placed}
-	return cmp.Or(checkUndeclared(job, status), g.checkDeployer(job, status))
+	return cmp.Or(checkUndeclared(job, status), g.checkDeployer(job, status), g.CheckOwner(status))
+}
+
+// ReleasedWith returns the stacks that may still use a removed one, because their environment is released by
+// hand and can be behind the app. It leaves out those of other accounts, which the job cannot read.
+func (g Guard) ReleasedWith(app []*assembly.Stack, removed engine.StackStatus) (others []state.Ref) {
+	e, _ := environments.Find(slices.Concat(g.Parts, g.Declared), cmp.Or(g.Owner(removed), g.environmentOf(removed)))
+	if e.Deploy != environments.Manual {
+		return nil
+	}
+	for _, stack := range app {
+		inAccount := cmp.Or(stack.AccountID, removed.Account) == removed.Account
+		if inAccount && (environments.Job{Patterns: e.Patterns()}).Selects(stack) {
+			others = append(others, state.Ref{Stack: stack.Name, Region: cmp.Or(stack.Region, g.Place.Region)})
+		}
+	}
+	return others
+}
+
+// CheckReleased fails unless each of the others has had a later release, of a commit that the removed stack has not.
+func CheckReleased(removed engine.StackStatus, others []engine.StackStatus) error {
+	last := cmp.Or(removed.Deployments.LatestCommit(), &state.Deployment{})
+	isLater := func(release *state.Deployment) bool {
+		hadStack := func(d state.Deployment) bool { return d.Commit == release.Commit }
+		return release != nil && !release.StartedAt.Before(last.StartedAt) && !slices.ContainsFunc(removed.Deployments.Entries, hadStack)
+	}
+	for _, other := range others {
+		if other.Unread != nil {
+			return other.Unread
+		}
+		if !isLater(other.Deployments.LatestSuccess()) {
+			return RemovalErrorf("first release the environment with the manual workflow's deploy",
+				"stack %s may still use stack %s, because it has not been released since that left the app", other.Stack, removed.Stack)
+		}
+	}
+	return nil
 }
 
 // RemovalErrorf returns a refusal to destroy a removed stack. next is its remedy.
@@ -58,6 +93,11 @@ func (g Guard) checkDeployer(job environments.Job, status engine.StackStatus) er
 	switch {
 	case isRecorded && !job.Selects(deployed) && job.Declared != nil && !g.declares(latest.Environment):
 		return undeclaredOwnerError(status, deployed)
+	case isRecorded && !job.Selects(deployed) && g.TargetsParts() && g.Owner(status) == "":
+		return RemovalErrorf("if you are sure of the stack, run this in a terminal: "+destroyCommand(status),
+			"%s was deployed as %s, which no environment in %s selects", stack, report.Line(deployed.DisplayName), environments.File)
+	case isRecorded && !job.Selects(deployed) && g.Targets != nil:
+		return RemovalErrorf("select that stack's environment", "%s belongs to the environment %s", stack, g.Owner(status))
 	case isRecorded && !job.Selects(deployed):
 		return RemovalErrorf("select that stack's environment, or add its path to allowed-stacks",
 			"%s was deployed as %s, which is not among the stacks that this job may change", stack, report.Line(deployed.DisplayName))

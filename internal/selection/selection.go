@@ -33,8 +33,24 @@ type Selection struct {
 	Allowed   Allowed
 	// AllowedInApp has the stacks that Allowed selects, once a command has read the app.
 	AllowedInApp []*assembly.Stack
+	// Jobs has the patterns of each deploy job, for the check of a pull request.
+	Jobs [][]string
 
-	// The remaining fields are zero if the app declares no environments, or if the command ignores them.
+	// Targets is the input of that name. It sets Allowed, or else Whole.
+	Targets []string
+	// Whole says that the command is about all stacks of the targets, whose patterns are the Entries.
+	Whole bool
+	// Parts has the file's entries if they name parts of one synthesis. It is nil in a terminal and for a preview.
+	Parts []environments.Environment
+
+	leftOut []environments.Environment // see [leftOut]
+	trigger environments.Trigger       // see [triggerOf]
+
+	// [Selection.InParts] sets these.
+	app         *assembly.Assembly
+	partByStack map[*assembly.Stack]string
+
+	// The remaining fields are zero if no environment has its own synthesis, or if the command ignores them.
 
 	Declared []environments.Environment
 	// Placed is Declared with the accounts and regions that variables give, or "" for those that are unset.
@@ -50,7 +66,7 @@ type Selection struct {
 func Of(in *ci.Inputs) Selection {
 	return Selection{
 		Command: in.Command, Traits: in.Traits(), Entries: in.Stacks, All: in.All, Region: strings.ToLower(in.StackRegion),
-		Resources: in.Resources, Context: in.Context, Allowed: in.AllowedStacks,
+		Resources: in.Resources, Context: in.Context, Allowed: in.AllowedStacks, Jobs: in.StackGroups, Targets: in.Targets,
 	}
 }
 

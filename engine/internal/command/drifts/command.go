@@ -18,6 +18,8 @@ type DriftOptions struct {
 	Recorded app.RecordSelection
 	// App, if set, selects the stacks from a CDK app, and Recorded is ignored.
 	App *app.Selection
+	// WholeEnvironments says that App covers whole environments, whose stacks need not be deployed yet.
+	WholeEnvironments bool
 
 	Mode   result.DriftMode
 	DryRun bool // report what Mode would do without doing it

@@ -102,7 +102,9 @@ func (s Selection) DestroysRemoved() bool { return s.Command == ci.StateDestroy 
 func (s Selection) ForAssembly(exclusively bool) assembly.Selection {
 	stacks := assembly.Selection{Patterns: s.Entries, All: s.All, Exclusively: exclusively}
 	unnamed := len(s.Entries) == 0 && !s.All
-	if (unnamed && s.DefaultsToAll) || (s.All && s.Command == ci.Synth) {
+	allByDefault := unnamed && s.DefaultsToAll
+	synthesizesAll := s.All && s.Command == ci.Synth
+	if allByDefault || synthesizesAll {
 		stacks.Patterns, stacks.All = []string{s.Prefix() + "**"}, false
 	}
 	if len(stacks.Patterns) == 0 || s.Command == ci.OrphanPaths {

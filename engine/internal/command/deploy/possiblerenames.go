@@ -92,7 +92,7 @@ func (a *adviser) undeclaredStacks(ctx context.Context) (names []string, _ error
 	if !slices.ContainsFunc(a.proposals, (*proposal).initial) {
 		return nil, nil
 	}
-	listed, err := a.account.Listed(ctx)
+	listed, err := a.account.ListBesideOthers(ctx)
 	inApp := a.account.TopLevelStacks(a.region)
 	for _, ref := range listed {
 		if ref.Region == a.region && !stackname.Nested(ref.Stack) && !slices.Contains(inApp, ref.Stack) {

@@ -28,14 +28,20 @@ func (a *AccountStacks) FormerStacks(ctx context.Context, t *Target) (former []s
 	return former, err
 }
 
-// readUndeclared reads the deployment records of the account's top-level stacks that the app lacks. It omits
-// those that no workflow has deployed.
-func (a *AccountStacks) readUndeclared(ctx context.Context) ([]run.StackStatus, error) {
+// ListBesideOthers returns all of the account's stacks that have state, or nil if they are all among Targets.
+func (a *AccountStacks) ListBesideOthers(ctx context.Context) ([]state.Ref, error) {
 	refs, err := a.Listed(ctx)
 	if err != nil || !slices.ContainsFunc(refs, a.isOther) {
 		return nil, err
 	}
-	if refs, err = a.Store.List(ctx); err != nil { // Listed may have stopped early
+	return a.Store.List(ctx) // Listed may have stopped early
+}
+
+// readUndeclared reads the deployment records of the account's top-level stacks that the app lacks. It omits
+// those that no workflow has deployed.
+func (a *AccountStacks) readUndeclared(ctx context.Context) ([]run.StackStatus, error) {
+	refs, err := a.ListBesideOthers(ctx)
+	if err != nil || refs == nil {
 		return nil, err
 	}
 	account := a.Env.AccountID()

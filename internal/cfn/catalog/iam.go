@@ -49,7 +49,7 @@ func init() {
 			Permissions: []Permission{{Actions: "iam:TagPolicy"}},
 		},
 		"AWS::IAM::OIDCProvider": {
-			Keys: []Key{{Property: "Url", IsName: true}},
+			Keys: []Key{{Property: "Url", IsName: true, Dictated: true}},
 			Removals: Removals{
 				"ClientIdList":   cleared(cdkd(8040)),
 				"ThumbprintList": omitted(Unverified),

@@ -17,6 +17,8 @@ type Key struct {
 	Scope []string
 
 	IsName bool
+	// Dictated is true if the name is that of something outside AWS, so that the user cannot choose another.
+	Dictated bool
 	// FreedEarly is true if a deploy may delete a removed resource before it creates new ones, so
 	// that a new resource can reuse the removed resource's value.
 	FreedEarly bool

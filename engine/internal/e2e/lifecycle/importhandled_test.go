@@ -81,6 +81,19 @@ func (s *handledStack) refusalOf(resources ...string) string {
 	return fmt.Sprint(st.Message, st.Remedy, st.Failures)
 }
 
+func TestProviderIsNeverAdvisedAnotherName(t *testing.T) {
+	cases := map[string]func(*testing.T){}
+	for name, id := range map[string]string{"beside its custom resource": "New", "in its place": "Old"} {
+		cases[name] = func(t *testing.T) {
+			refusal := startProvider(t, oldProvider).refusalOf(nativeProvider(id))
+			if strings.Contains(refusal, "rename") || strings.Contains(refusal, "changed name") || !strings.Contains(refusal, "import Slow") {
+				t.Errorf("got %q, want only the advice to import it", refusal)
+			}
+		}
+	}
+	runInParallel(t, cases)
+}
+
 func TestImportRefusesWhatACustomResourceWouldDelete(t *testing.T) {
 	const orphan = "`cdkd-action state orphan Slow --stack-region us-east-1 --resource Old`"
 	native, retained := nativeProvider("New"), strings.Replace(oldProvider, `"Type"`, `"DeletionPolicy": "Retain", "Type"`, 1)

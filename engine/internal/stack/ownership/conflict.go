@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/aws/cloudformation"
+	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/cfn/template"
 	"github.com/org/cdkd-action/internal/retry"
 )
@@ -32,6 +33,7 @@ type ExistsError struct {
 	// otherwise "".
 	Fresh string
 
+	typ    string
 	keyed  bool // the resource cannot be renamed, because its key is what it does
 	resent bool // an interrupted run may have sent the same create
 	// own is the advice to show if the name probably belongs to a resource that this run replaces
@@ -67,26 +69,39 @@ func (e *ExistsError) Remedy() string {
 	if e.own != "" {
 		return e.own
 	}
-	if e.keyed && e.Owner != nil {
+	dictated := slices.ContainsFunc(catalog.Of(e.typ).Keys, func(k catalog.Key) bool { return k.Dictated })
+	migrates := e.Owner != nil && e.Fresh == e.Owner.Root
+	if dictated && migrates {
+		return "import the stack: " + MigrationAdvice(e.Fresh)
+	}
+	if (e.keyed || dictated) && e.Owner != nil {
 		return "declare it in only one stack: the existing one belongs to CloudFormation stack " + e.Owner.Stack
 	}
 	if e.keyed {
 		return e.importAfterMerge()
 	}
-	if e.resent && e.Owner == nil {
-		return "deploy again: an interrupted run may have just created it. If the error recurs, " + e.renameOrImport() + advice.RenameInCopy
+	next := e.renameOrImport() + advice.RenameInCopy
+	if dictated {
+		next = e.importIfUnused()
 	}
-	return e.renameOrImport() + advice.RenameInCopy
+	if e.resent && e.Owner == nil {
+		return "deploy again: an interrupted run may have just created it. If the error recurs, " + next
+	}
+	return next
+}
+
+func (e *ExistsError) importIfUnused() string {
+	if e.NotAsked != nil {
+		return fmt.Sprintf("%s (the check for a CloudFormation stack failed: %v), %s", importCondition, e.NotAsked, e.importAdvice())
+	}
+	return importCondition + ", " + e.importAdvice()
 }
 
 func (e *ExistsError) renameOrImport() string {
-	importing := e.importAdvice()
 	const rename = "rename the resource"
 	switch {
-	case e.NotAsked != nil:
-		return fmt.Sprintf("%s; or, %s (the check for a CloudFormation stack failed: %v), %s", rename, importCondition, e.NotAsked, importing)
-	case e.Owner == nil:
-		return fmt.Sprintf("%s; or, %s, %s", rename, importCondition, importing)
+	case e.NotAsked != nil, e.Owner == nil:
+		return rename + "; or, " + e.importIfUnused()
 	case e.Fresh == e.Owner.Root:
 		return fmt.Sprintf("import the stack: %s. Or %s", MigrationAdvice(e.Fresh), rename)
 	}
@@ -137,7 +152,7 @@ func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, res
 	}
 	name := p.Names.New(logicalID, typ, properties)
 	e := &ExistsError{
-		Stack: p.Stack.Target.Name, LogicalID: logicalID, Recorded: storedID(p.Stack, logicalID), Err: err,
+		Stack: p.Stack.Target.Name, LogicalID: logicalID, Recorded: storedID(p.Stack, logicalID), Err: err, typ: typ,
 		resent: p.Stack.Inventory.EarlierCreate(logicalID).Type() == typ,
 	}
 	switch driver := p.Cloud.Router().Driver(typ); {

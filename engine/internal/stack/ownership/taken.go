@@ -32,7 +32,7 @@ func (c *Claims) Manager(ctx context.Context, typ string, matches func(*state.Re
 // ExplainTaken wraps cause in an *ExistsError with advice for the user. It is for a create whose
 // name belongs to a resource that is in no stack's state.
 func (p *Prover) ExplainTaken(ctx context.Context, logicalID, typ, physicalID string, cause error) error {
-	e := &ExistsError{Stack: p.Stack.Target.Name, LogicalID: logicalID, PhysicalID: physicalID, Err: cause}
+	e := &ExistsError{Stack: p.Stack.Target.Name, LogicalID: logicalID, PhysicalID: physicalID, Err: cause, typ: typ}
 	if row := p.Stack.Inventory.Row(logicalID); row != nil {
 		e.Recorded = row.PhysicalID
 	}

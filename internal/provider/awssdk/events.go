@@ -251,7 +251,11 @@ func deleteRule(ctx context.Context, r *provider.Request, name, bus *string) err
 		}
 	}
 	if others != nil {
-		return &provider.ForceError{Loss: "targets that this stack did not add: " + strings.Join(others, ", "), Alternative: "remove those targets"}
+		refusal := &provider.ForceError{Loss: "targets that this stack did not add: " + strings.Join(others, ", "), Alternative: "remove those targets"}
+		if !r.Recreates && len(r.Properties.List("Targets")) > 0 {
+			refusal.Stripped = "this stack's targets"
+		}
+		return refusal
 	}
 	_, err := c.DeleteRule(ctx, &eventbridge.DeleteRuleInput{Name: name, EventBusName: bus})
 	return err

@@ -215,7 +215,11 @@ func group() provider.Resource {
 // access. A group that is to be recreated must keep them.
 func deleteGroup(ctx context.Context, r *provider.Request) error {
 	refuse := func(ctx context.Context, r *provider.Request) error {
-		return refuseOthersMembers(ctx, r, "users", othersUsers)
+		err := refuseOthersMembers(ctx, r, "users", othersUsers)
+		if refusal, ok := errors.AsType[*provider.ForceError](err); ok && !r.Recreates {
+			refusal.Stripped = "its policies, so those users have lost the access that it granted"
+		}
+		return err
 	}
 	steps := []func(context.Context, *provider.Request) error{groups.removeAllPolicies, refuse}
 	if r.Recreates {

@@ -50,7 +50,7 @@ func TestOutsideTargetsAreRemovedOnlyByAForcedDelete(t *testing.T) {
 	}
 	wantKept := func(s *enginetest.Stack) {
 		s.T.Helper()
-		wantUnaddressed(s, remove(s), "theirs", "list Slow:Rule in force-stateful-recreation")
+		wantUnaddressed(s, remove(s), "theirs", "stays without this stack's targets", "list Slow:Rule in force-stateful-recreation")
 		wantTargets(s, "theirs")
 	}
 	deploy := func(s *enginetest.Stack) func() *result.Stack { return s.Process().Deploy }

@@ -129,6 +129,9 @@ func TestIAMGroupThatStaysForItsMembersGrantsNothing(t *testing.T) {
 	if policies() != 0 {
 		t.Error("the removed group still has its policy")
 	}
+	if !strings.Contains(s.Output.String(), "stays without its policies") {
+		t.Errorf("the output does not say that the policies are gone\n%s", &s.Output)
+	}
 	s.Declare(k.group, k.member)
 	s.Want(s.Process().Deploy(), result.Success)
 	if policies() != 1 {

@@ -33,13 +33,21 @@ func noChangesText(stack string) string {
 	return "✓ No changes detected for stack " + oneLine(stack) + "\n"
 }
 
+// idleText describes an empty plan. That of a destroy proves nothing about AWS, because the state may be lost.
+func (t *layout) idleText(stack string) string {
+	if t.run.Command == "destroy" {
+		return "Stack " + oneLine(stack) + " has no resources in state, so a destroy deletes nothing\n"
+	}
+	return noChangesText(stack)
+}
+
 // plans writes the changes of each stack. On a terminal, only the verdict names the stacks without changes.
 func (t *layout) plans() {
 	idle := ""
 	for _, s := range t.run.Stacks {
 		// A comparison of templates also finds changes outside the plan, such as a removed stack.
 		if s.Plan != nil && !s.Plan.Changed() && !onlyResumes(s) && !t.Terminal && !(s.Plan.FromTemplates && s.Changed) {
-			idle += noChangesText(s.Plan.Stack + t.run.Apart(s))
+			idle += t.idleText(s.Plan.Stack + t.run.Apart(s))
 		}
 	}
 	var stacks []string

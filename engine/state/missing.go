@@ -39,7 +39,7 @@ func (e *MissingError) Remedy() string {
 	if e.Prefix != DefaultPrefix {
 		orphan += advice.Words("--state-prefix", e.Prefix)
 	}
-	return restore + ". Or start over without the existing resources, which stay in AWS: `" + orphan + "`"
+	return restore + ". Or run `" + orphan + "`, and then import or delete the stack's resources, because a deploy would reuse their names"
 }
 
 // Missing returns a *MissingError if the stack was deployed but its state file is gone, and nil

@@ -115,6 +115,7 @@ var kinds = []kind{
 	{guide.NotStable, "", run.Is[*cfnstack.FailedError]},
 	{guide.NotStable, "", run.Is[*planner.StartingError]},
 	{guide.NotStable, "", run.Is[*run.TimeoutError]},
+	{guide.PruningRefused, "", run.Is[*ownership.PruningError]},
 	{guide.AlreadyExists, "", run.Is[*ownership.ExistsError]},
 	{guide.AlreadyExists, "", run.Is[*ownership.OccupiedError]},
 	{guide.AlreadyExists, "", run.Is[*provider.ForeignError]},

@@ -164,6 +164,7 @@ func TestEachErrorHasItsPageAndMessage(t *testing.T) {
 			Err: &provider.SettleError{What: "instance shop-database", State: "failed"}},
 		guide.DeletionRefused: &planner.DeletionError{Location: plan.Location{Stack: "Shop", LogicalID: "Orders"}, Type: "AWS::DynamoDB::Table",
 			Orphan: "cdkd-action state orphan Shop --stack-region eu-west-1 --resource Orders"},
+		guide.PruningRefused: &ownership.PruningError{Destination: "s3://site/", Modified: noon, Consent: "list Shop:Site in force-stateful-recreation"},
 		guide.PreviewLogging: &planner.PreviewLoggingError{LogicalID: "ApiAccount"},
 		guide.ReplacementRefused: &planner.ReplacementError{LogicalID: "Orders", Type: "AWS::DynamoDB::Table", PhysicalID: "orders", Properties: []string{"KeySchema"},
 			Because: "its data would be lost", Next: "to keep using its data, revert the change; to accept the data loss, list Shop:Orders in force-stateful-recreation"},

@@ -118,6 +118,7 @@ const (
 	ResourceFailed        Page = "resource-failed"
 	FailedEarlier         Page = "failed-earlier"
 	DeletionRefused       Page = "deletion-refused"
+	PruningRefused        Page = "pruning-refused"
 	PreviewLogging        Page = "preview-logging"
 	ReplacementRefused    Page = "replacement-refused"
 	UpdateNotSupported    Page = "update-not-supported"

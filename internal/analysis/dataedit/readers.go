@@ -37,12 +37,24 @@ func Effect(c *plan.Change) string {
 	switch facts := c.Facts; {
 	case facts.Successor != "":
 		return "its readers switch to " + facts.Successor + ", which starts empty"
+	case PrunesNewPrefix(c):
+		return "prunes its new prefix in an existing bucket; set prune to false if others write there"
 	case facts.Prunes:
 		return "prunes an existing bucket, which deletes the objects that its sources lack; to keep them, " + pruningAdvice(c)
 	case facts.ShortensLogs:
 		return retentionDays + " may shorten the retention of existing logs"
 	}
 	return ""
+}
+
+// PrunesNewPrefix reports whether the only effect of a deployment is that it turns pruning on under another
+// prefix, as a refusal to prune advises.
+func PrunesNewPrefix(c *plan.Change) bool {
+	edits := func(property string) bool {
+		return slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == property })
+	}
+	movesToPrefix := edits(keyPrefix) && !mayBeWholeBucket(c.Desired.Value(keyPrefix))
+	return c.Facts.Prunes && edits(prune) && movesToPrefix && retainsOldDestination(c.Desired)
 }
 
 // RemovesReader reports whether a resource that refers to a store leaves its stack.

@@ -34,7 +34,8 @@ func (p *Plan) MarkDataEffects(ctx context.Context, neighbors []*Plan) {
 		all.Mark(s)
 		for _, c := range s.Changes {
 			effect := dataedit.Effect(c)
-			if effect == "" || p.stack.Run.Options.DryRun {
+			// A deploy lists a new prefix, and refuses to prune others' objects there.
+			if effect == "" || p.stack.Run.Options.DryRun || dataedit.PrunesNewPrefix(c) {
 				continue
 			}
 			if text := dataWarning(s.Plan, c, effect); !slices.Contains(p.stack.Report.Snapshot().Warnings, text) {

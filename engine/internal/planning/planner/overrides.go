@@ -48,8 +48,8 @@ func (p *Plan) override(c *plan.Change, err error) *result.Override {
 
 // needsConsent reports whether force-stateful-recreation lifts a refusal to delete what a resource contains.
 func needsConsent(err error) bool {
-	if occupied, ok := errors.AsType[*ownership.OccupiedError](err); ok {
-		return occupied.NeedsConsent
+	if run.Is[*ownership.PruningError](err) {
+		return true
 	}
 	advised, ok := errors.AsType[*run.RemedyError](err)
 	return ok && advised.NeedsConsent

@@ -27,6 +27,7 @@ type Peers struct {
 	records              recordCache
 	freeNames            run.Set[resourceKey] // declared names that a lookup found unused
 	// prunable holds the destinations, with their filters, in which [Prover.CheckPruning] found nothing to keep.
+	// An entry also has the sources if they decided that.
 	prunable run.Set[string]
 
 	mu       sync.Mutex

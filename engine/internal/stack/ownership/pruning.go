@@ -22,7 +22,41 @@ import (
 )
 
 // An object belongs to the app if an earlier BucketDeployment of the app would have pruned it, or includes it by
-// name. The sources are no evidence, because bundlers rename files in each build.
+// name. That the sources lack an object is no evidence, because bundlers rename files in each build. One that they
+// have is not pruned.
+
+// A PruningError reports that a BucketDeployment was not run, because it would delete objects that may not be
+// the app's. Listing it in force-stateful-recreation lifts the error.
+type PruningError struct {
+	Destination string    // an S3 URL
+	Modified    time.Time // of one such object, whose key may be confidential
+	// SourceUnread means that the objects may be those that the deployment uploads, which an exclude would omit.
+	SourceUnread bool
+	// EmptiesOnMove means that a change of the prefix would delete the objects too.
+	EmptiesOnMove bool
+	Consent       string // how to accept the loss
+}
+
+func (e *PruningError) Error() string {
+	deleted := "them"
+	if e.SourceUnread {
+		deleted = "any that its sources lack (a source could not be read)"
+	}
+	return fmt.Sprintf("%s may have objects that the app did not upload, such as one from %s, and pruning would delete %s",
+		e.Destination, e.Modified.UTC().Format(time.DateOnly), deleted)
+}
+
+// Remedy lists the edits that keep the objects, and how to accept their loss.
+func (e *PruningError) Remedy() string {
+	keep := "set prune to false"
+	if !e.SourceUnread {
+		keep += ", or exclude those objects"
+	}
+	if !e.EmptiesOnMove {
+		keep += ", or use a destinationKeyPrefix that has no objects"
+	}
+	return keep + "; to accept the loss, " + e.Consent
+}
 
 // PrunesMore reports whether properties make a BucketDeployment prune a destination that it does not have yet,
 // or more of the one that it has. row is nil for a create.
@@ -38,13 +72,19 @@ func PrunesMore(typ string, row *state.Resource, stored *value.Object) bool {
 // CheckPruning returns a refusal if a BucketDeployment's destination has an object that it would prune, and that
 // does not belong to the app. unread is the error of a read that the answer depends on. If both are set, the
 // object may belong to a stack that could not be read.
-func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, row *state.Resource, stored, clear *value.Object) (refusal *OccupiedError, unread error) {
+func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, row *state.Resource, stored, clear *value.Object) (refusal *PruningError, unread error) {
 	next, _ := restype.PruningOf(c.Type, clear)
 	shown, _ := restype.PruningOf(c.Type, stored)
 	key := value.JSON(restype.PruningProperties(c.Type, clear))
-	if p.Stack.Target.MayLoseData(c.LogicalID) || p.Stack.Fresh(next.Name) || p.peers.prunable.Has(key) {
+	keyWithSources := key + value.JSON(clear.Value(sourcesProperty)) + value.JSON(clear.Value(extractProperty))
+	checked := p.peers.prunable.Has(key) || p.peers.prunable.Has(keyWithSources)
+	if p.Stack.Target.MayLoseData(c.LogicalID) || p.Stack.Fresh(next.Name) || checked {
 		return nil, nil
 	}
+	sources := sync.OnceValue(func() sourceFiles {
+		key = keyWithSources // the answer no longer holds for a deployment with other sources
+		return p.readSources(clear)
+	})
 	earlier := sync.OnceValue(func() (found []pastPruning) {
 		var rows []pastResource
 		rows, unread = p.everInApp(ctx)
@@ -67,7 +107,8 @@ func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, row *state.Re
 		}
 		owned := slices.ContainsFunc(earlier(), func(e pastPruning) bool { return e.owns(o) })
 		owned = owned || unfinished().includes(o.Modified)
-		return !owned || ownsAll() // either ends the search
+		atRisk := !owned && !sources().paths[strings.TrimPrefix(o.Key, next.Directory)]
+		return atRisk || ownsAll() // either ends the search
 	}
 	object, err := p.Cloud.FindObject(ctx, next.HandlerTarget, cloud.ObjectSearch{Matches: decides, Skips: next.ExcludedPrefix})
 	switch {
@@ -77,13 +118,11 @@ func (p *Prover) CheckPruning(ctx context.Context, c *plan.Change, row *state.Re
 		p.peers.prunable.Add(key)
 		return nil, nil
 	}
-	return &OccupiedError{
-		what: fmt.Sprintf("it would delete the objects in s3://%s/%s that its sources lack, even if the app did not upload them, "+
-			"and no earlier deployment has pruned some that are there, such as one from %s",
-			shown.Name, shown.Directory, object.Modified.UTC().Format(time.DateOnly)),
-		next: "set prune to false, exclude those objects, or use a destinationKeyPrefix that has no objects; to accept the loss, " +
-			p.Stack.Target.ConsentAdvice(c.LogicalID),
-		NeedsConsent: true,
+	_, empties := restype.CDKTarget(c.Type, clear)
+	return &PruningError{
+		Destination: "s3://" + shown.Name + "/" + shown.Directory, Modified: object.Modified,
+		SourceUnread: sources().incomplete, EmptiesOnMove: empties && row != nil,
+		Consent: p.Stack.Target.ConsentAdvice(c.LogicalID),
 	}, unread
 }
 

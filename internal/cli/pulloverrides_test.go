@@ -5,7 +5,9 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -25,10 +27,19 @@ func TestLabelAdvisesTheInputsThatLiftARefusal(t *testing.T) {
 		bucket = `"Files": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "files", "ObjectLockEnabled": %t}}`
 		upload = `, "Upload": {"Type": "Custom::CDKBucketDeployment",
 			"Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:111111111111:function:sync", "DestinationBucketName": "files"}}`
+		function = `"Handler": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "api", "Runtime": "nodejs22.x", "Handler": "index.handler",
+			"Role": "arn:aws:iam::111111111111:role/api", "Code": {"ZipFile": "exports.handler = async () => {}"}}}`
+		group = `, "Logs": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "/aws/lambda/api", "RetentionInDays": 7}}`
 	)
 	addObject := func(account *sandbox.Sandbox) error {
 		client := s3.NewFromConfig(account.Config(), func(o *s3.Options) { o.UsePathStyle = true })
 		_, err := client.PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("files"), Key: new("report"), Body: strings.NewReader("text")})
+		return err
+	}
+	addOldLogs := func(account *sandbox.Sandbox) error {
+		firstDigit := fmt.Sprint(time.Now().UnixMilli())[:1] // without it, the group is decades old
+		account.AddFault(sandbox.Fault{Action: "DescribeLogGroups", Replace: [2]string{`"creationTime":` + firstDigit, `"creationTime":`}})
+		_, err := cloudwatchlogs.NewFromConfig(account.Config()).CreateLogGroup(t.Context(), &cloudwatchlogs.CreateLogGroupInput{LogGroupName: new("/aws/lambda/api")})
 		return err
 	}
 	for name, tt := range map[string]struct {
@@ -38,6 +49,7 @@ func TestLabelAdvisesTheInputsThatLiftARefusal(t *testing.T) {
 	}{
 		"an update that AWS rejects": {base: fmt.Sprintf(bucket, true), head: fmt.Sprintf(bucket, false), recreate: "Api:Files", lose: "Api:Files"},
 		"pruning":                    {base: fmt.Sprintf(bucket, false), head: fmt.Sprintf(bucket, false) + upload, use: addObject, lose: "Api:Upload"},
+		"log retention":              {base: function, head: function + group, use: addOldLogs, lose: "Api:Logs"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newPullWorld(t)
@@ -89,15 +101,21 @@ func TestLabelAcceptsNoErrorBehindARefusedRename(t *testing.T) {
 
 // GitHub masks a workflow's secrets in its log, but not in a comment.
 func TestCommentOnAFailedAppLacksItsOutput(t *testing.T) {
-	w := newPullWorld(t)
-	w.write("cdk.json", `{"app": "sh app.sh"}`)
-	w.write("app.sh", "echo cannot connect with hunter2 >&2; exit 1")
-	log, passed := w.step(map[string]string{"command": "diff", "role-arn": roleIn("A")}, "pull_request")
-	if passed || !strings.Contains(log, "hunter2") {
-		t.Errorf("passed: %t; want a failure, and the app's output:\n%s", passed, log)
-	}
-	if got := strings.Join(w.comments(), ""); !strings.Contains(got, "app.sh") || strings.Contains(got, "hunter2") {
-		t.Errorf("want a comment on the failure, without the app's output, got:\n%s", got)
+	for name, with := range map[string]map[string]string{
+		"a diff": {"command": "diff", "role-arn": roleIn("A")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPullWorld(t)
+			w.write("cdk.json", `{"app": "sh app.sh"}`)
+			w.write("app.sh", "echo cannot connect with hunter2 >&2; exit 1")
+			log, passed := w.step(with, "pull_request")
+			if passed || !strings.Contains(log, "hunter2") {
+				t.Errorf("passed: %t; want a failure, and the app's output:\n%s", passed, log)
+			}
+			if got := strings.Join(w.comments(), ""); !strings.Contains(got, "app.sh") || strings.Contains(got, "hunter2") {
+				t.Errorf("want a comment on the failure, without the app's output, got:\n%s", got)
+			}
+		})
 	}
 }
 

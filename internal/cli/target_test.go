@@ -89,6 +89,7 @@ func TestTargetLeavesOutADependencyOfAnotherEnvironment(t *testing.T) {
 	w.wantUsed(w.want(true, w.merge("dev").and("stacks", "DevApi")).written, "DevApi")
 	w.wantUsed(w.want(true, w.request("prod", "deploy --yes")).written, "Base Shared")
 	w.wantRefused(w.merge("").and("stacks", "Dev*"), `prod has "deploy": "manual"`)
+	w.wantUsed(w.want(true, w.merge("").and("stacks", "DevWeb")).written, "DevWeb Logs")
 	w.wantUsed(w.want(true, inTerminal("deploy", "DevApi app=cdk.out")).written, "Base DevApi Shared")
 }
 

@@ -53,16 +53,23 @@ func (s Selection) InParts(app *assembly.Assembly) (_ Selection, err error) {
 	return s, nil
 }
 
-// checkPaths refuses the path of a stack outside the target, or of a construct in one. The engine would first
-// wait for that stack's lock.
+// checkPaths refuses a path or pattern of a stack outside the target, or of a construct in one. The engine would
+// first wait for that stack's lock.
 func (s Selection) checkPaths() error {
-	if s.Source != ci.FromApp {
+	if s.Targets == nil || s.Source != ci.FromApp {
 		return nil
 	}
 	for _, entry := range s.Entries {
 		contains := func(stack *assembly.Stack) bool { return strings.HasPrefix(entry+"/", stack.DisplayName+"/") }
 		if slices.ContainsFunc(s.app.Stacks, contains) && !slices.ContainsFunc(s.AllowedInApp, contains) {
 			return Errorf("select that stack's environment", "%s is not in the environment %s", entry, s.Targets[0])
+		}
+	}
+	// The command reports entries that select nothing, as the paths of constructs do.
+	matched, _ := s.app.Select(assembly.Selection{Patterns: s.Entries, Exclusively: true})
+	for _, stack := range matched {
+		if len(s.Entries) > 0 && !slices.Contains(s.AllowedInApp, stack) {
+			return Errorf("select that stack's environment, or narrow the pattern", "%s is not in the environment %s", stack.DisplayName, s.Targets[0])
 		}
 	}
 	return nil

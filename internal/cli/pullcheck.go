@@ -34,7 +34,7 @@ func (s *step) checkedPullRequest(ctx context.Context) (*result.Run, error) {
 		s.offerDestroy(ctx, run)
 		return run, nil
 	}
-	run = &result.Run{Command: "diff", Check: &result.Check{}, Message: s.secrets.Mask(err.Error()), Remedy: s.remedy(err), Page: page(err)}
+	run = &result.Run{Command: "diff", Check: &result.Check{}, Message: s.secrets.Mask(withoutAppOutput(err)), Remedy: s.remedy(err), Page: page(err)}
 	run.Outcome, run.Reason = engine.Classify(err)
 	if engine.Page(err) == guide.NoApp && s.surface.InStep() {
 		run.Remedy = "if the job that synthesizes the app failed, its log says why. Otherwise, " + run.Remedy

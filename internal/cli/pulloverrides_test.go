@@ -102,7 +102,8 @@ func TestLabelAcceptsNoErrorBehindARefusedRename(t *testing.T) {
 // GitHub masks a workflow's secrets in its log, but not in a comment.
 func TestCommentOnAFailedAppLacksItsOutput(t *testing.T) {
 	for name, with := range map[string]map[string]string{
-		"a diff": {"command": "diff", "role-arn": roleIn("A")},
+		"a diff":    {"command": "diff", "role-arn": roleIn("A")},
+		"the check": {"command": "diff", "role-arn": roleIn("A"), "only-new-changes": "true", "base-app": "base/cdk.out"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newPullWorld(t)

@@ -1,6 +1,7 @@
 package jobrunner
 
 import (
+	"encoding/json"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -45,7 +46,8 @@ func HoldsAfterFailure(t testing.TB, condition string, contexts map[string]strin
 }
 
 func holds(t testing.TB, condition string, contexts map[string]string, failure string) bool {
-	return truthy(Interpolate(t, "${{ "+strings.NewReplacer("failure()", failure, "always()", "'true'").Replace(condition)+" }}", contexts))
+	statuses := strings.NewReplacer("failure()", failure, "always()", "'true'", "cancelled()", "'false'", "${{ ", "", " }}", "")
+	return truthy(Interpolate(t, "${{ "+statuses.Replace(condition)+" }}", contexts))
 }
 
 func truthy(v string) bool { return v != "" && v != "false" }
@@ -53,6 +55,9 @@ func truthy(v string) bool { return v != "" && v != "false" }
 func evaluate(t testing.TB, e ast.Expr) string {
 	switch e := ast.Unparen(e).(type) {
 	case *ast.BasicLit:
+		if e.Kind == token.INT {
+			return e.Value
+		}
 		text, err := strconv.Unquote(e.Value)
 		if err != nil {
 			t.Fatal(err)
@@ -68,6 +73,14 @@ func evaluate(t testing.TB, e ast.Expr) string {
 			return x
 		default:
 			return y
+		}
+	case *ast.IndexExpr:
+		var members map[string]string
+		if call, ok := e.X.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "fromJSON" {
+			if err := json.Unmarshal([]byte(evaluate(t, call.Args[0])), &members); err != nil {
+				t.Fatal(err)
+			}
+			return members[evaluate(t, e.Index)]
 		}
 	case *ast.CallExpr:
 		switch x, y := evaluate(t, e.Args[0]), evaluate(t, e.Args[1]); types.ExprString(e.Fun) {

@@ -13,7 +13,7 @@ import (
 type Roles struct {
 	repository string // "owner/name", capitalized as on GitHub
 
-	Mappings  map[string]map[string]map[string][]string `yaml:"Mappings"`
+	Mappings  map[string]map[string]map[string]yaml.Node `yaml:"Mappings"`
 	Resources map[string]struct {
 		Properties struct {
 			Name  string `yaml:"RoleName"`
@@ -76,14 +76,22 @@ func (r Roles) evaluate(node *yaml.Node, account string) (values []string) {
 	owner, name, _ := strings.Cut(r.repository, "/")
 	parameters := strings.NewReplacer("${OwnerName}", owner, "${RepositoryName}", name, "${OwnerId}", OwnerID, "${RepositoryId}", RepositoryID, "${AWS::AccountId}", account)
 	switch node.Tag {
-	case "!!seq":
+	case "!!seq", "!!map":
 		return values
 	case "!FindInMap":
-		return r.Mappings[values[0]][values[1]][values[2]]
+		found := r.Mappings[values[0]][values[1]][values[2]]
+		return r.evaluate(&found, account)
 	case "!Ref":
 		return []string{parameters.Replace("${" + node.Value + "}")}
 	case "!Sub":
-		return []string{parameters.Replace(node.Value)}
+		text := node.Value
+		if node.Kind == yaml.SequenceNode { // the text, and then the name and value of each variable
+			text = values[0]
+			for variable := range slices.Chunk(values[1:], 2) {
+				text = strings.ReplaceAll(text, "${"+variable[0]+"}", variable[1])
+			}
+		}
+		return []string{parameters.Replace(text)}
 	}
 	return []string{node.Value}
 }

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -18,49 +18,59 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"go.yaml.in/yaml/v3"
+	"golang.org/x/tools/txtar"
 
-	"github.com/org/cdkd-action/internal/scaffold"
 	"github.com/org/cdkd-action/internal/testutil/jobrunner"
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
-// A destroyWorld is a repository with the workflows that init generates, and the accounts A and B.
+// A destroyWorld is a repository with the workflows that the last release generated, and the accounts A and B.
 type destroyWorld struct {
 	*pullWorld
 	places map[string]string // the ACCOUNT/REGION of each environment or Stage
 	staged bool              // they are Stages
+	jobs   []releasedJob
 	// additions has further members of a stack's template, and protected the stacks with termination
 	// protection. Both use display names.
 	additions map[string]string
 	protected []string
 }
 
-// newDestroyWorld runs init for an app. layout is "environments" or "stages", followed by a
+// A releasedJob has the values in which the last release's workflows differ between apps.
+type releasedJob struct{ id, stacks, account, region string }
+
+// newDestroyWorld sets up the workflows for an app. layout is "environments" or "stages", followed by a
 // NAME=ACCOUNT/REGION for each, or "" for an app with neither.
 func newDestroyWorld(t *testing.T, layout, app string) *destroyWorld {
-	tier.Require(t, tier.Integration) // needs git
+	tier.Require(t, tier.Integration)
 	w := &destroyWorld{pullWorld: newPullWorld(t), places: map[string]string{}, additions: map[string]string{}}
 	w.env = append(w.env, "GITHUB_WORKSPACE="+w.dir)
 	w.hub.Push("main", merged, "")
-	opt := scaffold.Options{Dir: w.dir, App: "node app.js", Region: "us-east-1", DefaultBranch: "main", Getenv: os.Getenv, Accounts: []string{accountIDs["A"]}}
 	kind, list, _ := strings.Cut(layout, " ")
 	w.staged = kind == "stages"
+	hasTopLevelStack := slices.ContainsFunc(strings.Fields(app), func(spec string) bool { return !strings.Contains(spec, "/") })
+	if layout == "" {
+		w.jobs = []releasedJob{{id: "aws", stacks: "**", account: accountIDs["A"]}}
+	} else if w.staged && hasTopLevelStack {
+		w.jobs = []releasedJob{{id: "aws", stacks: "*", account: accountIDs["A"]}}
+	}
+	var entries []string
 	for spec := range strings.FieldsSeq(list) {
 		name, place, _ := strings.Cut(spec, "=")
-		w.places[name] = accountIDs[place[:1]] + place[1:]
+		job := releasedJob{id: strings.ToLower(name), stacks: name + "/**", account: accountIDs[place[:1]]}
+		w.places[name] = job.account + place[1:]
 		if !w.staged {
-			opt.ContextKey, opt.Accounts, opt.Environments = "env", nil, append(opt.Environments, name+"="+w.places[name])
-		} else if place[0] == 'B' {
-			opt.Accounts = append(opt.Accounts, accountIDs["B"])
+			entries = append(entries, fmt.Sprintf(`{"name": %q, "account": %q, "region": %q, "context": {"env": %[1]q}}`, name, job.account, place[2:]))
+		} else if strings.Contains(list, "us-east-1") && strings.Contains(list, "eu-west-1") {
+			job.region = place[2:] // for stacks of the same name
 		}
+		w.jobs = append(w.jobs, job)
+	}
+	if entries != nil {
+		w.write("cdkd-environments.json", `{"environments": [`+strings.Join(entries, ", ")+`]}`)
 	}
 	w.write("cdk.json", `{"app": "node app.js"}`)
-	w.write("package-lock.json", "{}")
 	w.declare(app)
-	git := exec.CommandContext(t.Context(), "sh", "-c", "git init --quiet --initial-branch main && git remote add origin https://github.com/"+repository)
-	git.Dir = w.dir
-	w.must(git.Run())
-	w.must(scaffold.Write(t.Context(), opt, io.Discard))
 	return w
 }
 
@@ -105,16 +115,68 @@ func (w *destroyWorld) declare(app string) {
 // A generatedWorkflow has the conditions and inputs of a workflow's steps.
 type generatedWorkflow struct {
 	Env  map[string]string
-	Jobs map[string]struct {
-		Steps []struct {
-			If   string
-			With map[string]string
+	Jobs map[string]generatedJob
+}
+
+type generatedJob struct {
+	Steps []struct {
+		If   string
+		With map[string]string
+	}
+}
+
+// override replaces inputs in the steps that have them.
+func (j generatedJob) override(inputs map[string]string) {
+	for _, s := range j.Steps {
+		for name, text := range inputs {
+			if _, found := s.With[name]; found {
+				s.With[name] = text
+			}
 		}
 	}
 }
 
-func (w *destroyWorld) workflow(name string) (workflow generatedWorkflow) {
-	text, err := os.ReadFile(filepath.Join(w.dir, ".github/workflows/cdkd-"+name+".yml"))
+// workflow returns a recorded workflow, with the stacks, roles and regions of the world's jobs.
+func (w *destroyWorld) workflow(name string) generatedWorkflow {
+	role := func(j releasedJob, kind string) string {
+		return "arn:aws:iam::" + j.account + ":role/cdkd-acme-shop-" + kind
+	}
+	each := func(separator string, valueOf func(releasedJob) string) string {
+		var values []string
+		for _, j := range w.jobs {
+			values = append(values, valueOf(j))
+		}
+		return strings.Join(slices.Compact(values), separator)
+	}
+	chosen := func(valueOf func(releasedJob) string) string {
+		return "${{ " + each(" || ", func(j releasedJob) string { return "inputs.environment == '" + j.id + "' && '" + valueOf(j) + "'" }) + " || '' }}"
+	}
+	stacks := func(j releasedJob) string { return j.stacks }
+	workflow := w.recordedWorkflow(name)
+	switch name {
+	case "deploy":
+		clear(workflow.Jobs)
+		for _, j := range w.jobs {
+			job := w.recordedWorkflow(name).Jobs["deploy-dev"]
+			job.override(map[string]string{"stacks": j.stacks, "role-arn": role(j, "deploy")})
+			workflow.Jobs["deploy-"+j.id] = job
+		}
+	case "diff":
+		workflow.Jobs["cdk-check"].override(map[string]string{"stacks": each("\n", stacks), "role-arn": each(", ", func(j releasedJob) string { return role(j, "plan") })})
+	case "manual":
+		workflow.Env["STACKS"], workflow.Env["DEPLOY_ROLES"] = chosen(stacks), chosen(func(j releasedJob) string { return role(j, "deploy") })
+		workflow.Env["STACK_REGION"] = chosen(func(j releasedJob) string { return j.region })
+		workflow.Jobs["manual"].override(map[string]string{"stack-region": "${{ inputs.region || env.STACK_REGION }}"})
+	}
+	return workflow
+}
+
+func (w *destroyWorld) recordedWorkflow(name string) (workflow generatedWorkflow) {
+	archive, err := txtar.ParseFile("../e2e/compat/testdata/release/workflows-stages.txtar")
+	w.must(err)
+	files, err := txtar.FS(archive)
+	w.must(err)
+	text, err := fs.ReadFile(files, "cdkd-"+name+".yml")
 	w.must(err)
 	w.must(yaml.Unmarshal(text, &workflow))
 	return workflow
@@ -148,9 +210,6 @@ func (w *destroyWorld) merge(app string) {
 	w.declare(app)
 	workflow := w.workflow("deploy")
 	for _, job := range slices.Sorted(maps.Keys(workflow.Jobs)) {
-		if job == "synth" {
-			continue
-		}
 		if log, passed := w.step(w.inputsOf(workflow, job, map[string]string{}), "push"); !passed {
 			w.t.Fatalf("%s:\n%s", job, log)
 		}

@@ -65,6 +65,7 @@ func TestWorkflowsOfTheLastReleaseUseValidInputsAndOutputs(t *testing.T) {
 		"workflows.txtar":              "",
 		"workflows-previews.txtar":     "--previews",
 		"workflows-comments.txtar":     "--comments",
+		"workflows-stages.txtar":       "--stacks Dev/** --stacks Prod/**",
 		"workflows-environments.txtar": "--context-key env --environments dev,prod",
 	} {
 		archive := recorded(t, name, func() []byte { return generatedWorkflows(t, flags) })

@@ -190,7 +190,7 @@ var commands = []Command{
 		Description: "Remove plaintext secrets from state. Also deletes earlier versions of the affected state files. Exits with 1 if a name in state contains a secret, and with 2 if a stack could not be scrubbed.",
 		examples:    []string{"'**' --dry-run"}},
 	{Name: Init, MaxStacks: 0, TerminalOnly: true,
-		Description: "Generate GitHub workflows and a template for their AWS roles. Existing files are never overwritten.",
+		Description: "Generate GitHub workflows and a template for their AWS roles. Your edits are never overwritten.",
 		examples:    []string{"--region eu-west-1 --account 111122223333", "--region eu-west-1 --context-key env --environments dev,prod", "--comments --region eu-west-1 --account 111122223333", "--previews --region eu-west-1 --account 444455556666"}},
 	{Name: Bootstrap, MaxStacks: 0, Consent: "deletes the asset storage of the region",
 		Description:       "Create the state bucket and asset storage. The state bucket is versioned, encrypted and closed to other accounts.",

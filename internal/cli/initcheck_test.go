@@ -164,14 +164,16 @@ func TestGeneratedCheckFailsOnAStageThatNoJobDeploys(t *testing.T) {
 	r := newCheckRepository(t, app+" Laptop.Orders", "--stacks Dev")
 	r.wantVerdict(proposal{name: "a Stage exists only where init ran", base: app, head: app})
 	r.wantVerdict(proposal{name: "a Stage exists only on the runner", base: app + " Runner.Orders", head: app + " Runner.Orders"})
-	r.wantVerdict(proposal{name: "a new Stage", base: app, head: larger, fails: true, advisesLabel: true, logs: "add the line !Prod/Shop"})
+	r.wantVerdict(proposal{name: "a new Stage", base: app, head: larger, fails: true, advisesLabel: true, logs: "Each new stack needs an environment"})
 
-	const file = ".github/workflows/cdkd-diff-infra.yml"
-	r.write(file, strings.Replace(r.shell("cat "+file), " Dev/**\n", " Dev/**\n            !Prod/Shop\n", 1))
+	const file = "infra/cdkd-environments.json"
+	const entries = `{"environments": [{"name": "dev", "stacks": ["Dev/**"]}, {"name": "prod", "stacks": ["Prod/**"], "deploy": %q}]}`
+	r.write(file, fmt.Sprintf(entries, "never"))
 	r.wantVerdict(proposal{name: "left out on purpose", base: app, head: larger})
 
-	r.shell("rm -r .github infra/cdk.out && cd infra && cp -R app cdk.out && cdkd-action init --default-branch main --region us-east-1 --account 123456789012")
-	r.wantVerdict(proposal{name: "generated again", base: app, head: larger, logs: "Prod-Shop"})
+	r.write(file, fmt.Sprintf(entries, "push"))
+	r.shell("cd infra && rm -r cdk.out && cp -R app cdk.out && cdkd-action init --update")
+	r.wantVerdict(proposal{name: "updated", base: app, head: larger, logs: "Prod-Shop"})
 }
 
 // The pull request also generates the workflows again, so their patterns no longer select the old Stage.

@@ -23,6 +23,7 @@ const (
 	ReviewedPlans  Link = "docs/guides/reviewing.md#deploy-only-the-reviewed-plan"
 	PartialOutcome Link = "docs/guides/deploying.md#handle-exit-code-2"
 	Destroying     Link = "docs/guides/deploying.md#destroying"
+	AfterADeploy   Link = "docs/guides/deploying.md#upload-a-site-after-a-deploy"
 	Environments   Link = "docs/guides/environments.md"
 	Renaming       Link = "docs/guides/renaming.md"
 	RenamedStacks  Link = "docs/guides/renaming.md#renamed-and-removed-stacks"

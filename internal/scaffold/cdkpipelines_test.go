@@ -39,7 +39,7 @@ func TestInitExplainsAnOmittedPipelineAndDoesNotMigrateIt(t *testing.T) {
 	printed := initPipeline(t, opt)
 	wantText(t, printed, "The workflows leave out Ci, because a CDK pipeline runs cdk deploy.", true)
 	wantText(t, printed, "import 'Dns' 'Ci/Prod/**' --migrate", true)
-	wantText(t, readWorkflow(t, opt.Dir, "diff"), "deploy job\n            Dns\n            Ci/Prod/**\n          comment:", true)
+	wantEntries(t, opt, "aws [Dns] manual, ci [Ci/Prod/**] manual")
 }
 
 func TestInitDeploysAnOrdinaryCodePipeline(t *testing.T) {

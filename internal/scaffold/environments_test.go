@@ -38,31 +38,23 @@ func TestInitDeclaresEnvironmentsAndGivesEachAJob(t *testing.T) {
 	compact, err := json.Marshal(file)
 	check(t, err)
 	wantText(t, shortAccounts.Replace(string(compact)), `{"environments":[`+
-		`{"name":"dev","account":"1","region":"eu-west-1","context":{"env":"dev"},"variables":{"STAGE":"dev"}},`+
-		`{"name":"prod","account":"2","region":"us-east-1","context":{"env":"prod"},"variables":{"STAGE":"prod"}}]}`, true)
+		`{"name":"dev","account":"1","region":"eu-west-1","context":{"env":"dev"},"variables":{"STAGE":"dev"},"deploy":"push"},`+
+		`{"name":"prod","account":"2","region":"us-east-1","context":{"env":"prod"},"variables":{"STAGE":"prod"},"deploy":"manual"}]}`, true)
 
 	for _, tt := range []struct{ workflow, job, want string }{
-		{"diff", "cdk-check", "dev/**\nprod/**\n 1:plan, 2:plan"},
-		{"deploy", "deploy-dev", "dev/** 1:deploy"},
-		{"deploy", "deploy-prod", "prod/** 2:deploy"},
-		{"drift", "drift", "dev/**, prod/** 1:drift, 2:drift"},
+		{"diff", "cdk-check", "dev, prod 1:plan, 2:plan"},
+		{"deploy", "deploy-dev", "dev 1:deploy"},
+		{"deploy", "deploy-prod", ""},
+		{"drift", "drift", "dev, prod 1:drift, 2:drift"},
 	} {
-		got := readJobs(t, opt.Dir, tt.workflow).commands(t, tt.job, map[string]string{}, "stacks", "role-arn")
+		got := readJobs(t, opt.Dir, tt.workflow).commands(t, tt.job, map[string]string{}, "target", "role-arn")
 		if got = shortAccounts.Replace(got); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.job, got, tt.want)
 		}
 	}
-	wantText(t, readWorkflow(t, opt.Dir, "deploy"), "deploy-prod:\n    needs: deploy-dev\n", true)
-	for _, tt := range []struct{ environment, region, want string }{
-		{"dev", "", "dev/**"}, {"prod", "", "prod/**"}, {"prod", "ap-south-1", "prod/** ap-south-1"},
-	} {
-		if got := repairScope(t, opt.Dir, tt.environment, tt.region); got != tt.want {
-			t.Errorf("%+v: a repair gets %q", tt, got)
-		}
-	}
 	roles := oidctest.ReadRoles(t, filepath.Join(opt.Dir, ".github/cdkd-roles.yml"), "Acme/shop")
-	for job, want := range map[string]bool{"deploy-dev": false, "deploy-prod": true} {
-		claims := oidctest.JobClaims(t, opt.Dir, "Acme/shop", job, "refs/heads/main")
+	for job, want := range map[string]bool{"deploy-dev": false, "run": true} {
+		claims := oidctest.JobClaims(t, opt.Dir, "Acme/shop", job, "refs/heads/main").Choose("prod")
 		if got := roles.Trust("arn:aws:iam::"+prodAccount+":role/cdkd-acme-shop-deploy", claims); got != want {
 			t.Errorf("%s: trusted by production's deploy role: %t", job, got)
 		}
@@ -114,8 +106,9 @@ func TestInitRejectsInvalidEnvironmentsBeforeItWrites(t *testing.T) {
 		"must start with a letter":             func(o *Options) { o.Environments = []string{"${{x}}"} },
 		"two environments are named":           func(o *Options) { o.Environments = []string{"dev", "Dev"} },
 		"is not the name of a variable":        func(o *Options) { o.Variable = "A=b" },
-		"within one environment":               func(o *Options) { o.Stacks = []string{"dev,prod"} },
-		`unsupported stack pattern "**"`:       func(o *Options) { o.Stacks = []string{"**"} },
+		"each declared environment is one job": func(o *Options) { o.Stacks = []string{"dev"} },
+		"within one environment":               func(o *Options) { o.Comments, o.Stacks = true, []string{"dev,prod"} },
+		`unsupported stack pattern "**"`:       func(o *Options) { o.Comments, o.Stacks = true, []string{"**"} },
 	} {
 		opt := environmentsApp(t, "dev", "prod")
 		change(&opt)
@@ -129,7 +122,7 @@ func TestInitRejectsInvalidEnvironmentsBeforeItWrites(t *testing.T) {
 func TestInitUsesAnExistingFileOfEnvironments(t *testing.T) {
 	const file = "\ufeff" + `{"environments": [
 		{"name": "test", "account": "` + devAccount + `", "context": {"env": "testing"}, "variables": {"URL": "${TEST_URL}", "SHA": "${GITHUB_SHA}"}},
-		{"name": "live", "account": "${LIVE_ACCOUNT}", "region": "us-east-1", "context": {"env": "production"}}]}`
+		{"name": "live", "account": "${LIVE_ACCOUNT}", "region": "us-east-1", "context": {"env": "production"}, "deploy": "push"}]}`
 	opt := environmentsApp(t)
 	writeFiles(t, opt.Dir, "cdkd-environments.json", file)
 	variables := map[string]string{}
@@ -138,7 +131,7 @@ func TestInitUsesAnExistingFileOfEnvironments(t *testing.T) {
 	variables["LIVE_ACCOUNT"] = prodAccount
 	printed := initPipeline(t, opt)
 	wantText(t, printed, "Read the environments from cdkd-environments.json", true)
-	wantText(t, printed, "  test: test/** in account "+devAccount+", eu-west-1\n  live: live/** in account "+prodAccount+", us-east-1\n", true)
+	wantText(t, printed, "  test: test/** in account "+devAccount+", eu-west-1 (deploys on each push to main)\n  live: live/** in account "+prodAccount+", us-east-1 (", true)
 	wantText(t, printed, "\n\n     gh variable set LIVE_ACCOUNT\n     gh variable set TEST_URL\n\n   Logs show these values.", true)
 	wantText(t, printed, "GitHub gives forks no variables", true)
 	for _, name := range []string{"synth", "manual"} {
@@ -158,13 +151,8 @@ func TestInitUsesAnExistingFileOfEnvironments(t *testing.T) {
 	}
 
 	opt.Environments, opt.ContextKey = nil, ""
-	opt.Stacks = []string{"live"}
-	if got := jobsOf(t, opt); got != "live: live/**" {
-		t.Errorf("--stacks live gives the jobs %q", got)
-	}
 	writeFiles(t, opt.Dir, "cdkd-environments.json", "{")
 	wantText(t, jobsOf(t, opt), "read cdkd-environments.json: not JSON", true)
-	opt.Stacks = nil
 	wantText(t, initPreviews(t, opt, devAccount), "cdkd-environments.json", false)
 }
 
@@ -220,7 +208,12 @@ func TestInitSuggestsEnvironmentsIfTheAppSeemsToChooseOne(t *testing.T) {
 			if got := m[1] + " " + m[2]; got != want {
 				t.Errorf("%s: suggests %q, want %q", code, got, want)
 			}
-			run(t, opt.Dir, "rm", "-r", ".github")
+			if comments {
+				run(t, opt.Dir, "rm", "-r", ".github")
+			} else {
+				run(t, opt.Dir, "rm", "cdkd-environments.json")
+				opt.Update = true
+			}
 			opt.Environments = strings.Split(m[3], ",")
 			if m[1] == "--variable" {
 				opt.Variable = m[2]
@@ -230,24 +223,6 @@ func TestInitSuggestsEnvironmentsIfTheAppSeemsToChooseOne(t *testing.T) {
 			printed := initPipeline(t, opt)
 			wantText(t, printed, "--environments", false)
 			wantText(t, printed, "does not set", false)
-		}
-	}
-}
-
-func TestCheckExcludesWhatNoStacksFlagSelects(t *testing.T) {
-	for _, tt := range []struct {
-		opt          Options
-		stacks, want string
-	}{
-		{stagesApp(t), "Prod", "Prod/**\n!Test/**\n"},
-		{stagesApp(t), "Prod Test", "Prod/**\nTest/**\n"},
-		{environmentsApp(t, "local", "prod"), "prod", "prod/**\n!local/**\n"},
-	} {
-		tt.opt.Stacks = strings.Fields(tt.stacks)
-		initPipeline(t, tt.opt)
-		got := readJobs(t, tt.opt.Dir, "diff").commands(t, "cdk-check", map[string]string{}, "stacks")
-		if strings.TrimSpace(got) != strings.TrimSpace(tt.want) {
-			t.Errorf("--stacks %s: got %q, want %q", tt.stacks, got, tt.want)
 		}
 	}
 }

@@ -5,7 +5,10 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/guide"
 )
 
 var (
@@ -28,7 +31,9 @@ func (p project) otherWorkflows(pattern *regexp.Regexp) []string {
 	files, _ := fs.Glob(repo, ".github/workflows/*.y*ml") // fails only for a malformed pattern
 	return slices.DeleteFunc(files, func(file string) bool {
 		text, err := readDecoded(repo, file)
-		return err != nil || !pattern.MatchString(p.withScripts(plainText.Replace(string(text)))) || slices.ContainsFunc(p.templates(), func(name string) bool { return p.file(name) == file })
+		isOfAnotherBranch := p.opt.deploys() && stampLine.MatchString(p.textOf(file)) && p.callsSynth(file)
+		isOwn := isOfAnotherBranch || slices.ContainsFunc(p.templates(), func(name string) bool { return p.file(name) == file })
+		return err != nil || isOwn || !pattern.MatchString(p.withScripts(plainText.Replace(string(text))))
 	})
 }
 
@@ -74,6 +79,39 @@ func (p project) earlierEnvironments(kept []string) string {
 		}
 	}
 	return strings.Join(names, " or ")
+}
+
+var runsDeploy = regexp.MustCompile(`(?m)^[^#\n]*(\bcommand: *["']?|\bcdkd-action )deploy\b`)
+
+// ownDeploysWarning names the handwritten workflows that a manual environment would refuse, or returns "".
+func (p project) ownDeploysWarning() string {
+	files := slices.DeleteFunc(p.otherWorkflows(runsDeploy), func(file string) bool {
+		return p.isGenerated(file) || !strings.Contains(p.textOf(file), "cdkd-action")
+	})
+	if len(files) == 0 || !p.facts["releases"] {
+		return ""
+	}
+	return "\nWarning: only the manual workflow can deploy an environment that is released by hand. If " + printable(strings.Join(files, " or ")) +
+		"\ndeploys one, remove that step, or set the environment's \"deploy\" to \"push\" and run init --update.\n"
+}
+
+var describesStacks = regexp.MustCompile(`(?m)^[^#\n]*\bdescribe-stacks\b`)
+
+// describeStacksWarning names the lines of other workflows that ask CloudFormation for a stack, or returns "".
+func (p project) describeStacksWarning() string {
+	var places []string
+	for _, file := range p.otherWorkflows(describesStacks) {
+		for i, line := range strings.Split(p.textOf(file), "\n") {
+			if describesStacks.MatchString(p.withScripts(line)) {
+				places = append(places, printable(file)+":"+strconv.Itoa(i+1))
+			}
+		}
+	}
+	if places == nil {
+		return ""
+	}
+	return "\nWarning: these lines call describe-stacks, which does not find a stack that cdkd-action deploys:\n\n" +
+		indent(strings.Join(places, "\n"), 5) + "\n\nUse the outputs of the deploy step instead. For an example, see\n" + guide.AfterADeploy.URL(p.opt.Version) + "\n"
 }
 
 // isGenerated reports whether a workflow is from any form of init, for any app in the repository.

@@ -96,8 +96,9 @@ func (r *runner) files(dir string) map[string]string {
 type workflowFile struct {
 	Env  map[string]string
 	Jobs map[string]struct {
-		If    string
-		Steps []struct {
+		If, Environment string
+		Concurrency     struct{ Group string }
+		Steps           []struct {
 			If   string
 			With map[string]string
 		}

@@ -45,15 +45,15 @@ func TestMergeQueuePostsNoCommentAndVerifiesEachJobsReview(t *testing.T) {
 		reviewed bool
 		want     string
 	}{
-		{"pull_request", false, "diff Test/**\nProd/**\n changes data-loss, likely-to-fail"},
-		{"pull_request", true, "diff Test/**\nProd/**\n changes data-loss, likely-to-fail"},
-		{"merge_group", false, "diff Test/**\nProd/**\n false never"},
-		{"merge_group", true, "check Test/**  ; check Prod/**  "},
+		{"pull_request", false, "diff test, prod changes data-loss, likely-to-fail"},
+		{"pull_request", true, "diff test, prod changes data-loss, likely-to-fail"},
+		{"merge_group", false, "diff test, prod false never"},
+		{"merge_group", true, "check test  "}, // a merge does not deploy prod,
 	} {
 		opt := stagesApp(t)
 		opt.RequireReview = tt.reviewed
 		initPipeline(t, opt)
-		got := readJobs(t, opt.Dir, "diff").commands(t, "cdk-check", map[string]string{"github.event_name": tt.event}, "command", "stacks", "comment", "fail-on")
+		got := readJobs(t, opt.Dir, "diff").commands(t, "cdk-check", map[string]string{"github.event_name": tt.event}, "command", "target", "comment", "fail-on")
 		if got != tt.want {
 			t.Errorf("%+v: got %q", tt, got)
 		}

@@ -20,7 +20,7 @@ func (p project) ignoredFiles(ctx context.Context) (ignored []string) {
 		files, _ := fs.Glob(os.DirFS(p.Root), pattern) // fails only for a malformed pattern
 		ignored = append(ignored, slices.DeleteFunc(files, func(file string) bool { return !p.ignores(ctx, file) })...)
 	}
-	if p.environments != nil && p.ignores(ctx, p.environmentsFile()) { // init may not have written it yet
+	if p.needsFile() && p.ignores(ctx, p.environmentsFile()) { // init may not have written it yet
 		ignored = append(ignored, p.environmentsFile())
 	}
 	return ignored
@@ -34,6 +34,12 @@ func needsEmulation(s *assembly.Stack) bool {
 	})
 }
 
+// keepsEmulator reports whether an update must keep that step, because the assembly may lack the environment
+// that needs it.
+func (p project) keepsEmulator() bool {
+	return p.opt.Update && p.environments != nil && strings.Contains(p.textOf(p.file("manual")), "setup-qemu-action")
+}
+
 // runnerWarnings says what the jobs would lack, and how to add it.
 func (p project) runnerWarnings() (text string) {
 	text = p.unreadSelectorWarning() + p.pnpmWarning()
@@ -43,7 +49,7 @@ func (p project) runnerWarnings() (text string) {
 	}
 	for _, name := range p.templates() {
 		builds := name == "previews" || name == "deploy" || name == "manual"
-		if builds && p.facts["emulated"] && p.existsWithout(name, "setup-qemu-action") && p.existsWithout(name, "04-arm") {
+		if builds && !p.opt.Update && p.facts["emulated"] && p.existsWithout(name, "setup-qemu-action") && p.existsWithout(name, "04-arm") {
 			text += "\nWarning: the app has an image for another architecture. In " + p.file(name) + ",\n" +
 				"add this step before each step that deploys:\n\n" + p.emulatorStep() + "\n"
 		}

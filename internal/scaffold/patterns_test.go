@@ -35,14 +35,14 @@ func appOf(t *testing.T, stacks string) Options {
 }
 
 func TestInitAsksForAnAssemblyToCompleteTheStacksValues(t *testing.T) {
-	const note = "Run cdk synth, delete these files and run init again."
+	const note = "Run cdk synth, delete cdkd-environments.json and run init --update with the same --stacks."
 	for _, tt := range []struct {
 		app, stacks, want string
 		noted             bool
 	}{
-		{"", "Dev", "aws: Dev\n", true},
-		{"Dev/Api", "Dev", "dev: Dev/**\n", false},
-		{"", "**", "aws: **\n", false},
+		{"", "Dev", "aws: Dev (", true},
+		{"Dev/Api", "Dev", "dev: Dev/** (", false},
+		{"", "**", "aws: ** (", false},
 	} {
 		opt := appOf(t, tt.app)
 		opt.Stacks = []string{tt.stacks}

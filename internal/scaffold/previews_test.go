@@ -231,7 +231,7 @@ func TestPipelineOmitsAPreviewInTheAssembly(t *testing.T) {
 	manifest := filepath.Join(opt.Dir, "cdk.out/Test/manifest.json")
 	check(t, os.WriteFile(manifest, []byte(strings.Replace(readText(t, manifest), "Test/Api", "Preview-1/Api", 1)), 0o600))
 	check(t, Write(t.Context(), opt, io.Discard))
-	if text := readWorkflow(t, opt.Dir, "deploy"); strings.Contains(text, "Preview") || !strings.Contains(text, "Prod/**") {
+	if text := readText(t, opt.Dir, "cdkd-environments.json"); strings.Contains(text, "Preview") || !strings.Contains(text, "Prod/**") {
 		t.Errorf("want only the Stage Prod in:\n%s", text)
 	}
 }

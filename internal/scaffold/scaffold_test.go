@@ -110,6 +110,10 @@ func TestGeneratedWorkflowsAndRolesPassLinters(t *testing.T) {
 	initPipeline(t, declared)
 	initComments(t, declared)
 	run(t, declared.Dir, "actionlint", ignore...)
+	branches := branchesApps(t)["context value"]
+	initPipeline(t, branches)
+	run(t, branches.Dir, "actionlint", ignore...)
+	roles = append(roles, filepath.Join(branches.Dir, ".github/cdkd-roles.yml"))
 	for _, app := range apps {
 		root, _ := generate(t, app.dir, app.command, app.files)
 		initComments(t, Options{Dir: filepath.Join(root, app.dir), App: app.command, Region: "eu-west-1"})
@@ -147,7 +151,7 @@ func TestRoleNameForLongRepositoryNameIsShortenedTo64Characters(t *testing.T) {
 }
 
 func TestInitAdvisesRegeneratingOnlyFilesThatDiffer(t *testing.T) {
-	const advice, file = "delete all these files", ".github/workflows/cdkd-synth.yml"
+	const advice, file = "run init with --update", ".github/workflows/cdkd-synth.yml"
 	opt := stagesApp(t)
 	initPipeline(t, opt)
 	edits := strings.NewReplacer("# build: COMMAND", "build: make", "node-version: 24", "node-version: 22", "@v5", "@abc # v5.0.0", "\n", "\r\n")
@@ -172,7 +176,8 @@ func TestRoleTemplatesBeginWithTheCommandThatDeletesTheirStack(t *testing.T) {
 			t.Fatalf("found no command that creates the roles in:\n%s", printed)
 		}
 		stack, text := m[1], readText(t, root, m[2])
-		if first, _, _ := strings.Cut(text, "\n"); !strings.HasSuffix(first, ": aws cloudformation delete-stack "+stack) {
+		_, body, _ := cutStamp(text)
+		if first, _, _ := strings.Cut(body, "\n"); !strings.HasSuffix(first, ": aws cloudformation delete-stack "+stack) {
 			t.Errorf("%s begins with %q, want the command to delete %s", m[2], first, stack)
 		}
 		// The manual derives the stack's name from the role's, for templates without that line.

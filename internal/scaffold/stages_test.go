@@ -35,10 +35,10 @@ func stagesApp(t *testing.T) Options {
 func TestStackPatternsAreGroupedByStage(t *testing.T) {
 	opt := stagesApp(t)
 	for stacks, want := range map[string]string{
-		"":              "[{Test test [Test/**] [111111111111]} {Prod prod [Prod/**] [222222222222]}]",
-		"Prod/* Test/*": "[{Prod prod [Prod/*] [222222222222]} {Test test [Test/*] [111111111111]}]",
-		"Test":          "[{Test test [Test/**] [111111111111]}]",
-		"**":            "[{ aws [**] [111111111111 222222222222]}]",
+		"":              "[{test test [Test/**] [111111111111]} {prod prod [Prod/**] [222222222222]}]",
+		"Prod/* Test/*": "[{prod prod [Prod/*] [222222222222]} {test test [Test/*] [111111111111]}]",
+		"Test":          "[{test test [Test/**] [111111111111]}]",
+		"**":            "[{aws aws [**] [111111111111 222222222222]}]",
 		"Tset/*":        "Tset/*",
 		"${{x}}":        "unsupported stack pattern",
 	} {
@@ -46,7 +46,7 @@ func TestStackPatternsAreGroupedByStage(t *testing.T) {
 		p, err := inspect(t.Context(), opt)
 		var jobs []string
 		for _, s := range p.stages {
-			jobs = append(jobs, fmt.Sprintf("{%s %s %s %s}", s.name, s.id, s.patterns, s.accounts))
+			jobs = append(jobs, fmt.Sprintf("{%s %s %s %s}", s.target, s.id, s.patterns, s.accounts))
 		}
 		if got := fmt.Sprint(jobs, err); !strings.Contains(got, want) || (err == nil) != (want[0] == '[') {
 			t.Errorf("--stacks %q: got %s, want %s", stacks, got, want)
@@ -80,6 +80,8 @@ func TestEachStacksFlagIsOneJob(t *testing.T) {
 		{"a dependency joins no jobs", "Dns Dev>Dns Prod>Dns", "Dns Dev Prod", "dns: Dns; dev: Dev; prod: Prod"},
 		{"no assembly", "", "Dev Prod Live/Db,Live/Api", "dev: Dev; prod: Prod; live: Live/Db Live/Api"},
 		{"no values", "Db Api Shop/Dev/Api Shop/Prod/Api", "", "aws: *; shop: Shop/**"},
+		{"a Stage in a stack", "Shop Shop/Prod/Api", "", "aws: *; shop: Shop/*/**"},
+		{"overlap", "Dev/Api Prod/Api", "Dev **", "the environments dev and aws both select Dev/Api; give them patterns that do not overlap"},
 		{"equal names", "Dev dev", "Dev dev", "two jobs would share the GitHub environment dev; select one of them with --stacks"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -94,17 +96,18 @@ func TestEachStacksFlagIsOneJob(t *testing.T) {
 }
 
 func TestALaterStacksValueWaitsForTheEarlierOne(t *testing.T) {
-	opt := appOf(t, "Prod Dev")
-	opt.Stacks = []string{"Dev", "Prod"}
+	opt := appOf(t, "Staging Prod Dev")
+	opt.Stacks = []string{"Dev", "Prod", "Staging"}
 	initPipeline(t, opt)
-	wantText(t, readWorkflow(t, opt.Dir, "deploy"), "deploy-prod:\n    needs: deploy-dev\n    environment: \"prod\"", true)
-	wantText(t, readText(t, opt.Dir, ".github/cdkd-roles.yml"), `environment: ["dev", "prod"]`, true)
+	wantText(t, readWorkflow(t, opt.Dir, "deploy"), "deploy-staging:\n    needs: deploy-dev\n    environment: \"staging\"", true)
+	wantText(t, readText(t, opt.Dir, ".github/cdkd-roles.yml"), `environment: ["dev", "prod", "staging"]`, true)
 }
 
 func TestGeneratedIAMRolesTrustOnlyTheWorkflowJobsThatNeedThem(t *testing.T) {
 	opt := stagesApp(t)
 	run(t, opt.Dir, "git", "remote", "set-url", "origin", "https://github.com/acme/SHOP") // differs in case from GitHub's name, Acme/shop
 	run(t, opt.Dir, "git", "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/trunk")
+	declare(t, opt, `{"name": "test", "stacks": ["Test/**"]}, {"name": "prod", "stacks": ["Prod/**"], "deploy": "push"}`)
 	check(t, Write(t.Context(), opt, io.Discard))
 	roles := oidctest.ReadRoles(t, filepath.Join(opt.Dir, ".github/cdkd-roles.yml"), "Acme/shop")
 	const trunk = "refs/heads/trunk"
@@ -117,15 +120,14 @@ func TestGeneratedIAMRolesTrustOnlyTheWorkflowJobsThatNeedThem(t *testing.T) {
 		want           string // the production account's role that must trust the job, or ""
 	}{
 		{"deploy", "deploy-prod", trunk, nil, "deploy"},
-		{"manual", "manual", trunk, nil, "deploy"},
+		{"manual", "run", trunk, nil, "deploy"},
 		{"immutable subject", "deploy-prod", trunk, oidctest.Claims{"sub": "repo:Acme@11/shop@22:environment:prod"}, "deploy"},
 		{"environment in another case", "deploy-prod", trunk, oidctest.Claims{"environment": "Prod", "sub": "repo:Acme/shop:environment:Prod"}, "deploy"},
 		{"branch in another case", "deploy-prod", strings.Replace(trunk, "trunk", "Trunk", 1), nil, ""},
 		{"workflow in another case", "deploy-prod", trunk, oidctest.Claims{"workflow": "cdk deploy"}, ""},
 		{"diff", "cdk-check", "refs/pull/1/merge", nil, "plan"},
 		{"merge queue", "cdk-check", "refs/heads/gh-readonly-queue/trunk/pr-1-abc", nil, "plan"},
-		{"check of an earlier commit", "verify-commit", trunk, nil, "plan"},
-		{"synthesis of an earlier commit", "synth-commit", trunk, nil, ""},
+		{"check of a manual command", "check", trunk, nil, "plan"},
 		{"drift", "drift", trunk, nil, "plan"},
 		{"no environment", "drift", trunk, oidctest.Claims{"workflow": "CDK deploy"}, "plan"},
 		{"same workflow name on another branch", "deploy-prod", "refs/heads/main", nil, ""},

@@ -103,7 +103,7 @@ func (a Allowed) CheckListed(app *assembly.Assembly, list []engine.Listed) error
 	if others == nil {
 		return nil
 	}
-	return Errorf("to deploy a new Stage or stack, delete the generated files and run init again; to leave it out, add its path to allowed-stacks, or STAGE/** for a whole Stage",
+	return Errorf("to deploy a new Stage or stack, run "+updateCommand+" and give it an entry in "+environments.File+"; to leave it out, add its path to allowed-stacks, or STAGE/** for a whole Stage",
 		"allowed-stacks does not select %s", strings.Join(others, ", "))
 }
 

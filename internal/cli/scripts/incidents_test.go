@@ -1,7 +1,6 @@
 package scripts
 
 import (
-	"cmp"
 	"maps"
 	"os"
 	"regexp"
@@ -46,18 +45,21 @@ func runGuideCommands(t *testing.T, guide, title string, options sandbox.Options
 			t.Errorf("commands that were not run: %q", unused)
 		}
 	})
-	commands := maps.Clone(scriptCommands)
+	commands := workflowCommands(t)
 	commands["capture"] = capture
 	commands["settle"] = func(ts *testscript.TestScript, _ bool, _ []string) { awsOf(ts).Settle() }
-	commands["job"] = func(ts *testscript.TestScript, neg bool, args []string) { job(t, ts, neg, args) }
 	commands["page"] = func(ts *testscript.TestScript, neg bool, args []string) {
 		line, found := lines[[2]string(args)]
 		if !found {
 			ts.Fatalf("the page has no such command")
 		}
 		delete(unused, [2]string(args))
-		if fields, ok := strings.CutPrefix(line, "gh workflow run cdkd-manual.yml -f "); ok {
-			dispatch(t, ts, neg, strings.Split(strings.ReplaceAll(os.Expand(fields, ts.Getenv), "'", ""), " -f "))
+		if m := manualRun.FindStringSubmatch(line); m != nil {
+			command := m[2]
+			if m[3] != "" {
+				command = os.Expand(m[3], ts.Getenv)
+			}
+			startManual(t, ts, neg, m[1], command)
 			return
 		}
 		if strings.HasPrefix(line, "gh run rerun ") {
@@ -71,18 +73,4 @@ func runGuideCommands(t *testing.T, guide, title string, options sandbox.Options
 	testscript.Run(t, testscript.Params{Dir: "testdata/" + strings.ToLower(title), Cmds: commands, Setup: func(env *testscript.Env) error { return setUpWith(t, env, options) }})
 }
 
-// dispatch runs the jobs of the manual workflow that use the Action.
-func dispatch(t *testing.T, ts *testscript.TestScript, neg bool, fields []string) {
-	inputs := map[string]string{}
-	for _, field := range fields {
-		name, v, _ := strings.Cut(field, "=")
-		inputs[name] = v
-	}
-	if !strings.Contains(ts.ReadFile(".github/workflows/cdkd-manual.yml"), "- "+inputs["command"]+"\n") {
-		ts.Fatalf("the workflow does not offer %q", inputs["command"])
-	}
-	if inputs["commit"] != "" {
-		job(t, ts, false, append([]string{"verify-commit", ts.Getenv("MAIN")}, fields...))
-	}
-	job(t, ts, neg, append([]string{"manual-" + inputs["environment"], cmp.Or(inputs["commit"], ts.Getenv("MAIN"))}, fields...))
-}
+var manualRun = regexp.MustCompile(`^gh workflow run cdkd-manual.yml -f environment=(\w+) -f command=(?:'([^']*)'|"([^"]*)")$`)

@@ -1,8 +1,3 @@
-      - name: Keep the planned assembly for a manual deploy
-        if: failure() && steps.deploy.outputs.plan-digest
+      - if: failure() && steps.deploy.outputs.plan-digest # keeps the assembly for an approval by digest
         uses: actions/upload-artifact@v6
-        with:
-          name: plan-${{ steps.deploy.outputs.plan-digest }}-${{ [[DeployedCommit]] }}
-          path: ${{ runner.temp }}/assembly.tar
-          overwrite: true
-          retention-days: 30
+        with: { name: "plan-${{ steps.deploy.outputs.plan-digest }}-${{ [[DeployedCommit]] }}", path: "${{ runner.temp }}/assembly.tar", overwrite: true, retention-days: 30 }

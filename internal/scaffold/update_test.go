@@ -1,0 +1,139 @@
+package scaffold
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+)
+
+const deployFile = ".github/workflows/cdkd-deploy.yml"
+
+// initUpdate runs init --update without other flags, in a shell with another region.
+func initUpdate(t *testing.T, opt Options) string {
+	t.Helper()
+	return initPipeline(t, Options{Dir: opt.Dir, App: opt.App, DefaultRegion: "ap-south-1", Update: true})
+}
+
+func editFile(t *testing.T, opt Options, file string, pairs ...string) string {
+	text := strings.NewReplacer(pairs...).Replace(readText(t, opt.Dir, file))
+	writeFiles(t, opt.Dir, file, text)
+	return text
+}
+
+// addReleasedFiles writes workflows that the last release generated.
+func addReleasedFiles(t *testing.T, opt Options, name string) *txtar.Archive {
+	archive, err := txtar.ParseFile("../e2e/compat/testdata/release/" + name)
+	check(t, err)
+	for _, file := range archive.Files {
+		writeFiles(t, opt.Dir, ".github/workflows/"+file.Name, string(file.Data))
+	}
+	return archive
+}
+
+func TestUpdateReusesTheFlagsAndKeepsTheVersionsOfActions(t *testing.T) {
+	for _, opt := range []Options{stagesApp(t), environmentsApp(t, "test="+devAccount, "prod="+prodAccount)} {
+		opt.DefaultBranch = "trunk"
+		initPipeline(t, opt)
+		if printed := initUpdate(t, opt); strings.Count(printed, "(up to date)") != 5 || strings.Contains(printed, "Warning") || !strings.Contains(printed, "1. Commit") {
+			t.Errorf("want an update without changes:\n%s", printed)
+		}
+		editFile(t, opt, deployFile, "checkout@v5", "checkout@abc # v5.1.0", "@v1", "@def # v1.2.3", "\n", "\r\n")
+		editFile(t, opt, "cdkd-environments.json", `"manual"`, `"push"`)
+		printed := initUpdate(t, opt)
+		wantText(t, printed, "Updated "+deployFile, true)
+		wantText(t, printed, "are new", false)
+		text := readText(t, opt.Dir, deployFile)
+		for part, want := range map[string]int{"checkout@abc # v5.1.0\n": 2, "@def # v1.2.3": 4, "AWS_REGION: eu-west-1": 1, `["trunk"]`: 1, prodAccount + ":role": 1} {
+			if got := strings.Count(text, part); got != want {
+				t.Errorf("got %q %d times, want %d, in:\n%s", part, got, want, text)
+			}
+		}
+		wantText(t, initUpdate(t, opt), "Updated", false)
+	}
+}
+
+func TestUpdateNeverOverwritesAnEdit(t *testing.T) {
+	const synthFile = ".github/workflows/cdkd-synth.yml"
+	opt := stagesApp(t)
+	initPipeline(t, opt)
+	edited := map[string]string{
+		deployFile: editFile(t, opt, deployFile, "plan: false", "plan: true"), synthFile: readText(t, opt.Dir, synthFile),
+	}
+	printed := initPipeline(t, Options{Dir: opt.Dir, App: opt.App, Region: "us-west-2", Update: true})
+	wantText(t, printed, "Wrote "+deployFile+".new", true)
+	wantText(t, printed, "Set these under its env:\n\n     AWS_REGION: us-west-2\n\n", true)
+	wantText(t, printed, "Update the roles", true)
+	initUpdate(t, opt) // the edited file still has the earlier flags
+	wantText(t, readText(t, opt.Dir, deployFile+".new"), "AWS_REGION: us-west-2", true)
+	for file, text := range edited {
+		if readText(t, opt.Dir, file) != text {
+			t.Errorf("%s was changed", file)
+		}
+	}
+	check(t, os.Rename(filepath.Join(opt.Dir, deployFile+".new"), filepath.Join(opt.Dir, deployFile)))
+	wantText(t, initUpdate(t, opt), ".new", false)
+}
+
+func TestUpdateNamesNewGitHubEnvironments(t *testing.T) {
+	for _, opt := range []Options{stagesApp(t), environmentsApp(t, "test", "prod")} {
+		initPipeline(t, opt)
+		editFile(t, opt, "cdkd-environments.json", `"name": "prod"`, `"name": "production"`)
+		printed := initUpdate(t, opt)
+		wantText(t, printed, "These GitHub environments are new: production.\n   GitHub creates them without required reviewers", true)
+		wantText(t, printed, "Update the roles", true)
+	}
+}
+
+func TestUpdateRefusesToGuess(t *testing.T) {
+	opt := stagesApp(t)
+	opt.Update = true
+	wantRefusal(t, opt, "run init without --update")
+	opt.Update = false
+	initPipeline(t, opt)
+	before := readText(t, opt.Dir, deployFile)
+	check(t, os.RemoveAll(filepath.Join(opt.Dir, "cdk.out")))
+	opt.Update = true
+	wantText(t, fmt.Sprint(Write(t.Context(), opt, io.Discard)), "run cdk synth first", true)
+	opt.Comments = true
+	wantText(t, fmt.Sprint(Write(t.Context(), opt, io.Discard)), "--update cannot be combined", true)
+	if readText(t, opt.Dir, deployFile) != before {
+		t.Error("the workflow was changed")
+	}
+}
+
+func TestUpdateFromTheLastReleaseKeepsJobsPathsAndGitHubEnvironments(t *testing.T) {
+	stages, contextValue := appOf(t, "Prod/Api Laptop/Api Dev/Api"), environmentsApp(t)
+	declare(t, contextValue, `{"name": "dev", "account": "123456789012", "context": {"env": "dev"}}, {"name": "prod", "account": "123456789012", "context": {"env": "prod"}}`)
+	jobLines := regexp.MustCompile(`(?m)^ +(deploy-.*|needs: .*|environment: .*|role-arn: .*|AWS_REGION: .*)$`)
+	for archive, tt := range map[string]struct {
+		opt     Options
+		entries string
+	}{
+		"workflows-stages.txtar":       {stages, "dev [Dev/**] push, prod [Prod/**] push, laptop [Laptop/**] never"},
+		"workflows.txtar":              {appOf(t, "Api Dev/Api"), "aws [**] push"},
+		"workflows-environments.txtar": {contextValue, "dev [] , prod [] "},
+	} {
+		released := addReleasedFiles(t, tt.opt, archive)
+		printed := initUpdate(t, tt.opt)
+		wantEntries(t, tt.opt, tt.entries)
+		for _, unwanted := range []string{"are new", "Warning", "Updated", "Delete", "Found no"} {
+			wantText(t, printed, unwanted, false)
+		}
+		for _, file := range released.Files {
+			if readText(t, tt.opt.Dir, ".github/workflows", file.Name) != string(file.Data) {
+				t.Errorf("%s: %s was changed", archive, file.Name)
+			}
+			wantText(t, printed, "Wrote .github/workflows/"+file.Name+".new", file.Name != "cdkd-synth.yml")
+		}
+		got, want := submatches(jobLines, readText(t, tt.opt.Dir, deployFile+".new")), submatches(jobLines, readText(t, tt.opt.Dir, deployFile))
+		if fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("%s: got the jobs %q, want %q", archive, got, want)
+		}
+	}
+}

@@ -79,8 +79,8 @@ func TestManualWorkflowAcceptsOnlyAssembliesOfTrustedRuns(t *testing.T) {
 			}
 		})
 	}
-	if log, from, err := find(t, "revoked", trusted); err == nil || from != "" {
-		t.Errorf("a rejected request did not fail the job:\n%s", log)
+	if log, from, err := find(t, "revoked", trusted); err != nil || from != "9" || !strings.Contains(log, "::warning") {
+		t.Errorf("after a rejected request, got %v and the assembly of run %q; want a warning and the run's own:\n%s", err, from, log)
 	}
 }
 

@@ -39,7 +39,7 @@ func TestGeneratedCheckRunsUnderAct(t *testing.T) {
 	w.write(t, "app/assembly", "base")
 	w.addAccount(t, otherAccount)
 	repo := newCheckout(t, filepath.Join(w.home, "app"))
-	w.initialize(t, repo, "--context-key", "env", "--environments", "dev,prod="+otherAccount)
+	w.initializeForPushes(t, repo, "--context-key", "env", "--environments", "dev,prod="+otherAccount)
 	repo.commitAll(t, "Add the app")
 	w.run(t, repo, "cdkd-deploy.yml", "push", "{}")
 

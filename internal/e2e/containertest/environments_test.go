@@ -49,7 +49,7 @@ func testEnvironments(t *testing.T, prodAccount, prodRegion string) {
 	w.write(t, "app/package-lock.json", "{}")
 	w.write(t, "app/cdk.json", `{"app": "node app.js", "requireApproval": "any-change", "notices": false}`)
 	repo := newCheckout(t, filepath.Join(w.home, "app"))
-	w.initialize(t, repo, "--context-key", "env", "--environments", "dev,prod="+prodAccount+"/"+prodRegion)
+	w.initializeForPushes(t, repo, "--context-key", "env", "--environments", "dev,prod="+prodAccount+"/"+prodRegion)
 	repo.commitAll(t, "Add the app")
 	merge := func(number int, file string) {
 		parent := repo.commit
@@ -93,10 +93,10 @@ func testEnvironments(t *testing.T, prodAccount, prodRegion string) {
 
 	jobEnv := w.jobEnv
 	for _, environment := range []string{"dev", "prod"} {
-		// This job skips the stub of download-artifact, which sets the URL for OIDC tokens.
-		w.jobEnv = append(slices.Clip(jobEnv), "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=manual&ref=refs/heads/main&environment="+environment)
+		// The job check skips the stubs that set the URL for OIDC tokens.
+		w.jobEnv = append(slices.Clip(jobEnv), "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=check&ref=refs/heads/main")
 		prod.ClearLog()
-		log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", `{"inputs": {"environment": "`+environment+`", "command": "rollback", "stack": "Api"}}`)
+		log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", `{"inputs": {"environment": "`+environment+`", "command": "rollback Api --yes"}}`)
 		deleted := slices.ContainsFunc(prod.Log(), func(r sandbox.Request) bool { return r.Action == "DeleteQueue" })
 		if environment == "dev" && (deleted || !strings.Contains(strings.ToLower(log), "nothing to roll back")) {
 			t.Errorf("want the rollback in dev to find nothing; it deleted a queue: %t\n%s", deleted, log)

@@ -1,7 +1,6 @@
 package containertest
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -61,12 +60,7 @@ func testExistingRepository(t *testing.T) {
 	if p.run(t, p.repo, "cdkd-deploy.yml", "push", "{}"); *function("send-newsletter").CodeSha256 == *good.CodeSha256 {
 		t.Fatal("the release did not change the code")
 	}
-	manual := func(digest string) (string, error) {
-		inputs, _ := json.Marshal(map[string]string{"environment": "prod", "command": "deploy", "commit": first, "approved-plan": digest}) // cannot fail
-		return p.act(t, p.repo, "cdkd-manual.yml", "workflow_dispatch", `{"inputs": `+string(inputs)+`}`)
-	}
-	log, _ := manual("")
-	p.succeed(manual(app.Find(`approved-plan: (\w{32})`, log)))
+	p.approve(t, p.repo, "prod", "deploy --commit "+first)
 	if live := function("send-newsletter"); *live.CodeSha256 != *good.CodeSha256 || live.Environment.Variables["MAIL_FROM"] != "production" {
 		t.Errorf("the release was not undone: code %s, variables %v", *live.CodeSha256, live.Environment.Variables)
 	}

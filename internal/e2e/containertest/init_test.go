@@ -100,6 +100,19 @@ func (w *workflows) joinAccount(t *testing.T, id string, other *sandbox.Sandbox)
 
 var printedBootstrap = regexp.MustCompile(`(?m)^ +cdkd-action (bootstrap (?:aws://(\d+))?.*)`)
 
+// initializeForPushes is like initialize, but makes every environment deploy on each push.
+func (w *workflows) initializeForPushes(t *testing.T, repo checkout, flags ...string) {
+	const file = "app/cdkd-environments.json"
+	jobEnv := slices.Clip(w.jobEnv)
+	w.initialize(t, repo, flags...)
+	w.write(t, file, strings.ReplaceAll(readTrimmed(t, filepath.Join(w.home, file)), `"manual"`, `"push"`))
+	if err := os.RemoveAll(filepath.Join(repo.dir, ".github")); err != nil { // an update may need an assembly
+		t.Fatal(err)
+	}
+	w.jobEnv = jobEnv
+	w.initialize(t, repo, flags...)
+}
+
 // initialize runs init in repo, and then bootstrap. Later jobs get no AWS credentials or
 // region. They must assume one of the generated roles with an OIDC token, which is checked against
 // the role's trust policy.

@@ -7,18 +7,14 @@ import (
 	"testing"
 )
 
-// manual runs the manual workflow with the given name-value pairs as inputs, of which the last of a name counts.
-// If failure is "", the workflow must succeed. Otherwise it must fail with a log that matches failure as a
-// regular expression.
-func (w *workflows) manual(t *testing.T, repo checkout, failure string, inputs ...string) string {
+// manual runs the manual workflow. If failure is "", the workflow must succeed. Otherwise it must fail with a
+// log that matches failure as a regular expression.
+func (w *workflows) manual(t *testing.T, repo checkout, failure, environment, command string) string {
 	t.Helper()
-	form := map[string]string{}
-	for pair := range slices.Chunk(inputs, 2) {
-		form[pair[0]] = pair[1]
-	}
-	// The job inspect downloads no artifact, so no stub sets its URL for OIDC tokens.
+	form := map[string]string{"environment": environment, "command": command}
+	// The job check downloads no artifact, so no stub sets its URL for OIDC tokens.
 	defer func(env []string) { w.jobEnv = env }(w.jobEnv)
-	w.jobEnv = append(slices.Clip(w.jobEnv), "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=inspect&ref=refs/heads/main")
+	w.jobEnv = append(slices.Clip(w.jobEnv), "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=check&ref=refs/heads/main")
 
 	event, _ := json.Marshal(form) // encoding strings cannot fail
 	log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", `{"inputs": `+string(event)+`}`)
@@ -28,4 +24,11 @@ func (w *workflows) manual(t *testing.T, repo checkout, failure string, inputs .
 	return log
 }
 
-var advisedDigest = regexp.MustCompile(`approved-plan: (\w{32})`)
+// approve runs a command that must show a plan, and then again with that plan's digest.
+func (w *workflows) approve(t *testing.T, repo checkout, environment, command string) string {
+	t.Helper()
+	plan := w.manual(t, repo, advisedDigest.String(), environment, command)
+	return w.manual(t, repo, "", environment, command+" --approved-plan "+advisedDigest.FindStringSubmatch(plan)[1])
+}
+
+var advisedDigest = regexp.MustCompile(`approved-plan:? (\w{32})`)

@@ -18,7 +18,7 @@ func testPipeline(t *testing.T) {
 	w.write(t, "app/package-lock.json", "{}")
 	w.write(t, "app/cdk.json", `{"app": "node app.js", "requireApproval": "any-change"}`)
 	repo := newCheckout(t, filepath.Join(w.home, "app"))
-	w.initialize(t, repo, "--stacks", "Dev/*", "--stacks", "Prod/*")
+	w.initializeForPushes(t, repo, "--stacks", "Dev/*", "--stacks", "Prod/*")
 
 	queues := []string{`"Orders": {"Type": "AWS::SQS::Queue"}`, `"Invoices": {"Type": "AWS::SQS::Queue"}`, `"Refunds": {"Type": "AWS::SQS::Queue"}`}
 	w.stagesAssembly(t, "base", nil)
@@ -64,15 +64,10 @@ func testPipeline(t *testing.T) {
 		t.Error("a queue was deleted")
 	}
 
-	unlock := `{"inputs": {"environment": "prod", "command": "force-unlock", "stack": "Prod-Shop"}}`
-	// The download-artifact stub normally sets the URL for OIDC tokens. This job skips that step,
-	// so set the URL here.
-	w.jobEnv = append(w.jobEnv, "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=manual&environment=prod&ref=refs/heads/main")
-	unnamed := `{"inputs": {"environment": "dev", "command": "rollback"}}`
-	if log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", unnamed); err == nil || !strings.Contains(log, "Failure - Main Require a stack name") {
-		t.Errorf("a rollback without a stack name: %v\n%s", err, log)
+	if log := w.manual(t, repo, "Failure - Main", "dev", "rollback --yes"); strings.Contains(log, "CDK manual/run") {
+		t.Errorf("a rollback without a stack name passed the check:\n%s", log)
 	}
-	if log := w.run(t, repo, "cdkd-manual.yml", "workflow_dispatch", unlock); !strings.Contains(log, "Prod-Shop") {
+	if log := w.manual(t, repo, "", "prod", "force-unlock Prod-Shop"); !strings.Contains(log, "Prod-Shop") {
 		t.Errorf("force-unlock did not run:\n%s", log)
 	}
 }

@@ -47,12 +47,12 @@ func TestStacksAreRenamedAndRemovedUnderAct(t *testing.T) {
 		}
 	}
 	for name := range m.accounts {
-		log := m.manual(t, m.repo, "", "environment", name, "command", "state list")
+		log := m.manual(t, m.repo, "", name, "state list")
 		if !regexp.MustCompile(`Shop-Movies +`+region+` +succeeded`).MatchString(log) || strings.Contains(log, "Shop-Reports") != (name == "prod") {
 			t.Errorf("want %s to list Shop-Movies, and only prod to list Shop-Reports:\n%s", name, log)
 		}
 	}
-	if log := m.manual(t, m.repo, "", "environment", "prod", "command", "events", "stack", "Shop-Movies"); !strings.Contains(log, "moved") {
+	if log := m.manual(t, m.repo, "", "prod", "events Shop-Movies"); !strings.Contains(log, "moved") {
 		t.Errorf("the history lacks the rename:\n%s", log)
 	}
 }
@@ -78,7 +78,7 @@ func newMoviesApp(t *testing.T) *moviesApp {
 	m.write(t, "app/package-lock.json", "{}")
 	m.nameStack(t, "Api")
 	m.repo = newCheckout(t, filepath.Join(m.home, "app"))
-	m.initialize(t, m.repo, "--context-key", "env", "--environments", "dev,prod="+acceptance.ProdAccount)
+	m.initializeForPushes(t, m.repo, "--context-key", "env", "--environments", "dev,prod="+acceptance.ProdAccount)
 	m.repo.commitAll(t, "Add the app")
 	m.main = m.repo.commit
 	m.write(t, "app/README.md", "")
@@ -162,7 +162,7 @@ func (m *moviesApp) removeReports(t *testing.T, number int) {
 	m.repo.commitAll(t, "Remove Reports")
 	m.hub.AddFile(".github/workflows/cdkd-manual.yml")
 	m.propose(t, number)
-	m.wantComment(t, number, "2 stacks leave the app, but stay deployed", "with the command `destroy`", "`dev/Shop/Reports`: stack `Shop-Reports`", "`prod/Shop/Reports`: stack `Shop-Reports`")
+	m.wantComment(t, number, "2 stacks leave the app, but stay deployed", "environment=dev -f command='state destroy Shop-Reports", "environment=prod -f command='state destroy Shop-Reports")
 	m.merge(t, number, "No changes")
 
 	dev, prod := m.accounts["dev"], m.accounts["prod"]
@@ -177,12 +177,12 @@ func (m *moviesApp) removeReports(t *testing.T, number int) {
 		return counts
 	}
 	before, prodState := functions(), stateOf(prod, "Shop-Reports")
-	form := []string{"environment", "dev", "command", "destroy", "stack", "Shop-Reports"}
-	log := m.manual(t, m.repo, advisedDigest.String(), form...)
+	const destroy = "state destroy Shop-Reports"
+	log := m.manual(t, m.repo, advisedDigest.String(), "dev", destroy)
 	if got := functions(); !strings.Contains(log, "Reader") || !slices.Equal(got, before) {
 		t.Fatalf("want the first run only to show Reader; the functions went from %d to %d:\n%s", before, got, log)
 	}
-	log = m.manual(t, m.repo, "", append(form, "approved-plan", advisedDigest.FindStringSubmatch(log)[1])...)
+	log = m.manual(t, m.repo, "", "dev", destroy+" --approved-plan "+advisedDigest.FindStringSubmatch(log)[1])
 	if got := functions(); got[0] != before[0]-1 || stateOf(dev, "Shop-Reports") != "" {
 		t.Errorf("want the stack of dev destroyed; its functions went from %d to %d:\n%s", before[0], got[0], log)
 	}

@@ -25,7 +25,7 @@ func testRepairs(t *testing.T) {
 	w.write(t, "app/package-lock.json", "{}")
 	w.write(t, "app/cdk.json", `{"app": "node app.js"}`)
 	repo := newCheckout(t, filepath.Join(w.home, "app"))
-	w.initialize(t, repo, "--stacks", "Dev/*", "--stacks", "Prod/*")
+	w.initializeForPushes(t, repo, "--stacks", "Dev/*", "--stacks", "Prod/*")
 	commit := func(name string, resources ...string) string {
 		parent := repo.commit
 		w.stagesAssembly(t, name, append(resources, fmt.Sprintf(releasedCode, name)))
@@ -41,17 +41,16 @@ func testRepairs(t *testing.T) {
 		}
 		return *out.Configuration.CodeSha256
 	}
-	manual := func(failure string, inputs ...string) string {
+	manual := func(failure, command string) string {
 		t.Helper()
-		return w.manual(t, repo, failure, append([]string{"environment", "prod", "command", "deploy", "stack", "Prod-Shop"}, inputs...)...)
+		return w.manual(t, repo, failure, "prod", command)
 	}
-	deploy := func(inputs ...string) {
+	deploy := func(flags string) {
 		t.Helper()
-		digest := advisedDigest.FindStringSubmatch(manual(advisedDigest.String(), inputs...))[1]
-		manual("", append(inputs, "approved-plan", digest)...)
+		w.approve(t, repo, "prod", "deploy Prod/Shop "+flags)
 	}
 
-	unreviewed, good := commit("unreviewed"), commit("good")
+	unmerged, good := strings.Repeat("a", 40), commit("good")
 	w.run(t, repo, "cdkd-deploy.yml", "push", "{}")
 	goodCode := liveCode()
 
@@ -63,9 +62,9 @@ func testRepairs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	manual("not among the stacks", "command", "state orphan --resource", "resource", "Jobs", "environment", "dev")
-	manual("", "command", "state orphan --resource", "resource", "Jobs")
-	deploy()
+	w.manual(t, repo, "Failure - Main", "dev", "state orphan Prod-Shop --resource Jobs --yes")
+	manual("", "state orphan Prod-Shop --resource Jobs --yes")
+	deploy("")
 	if _, err := queues.GetQueueUrl(ctx, jobs); err != nil {
 		t.Errorf("the queue was not recovered: %v", err)
 	}
@@ -73,13 +72,13 @@ func testRepairs(t *testing.T) {
 	if _, err := lambda.NewFromConfig(w.Config()).DeleteFunction(ctx, &lambda.DeleteFunctionInput{FunctionName: new("Prod-Shop-Handler")}); err != nil {
 		t.Fatal(err)
 	}
-	if deploy("recreate", "Prod-Shop:Handler"); liveCode() != goodCode {
+	if deploy("--recreate Prod-Shop:Handler"); liveCode() != goodCode {
 		t.Error("the recreated function has other code")
 	}
-	if log := manual("", "command", "state list"); !strings.Contains(log, "Prod-Shop") || strings.Contains(log, "Dev-Shop") || strings.Contains(log, "/manual-prod") {
+	if log := manual("", "state list"); !strings.Contains(log, "Prod-Shop") || strings.Contains(log, "Dev-Shop") || strings.Contains(log, "CDK manual/run") {
 		t.Errorf("want the status of only Prod's stack, without the deploy role:\n%s", log)
 	}
-	if log := manual("", "command", "events", "resource", "Handler"); !strings.Contains(log, "replaced") {
+	if log := manual("", "events Prod-Shop --resource Handler"); !strings.Contains(log, "replaced") {
 		t.Errorf("the history lacks the recreation:\n%s", log)
 	}
 
@@ -87,12 +86,12 @@ func testRepairs(t *testing.T) {
 	if w.run(t, repo, "cdkd-deploy.yml", "push", "{}"); liveCode() == goodCode {
 		t.Fatal("the release did not change the code")
 	}
-	if log := manual("no successful deploy of commit", "commit", unreviewed); strings.Contains(log, "synth-commit/") || strings.Contains(log, "/manual-prod") {
-		t.Errorf("a commit that was never deployed was checked out:\n%s", log)
+	if log := manual("Failure - Main", "deploy --commit "+unmerged); strings.Contains(log, "CDK synth/") || strings.Contains(log, "CDK manual/run") {
+		t.Errorf("a commit that was neither deployed nor merged was checked out:\n%s", log)
 	}
-	manual("(?s)synth-commit/.*state orphan Prod-Shop .*--resource Invoices", "commit", good)
-	manual("", "command", "state orphan --resource", "resource", "Invoices")
-	deploy("commit", good)
+	manual("state orphan Prod-Shop .*--resource Invoices", "deploy Prod/Shop --commit "+good)
+	manual("", "state orphan Prod-Shop --resource Invoices --yes")
+	deploy("--commit " + good)
 	if liveCode() != goodCode {
 		t.Error("the old code is not live")
 	}

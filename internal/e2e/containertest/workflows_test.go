@@ -178,10 +178,16 @@ inputs: {key: {}, path: {}}
 runs: {using: composite, steps: [{run: 'touch "`+w.home+`/${{ inputs.key }}"', shell: sh}]}
 `)
 	// This stub of actions/checkout runs only for steps that set ref. For other checkout steps, act
-	// copies the working tree itself.
+	// copies the working tree itself. It points the manual job, which may download nothing, at the token issuer.
 	w.write(t, "checkout/action.yml", `name: checkout
 inputs: {ref: {}, persist-credentials: {}, fetch-depth: {}}
-runs: {using: composite, steps: [{run: 'git clone --quiet "`+w.home+`/app" . && git checkout --quiet "${{ inputs.ref || github.sha }}"', shell: sh}]}
+runs:
+  using: composite
+  steps:
+    - shell: sh
+      run: |
+        git clone --quiet "`+w.home+`/app" . && git checkout --quiet "${{ inputs.ref || github.sha }}"
+        [ "$GITHUB_JOB" != run ] || echo "ACTIONS_ID_TOKEN_REQUEST_URL=$ISSUER/token?job=run&ref=$GITHUB_REF&environment=${{ github.event.inputs.environment }}" >>"$GITHUB_ENV"
 `)
 	w.write(t, "upload/action.yml", `name: upload
 inputs: {name: {}, path: {}, overwrite: {}, retention-days: {}}

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/selection"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // resolveInEnvironment replaces the selection's entries with names in state, for a command about one
@@ -75,8 +76,25 @@ func (s *step) selectStored(ctx context.Context, names []string, fromPaths bool)
 			return err
 		}
 	}
-	s.stacks, err = s.guard().InState(statusesOf(ctx, s.engine, names, region), fromPaths)
+	named := statusesOf(ctx, s.engine, names, region)
+	guard := s.guard()
+	var stored []engine.StackStatus
+	if guard.NeedsSurvey(named, fromPaths) {
+		if stored, err = topLevelStatuses(ctx, s.engine); err != nil {
+			return err
+		}
+	}
+	s.stacks, err = guard.InState(named, guard.Survey(stored), fromPaths)
 	return err
+}
+
+// topLevelStatuses reads the records of all top-level stacks in state.
+func topLevelStatuses(ctx context.Context, e *engine.Engine) ([]engine.StackStatus, error) {
+	refs, err := e.StateListDestroyable(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return e.Statuses(ctx, slices.DeleteFunc(refs, func(ref state.Ref) bool { return stackname.Nested(ref.Stack) })), nil
 }
 
 // statusesOf reads the records of stacks in one region. An unreadable record must not prevent a repair, so it

@@ -78,20 +78,21 @@ func (s *step) listedStacks(ctx context.Context) (func(state.Ref) bool, error) {
 			return nil, err
 		}
 	}
-	statuses := map[state.Ref]engine.StackStatus{}
+	var stored []engine.StackStatus
 	if s.stacks.Allowed != nil {
-		refs, err := s.engine.StateListDestroyable(ctx)
-		if err != nil {
+		var err error
+		if stored, err = topLevelStatuses(ctx, s.engine); err != nil {
 			return nil, err
 		}
-		refs = slices.DeleteFunc(refs, func(ref state.Ref) bool { return stackname.Nested(ref.Stack) })
-		for _, status := range s.engine.Statuses(ctx, refs) {
-			statuses[status.Ref] = status
-		}
+	}
+	statuses := map[state.Ref]engine.StackStatus{}
+	for _, status := range stored {
+		statuses[status.Ref] = status
 	}
 	guard := s.guard()
+	survey := guard.Survey(stored)
 	return func(ref state.Ref) bool {
 		ref.Stack = stackname.Top(ref.Stack)
-		return guard.Lists(engine.StackStatus{Ref: ref, Account: guard.Place.Account, Deployments: statuses[ref].Deployments})
+		return guard.Lists(engine.StackStatus{Ref: ref, Account: guard.Place.Account, Deployments: statuses[ref].Deployments}, survey)
 	}, nil
 }

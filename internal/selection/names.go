@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/guide"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -141,12 +142,13 @@ func StoredRegion(stored []state.Ref, names []string) (string, error) {
 }
 
 // InState selects stacks of the chosen environment by name. stacks has the status of each, and at least one.
-// fromPaths says that the names are only those that the entries would have by default.
-func (g Guard) InState(stacks []engine.StackStatus, fromPaths bool) (Selection, error) {
+// fromPaths says that the names are only those that the entries would have by default. survey may be zero unless
+// [Guard.NeedsSurvey] asks for it.
+func (g Guard) InState(stacks []engine.StackStatus, survey environments.Survey, fromPaths bool) (Selection, error) {
 	named := g.Selection
 	named.Entries, named.Region, named.Known = nil, stacks[0].Region, slices.Clone(g.Known)
 	for _, status := range stacks {
-		if err := g.checkNamed(status, fromPaths); err != nil {
+		if err := g.checkNamed(status, survey, fromPaths); err != nil {
 			return g.Selection, err
 		}
 		named.Entries = append(named.Entries, status.Stack)
@@ -158,10 +160,10 @@ func (g Guard) InState(stacks []engine.StackStatus, fromPaths bool) (Selection, 
 }
 
 // Lists reports whether state list shows a top-level stack. It leaves out those that a repair would refuse.
-func (g Guard) Lists(status engine.StackStatus) bool {
+func (g Guard) Lists(status engine.StackStatus, survey environments.Survey) bool {
 	inRegion := cmp.Or(g.Region, g.DefaultRegion, status.Region) == status.Region
 	if !inRegion || g.CheckAllowed(status) != nil {
 		return false
 	}
-	return g.Chosen == nil || g.checkNamed(status, false) == nil
+	return g.Chosen == nil || g.checkNamed(status, survey, false) == nil
 }

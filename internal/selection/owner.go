@@ -18,7 +18,7 @@ import (
 
 // This file decides which environment a stored stack belongs to. The record of its deploys decides. Only without
 // one is the owner guessed from its account, region and name, by [environments.Rivals] (it may be another's) and
-// [environments.Job.Claims] (it can only be ours).
+// [environments.Job.Claims] (it can only be ours), and from the other stacks, by an [environments.Survey].
 
 // Owner returns the declared environment that selects the path which a stack's latest workflow deploy recorded.
 // It returns "" if none does, as after a terminal's deploys, or once that environment is renamed or removed.
@@ -105,25 +105,14 @@ func (g Guard) CheckOwner(status engine.StackStatus) error {
 
 // checkNamed decides whether a stack that was given by name is the chosen environment's. fromPath says that the
 // name is only the default one for a construct path.
-func (g Guard) checkNamed(status engine.StackStatus, fromPath bool) error {
+func (g Guard) checkNamed(status engine.StackStatus, survey environments.Survey, fromPath bool) error {
 	if g.Owner(status) != "" {
 		return g.CheckOwner(status)
 	}
 	if g.inApp(status) != nil {
 		return nil
 	}
-	own := g.Chosen[0]
-	if deployed := g.recorded(status); g.Destroys && deployed != nil && deployed.Environment != "" {
-		return undeclaredOwnerError(status, deployed)
-	}
-	stored := environments.Stored{Name: stackname.Top(status.Stack), Account: status.Account, Region: status.Region, FromPath: fromPath}
-	rivals := environments.Rivals(g.Placed, own, stored)
-	if rivals == nil {
-		return nil
-	}
-	return Errorf(
-		"select that environment; or, if you are sure of the stack, name it without an environment: "+advice.Code(strings.TrimSpace(advice.Words(status.Stack, "--stack-region", status.Region))),
-		"stack %s in %s may belong to the environment %s instead of %s", status.Stack, status.Region, strings.Join(rivals, " or "), own.Name)
+	return g.checkUnowned(status, survey, fromPath)
 }
 
 // undeclaredOwnerError keeps the remaining environments from destroying the stacks of a removed one.

@@ -40,3 +40,14 @@ func TestDriftThatOnlyExcludesAnotherEnvironmentIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestContextThatMatchesNoEnvironmentDestroysNothing(t *testing.T) {
+	w := newSelectionWorld(t)
+	w.deploy("prod:production=Api")
+	for _, event := range []string{"", "workflow_dispatch"} {
+		other, _ := callOf("state destroy", "Api context=env=dev stack-region=us-east-1", event)
+		w.wantRefused(other, "matches no environment")
+	}
+	w.declare(sharedRegion)
+	w.wantRefused(inTerminal("state destroy", "Api context=ENV=dev stack-region=us-east-1"), "--context has no effect")
+}

@@ -174,10 +174,12 @@ func (c *chooser) namedEnvironment() (string, error) {
 		return allowed[0], nil
 	}
 	selector := environments.SelectorOf(c.Declared)
-	if !selector.IsSet(c.given) {
+	fitting := slices.DeleteFunc(slices.Clone(c.Declared), func(e environments.Environment) bool { return selector.Contradiction(e, c.given) != "" })
+	// No later step compares the context with an environment if the stacks are given by name and region.
+	fitsNone := len(fitting) == 0 && c.addressesState()
+	if !selector.IsSet(c.given) && !fitsNone {
 		return "", nil
 	}
-	fitting := slices.DeleteFunc(slices.Clone(c.Declared), func(e environments.Environment) bool { return selector.Contradiction(e, c.given) != "" })
 	switch len(fitting) {
 	case 0:
 		return "", Errorf("correct it, add its environment to the file, or leave it out and "+c.choices(), "%s matches no environment in %s", selector.Contradiction(c.Declared[0], c.given), environments.File)

@@ -261,3 +261,14 @@ func TestEarlierCommitWithoutTheEnvironmentAdvisesARevert(t *testing.T) {
 		w.wantRefused(w.manual("prod", "deploy", "", "commit", merged), "merge a revert")
 	}
 }
+
+func TestDryRunRefusesAMoveOutOfAnotherEnvironment(t *testing.T) {
+	w := newSelectionWorld(t)
+	w.deploy("dev=Web prod=Api")
+	w.resources = func(stack string) string { return handleJSON(stack, "Handle") + "," + handleJSON(stack, "Taken") }
+	w.declare("dev=Web prod=Api~Moved")
+	w.write("cdkd-moves.json", `{"environments": [{"resources": {"Api.Handle": "Web.Taken"}}]}`)
+	for _, command := range []string{"refactor", "deploy"} {
+		w.wantRefused(inTerminal(command, "dev/** dry-run=true"), ofProd)
+	}
+}

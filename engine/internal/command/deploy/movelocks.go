@@ -48,6 +48,27 @@ func newMoveLocks(a *app.AccountStacks, planned *move.Snapshot, opt DeployOption
 	return l
 }
 
+// checkMoveSources is for a dry run, which takes no locks. It applies Config.CheckStack to the stacks that the
+// moves would change besides the selected ones.
+func checkMoveSources(ctx context.Context, stacks *app.Stacks) error {
+	return stacks.EachAccount(func(a *app.AccountStacks) error {
+		ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
+		defer cancel()
+		for _, snapshot := range a.MoveSnapshots() {
+			for _, name := range snapshot.Locks() {
+				isRenamed := a.Successor(name, snapshot.App.Region) != nil // LoadMoves has checked it
+				if isRenamed || stackname.Nested(name) || slices.Contains(snapshot.App.Selected, name) {
+					continue
+				}
+				if err := a.Env.CheckStack(ctx, a.Store.Stack(name, snapshot.App.Region)); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
 // take locks all trees. It waits for a tree only while it holds no later one, so two runs cannot wait for each
 // other. The caller must release the trees, also after an error.
 func (l *moveLocks) take(ctx context.Context) error {

@@ -78,6 +78,9 @@ func Refactor(ctx context.Context, env *run.Env, opt RefactorOptions) (*result.R
 		planned.Add(s)
 	}
 	if opt.DryRun {
+		if err := checkMoveSources(ctx, stacks); err != nil {
+			return res, env.EndRun(res, err)
+		}
 		return planned, nil
 	}
 	if planned.Changed() && opt.Consent != nil && !opt.Consent(planned) {

@@ -26,6 +26,7 @@ func NewResultSection(run *result.Run, environment string) Section {
 		if run.HeldBack() {
 			p.line("The deploy was refused.")
 		}
+		p.stackRenames(run)
 		p.verdict(o)
 		p.problems(o)
 		if !planned(run) {

@@ -91,7 +91,7 @@ func (o *outline) body() string {
 	p.block(o.access.markdown())
 	p.warnings(o)
 	p.block(o.shipped(run.Release))
-	p.removedStacks()
+	p.removedStacks(run)
 	p.appErrors()
 	if !planned(run) {
 		p.remainders(o)

@@ -336,6 +336,8 @@ func (t *layout) next() string {
 		return "run the same command again"
 	case len(run.Stacks) == 0 && strings.HasSuffix(run.Page, "/"+string(guide.StackSelection)+".md"):
 		return "repeat the command with the stacks that you mean"
+	case len(run.Stacks) == 1 && strings.HasSuffix(run.Stacks[0].Page, "/"+string(guide.NothingToRollBack)+".md"):
+		return "to undo a successful deploy, deploy a revert or the earlier commit"
 	case failed(run):
 		return "fix the error above, then run the same command again"
 	case planned(run) && run.Changed() && !fromTemplates(run) && t.Deploy != "":

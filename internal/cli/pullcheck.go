@@ -5,12 +5,14 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/guide"
 	"github.com/org/cdkd-action/internal/userfile"
 )
@@ -42,10 +44,18 @@ func (s *step) checkedPullRequest(ctx context.Context) (*result.Run, error) {
 	return run, nil
 }
 
-// offerDestroy lets the report on a removed stack link to the manual workflow.
+// offerDestroy lets the report on a removed stack link to the manual workflow, or else give a command.
 func (s *step) offerDestroy(ctx context.Context, run *result.Run) {
-	if !slices.ContainsFunc(cmp.Or(run.Own, run).Stacks, func(st *result.Stack) bool { return st.Removed }) {
+	removed := slices.DeleteFunc(slices.Clone(cmp.Or(run.Own, run).Stacks), func(st *result.Stack) bool { return !st.Removed })
+	if len(removed) == 0 {
 		return
+	}
+	for _, st := range removed {
+		if command := s.stacks.DestroyCommand(st); command != "" {
+			in := s.adviceInputs(st.Account)
+			in.StackArgument = nil // no environment selects the stack
+			st.DestroyCommand = strings.Trim(in.Complete(advice.Code(command)), "`")
+		}
 	}
 	ctx, cancel := s.window.Interruptible(ctx)
 	defer cancel()
@@ -83,6 +93,9 @@ func (s *step) planPullRequest(ctx context.Context) (*result.Run, error) {
 	}
 	run, _ := s.engine.CheckPullRequest(ctx, opt, diff)
 	run.Check.HasTargets = s.stacks.Targets != nil
+	if run.Remedy == "" && run.Page == guide.StackSelection.URL(version) {
+		run.Remedy = s.stacks.UndeclaredRemedy()
+	}
 	if run.Inconclusive != "" {
 		run.Inconclusive = cmp.Or(missing, run.Inconclusive)
 	}

@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
@@ -54,4 +56,24 @@ func (s Selection) entriesIn(run *result.Run, name string) (entries []string) {
 		}
 	}
 	return entries
+}
+
+// UndeclaredRemedy advises new workflows if an entry starts with an environment that is not declared. Otherwise
+// it returns "".
+func (s Selection) UndeclaredRemedy() string {
+	for _, entry := range s.Entries {
+		name, isWhole := strings.CutSuffix(entry, "/**")
+		if isWhole && s.Declared != nil && !strings.ContainsAny(name, "/"+Wildcards) && !s.declares(name) {
+			return "if the environment " + name + " was renamed or removed, run " + updateCommand + ", and commit the workflows"
+		}
+	}
+	return ""
+}
+
+// DestroyCommand returns the command that destroys a removed stack if its environment is removed too, or "".
+func (s Selection) DestroyCommand(removed *result.Stack) string {
+	if removed.Environment == "" || s.declares(removed.Environment) {
+		return ""
+	}
+	return advice.Command(string(ci.StateDestroy), removed.Name, "--stack-region", removed.Region)
 }

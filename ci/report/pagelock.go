@@ -16,7 +16,8 @@ func (p *page) lock(t trouble) {
 	before, commands, after := aroundCommands(Clean(t.remedy))
 	text := strings.TrimRight(adviceBlocks("**What to do:** ", strings.TrimRight(before, ":.")), "\n ") + "."
 	// The workflow's form has no region, so it would unlock the stack in all of them.
-	if at := p.run.ManualWorkflowURL; plainURL.MatchString(at) && p.run.Apart(t.stack) == "" {
+	// A workflow that takes requests has its command in the remedy.
+	if at := p.run.ManualWorkflowURL; plainURL.MatchString(at) && p.run.Apart(t.stack) == "" && !p.run.TakesRequests {
 		text += " The [manual workflow](" + at + ") can remove the lock: command `force-unlock`, stack " + code(t.stack.Lock.Stack) + "."
 	}
 	p.line(text)

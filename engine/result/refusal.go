@@ -32,3 +32,21 @@ type Override struct {
 	// Avoidable is set if an entry in the mapping file can take the place of some of them.
 	Avoidable bool
 }
+
+// Remedies returns the stack's remedies, for a caller that completes them.
+func (s *Stack) Remedies() []*string {
+	all := []*string{&s.Remedy}
+	for i := range s.Failures {
+		all = append(all, &s.Failures[i].Remedy)
+	}
+	for i := range s.Unaddressed {
+		all = append(all, &s.Unaddressed[i].Remedy)
+	}
+	for i := range s.Refusals {
+		all = append(all, &s.Refusals[i].Remedy)
+	}
+	for i := range s.Risks {
+		all = append(all, &s.Risks[i].Remedy)
+	}
+	return all
+}

@@ -1,5 +1,7 @@
 package result
 
+import "github.com/org/cdkd-action/engine/state"
+
 // A Release says what a deploy by hand adds to its environment.
 type Release struct {
 	PullRequests []PullRequest // newest first
@@ -10,4 +12,14 @@ type Release struct {
 type PullRequest struct {
 	Number     int
 	Title, URL string
+}
+
+// DeployedCommit returns the latest commit that a stack has changes of, or nil.
+func DeployedCommit(d state.Deployments) *state.Origin {
+	for _, e := range d.Entries {
+		if e.Commit != "" && e.Outcome != state.DeploymentRolledBack {
+			return &e.Origin
+		}
+	}
+	return nil
 }

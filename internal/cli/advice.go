@@ -96,5 +96,5 @@ func (s *step) remedy(err error) string {
 	if len(s.in.RoleARNs) > 1 { // the account that failed is unknown
 		in.Flags, in.Account = s.appFlags(), ""
 	}
-	return in.Complete(engine.Remedy(err))
+	return manualWorkflow{s}.inRemedy(in.Complete(engine.Remedy(err)))
 }

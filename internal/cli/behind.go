@@ -7,7 +7,6 @@ import (
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/signals"
 )
@@ -19,7 +18,7 @@ func markBehind(ctx context.Context, window *signals.Window, history *github.His
 	defer cancel()
 	isSeparated := run.Own != nil && run.Unseparated == "" && run.Inconclusive == ""
 	for _, whole := range run.Stacks {
-		deployed := deployedCommit(whole.Deployments)
+		deployed := result.DeployedCommit(whole.Deployments)
 		if whole.Plan == nil || !whole.Plan.Changed() || deployed == nil || !history.Lacks(ctx, *deployed) {
 			continue
 		}
@@ -37,16 +36,6 @@ func markBehind(ctx context.Context, window *signals.Window, history *github.His
 			}
 		}
 	}
-}
-
-// deployedCommit returns the latest commit that a stack has changes of, or nil.
-func deployedCommit(d state.Deployments) *state.Origin {
-	for _, e := range d.Entries {
-		if e.Commit != "" && e.Outcome != state.DeploymentRolledBack {
-			return &e.Origin
-		}
-	}
-	return nil
 }
 
 // withdrawAdvice removes the advice to consent to a stack's changes, or to record them as moves.

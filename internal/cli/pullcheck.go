@@ -76,6 +76,7 @@ func (s *step) planPullRequest(ctx context.Context) (*result.Run, error) {
 		return nil, err
 	}
 	opt.Jobs = s.stacks.Jobs
+	opt.ReleasedTo = manualWorkflow{s}.advisor().ReleasedTo
 	if opt.Moves, err = s.moves(); err != nil {
 		return nil, err
 	}

@@ -24,18 +24,8 @@ func adviseSteps(run *result.Run) {
 	}
 	add(&run.Remedy)
 	for _, s := range run.Stacks {
-		add(&s.Remedy)
-		for i := range s.Failures {
-			add(&s.Failures[i].Remedy)
-		}
-		for i := range s.Unaddressed {
-			add(&s.Unaddressed[i].Remedy)
-		}
-		for i := range s.Refusals {
-			add(&s.Refusals[i].Remedy)
-		}
-		for i := range s.Risks {
-			add(&s.Risks[i].Remedy)
+		for _, remedy := range s.Remedies() {
+			add(remedy)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -42,7 +43,7 @@ type releasedJob struct{ id, stacks, account, region string }
 // newDestroyWorld sets up the workflows for an app. layout is "environments" or "stages", followed by a
 // NAME=ACCOUNT/REGION for each, or "" for an app with neither.
 func newDestroyWorld(t *testing.T, layout, app string) *destroyWorld {
-	tier.Require(t, tier.Integration)
+	tier.Require(t, tier.Integration) // needs git
 	w := &destroyWorld{pullWorld: newPullWorld(t), places: map[string]string{}, additions: map[string]string{}}
 	w.env = append(w.env, "GITHUB_WORKSPACE="+w.dir)
 	w.hub.Push("main", merged, "")
@@ -71,6 +72,9 @@ func newDestroyWorld(t *testing.T, layout, app string) *destroyWorld {
 	}
 	w.write("cdk.json", `{"app": "node app.js"}`)
 	w.declare(app)
+	git := exec.CommandContext(t.Context(), "sh", "-c", "git init --quiet --initial-branch main && git remote add origin https://github.com/"+repository)
+	git.Dir = w.dir
+	w.must(git.Run())
 	return w
 }
 

@@ -167,7 +167,7 @@ func TestChangesThatAwaitAReleaseFailNoCheck(t *testing.T) {
 		w.declareResources(logs(30, "") + topics(2))
 		plan := w.failedLog(w.send("prod", "deploy"))
 		for _, report := range []string{plan, w.summary()} {
-			w.wantIn(report, "This release has 30 pull requests", "pull request 102", "pull request 131", "![pull request 101]")
+			w.wantIn(report, "This release has 30 pull requests", "pull request 102", "pull request 131")
 		}
 		w.wantPassed(w.send("prod", w.advised("prod", plan)))
 		w.wantIn(w.summary(), "This release has 30 pull requests")

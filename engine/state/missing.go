@@ -21,6 +21,8 @@ type MissingError struct {
 	Ref
 	Bucket, Prefix string
 	VersionID      string // the S3 version ID of the last state file; "" if there is none or it cannot be listed
+	// LedgerRemains rules out an interrupted destroy, which deletes the create-token ledger before the state file.
+	LedgerRemains bool
 }
 
 func (e *MissingError) Error() string {
@@ -100,7 +102,7 @@ func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*Missin
 	if _, etag, err := k.Read(ctx); etag != Absent || err != nil {
 		return nil, err
 	}
-	return &MissingError{Ref{k.Name, k.Region}, k.store.bucket, k.prefix, version}, nil
+	return &MissingError{Ref{k.Name, k.Region}, k.store.bucket, k.prefix, version, p.Ledger}, nil
 }
 
 // lastDeployOrDestroy returns the latest successful deploy or destroy, or the zero value if there

@@ -133,9 +133,9 @@ func (g Guard) checkMissing(status engine.StackStatus) (refuse bool, _ error) {
 	if status.Missing == nil || g.certainlyForeign(status) || g.Command == ci.StateOrphan || g.Command == ci.ForceUnlock {
 		return false, nil
 	}
-	// If no deployed commit is recorded, a lost state file cannot be told apart from an interrupted
+	// Without a deployed commit or a ledger, a lost state file cannot be told apart from an interrupted
 	// destroy. Only warn, so that the destroy can finish.
-	if status.Owner.Commit == "" && g.Destroys {
+	if status.Owner.Commit == "" && !status.Missing.LedgerRemains && g.Destroys {
 		return false, status.Missing
 	}
 	return true, status.Missing

@@ -39,7 +39,8 @@ func HasStack(app *assembly.Assembly, entry string) bool {
 
 // IgnoresContext reports whether a command that changes stacks was given context, but finds them without the app.
 func (s Selection) IgnoresContext() bool {
-	readsApp := s.Source != ci.FromState || s.Chosen != nil || s.HasPaths() || s.DestroysRemoved()
+	hasPaths := s.HasPaths() || (s.Command == ci.Drift && slices.ContainsFunc(s.DriftPaths(), IsPath))
+	readsApp := s.Source != ci.FromState || s.Chosen != nil || hasPaths || s.DestroysRemoved()
 	return len(s.Context) > 0 && !s.ReadOnly && !readsApp
 }
 

@@ -61,7 +61,7 @@ func (g Guard) checkUnowned(status engine.StackStatus, survey environments.Surve
 	mayBeOwn := slices.Contains(owners, own)
 	others := slices.DeleteFunc(owners, func(name string) bool { return name == own })
 	const mayBelong = "stack %s in %s may belong to the environment %s instead of %s"
-	byHand := "if you are sure of the stack, run this in a terminal, with the same options: " +
+	byHand := "if you are sure of the stack, run this in a terminal, with the same options but no environment: " +
 		advice.Code(advice.Command(string(g.Command), status.Stack, "--stack-region", status.Region))
 	switch destroysRecorded := g.Destroys && former != ""; {
 	case destroysRecorded && (mayBeOwn || len(others) == 0):

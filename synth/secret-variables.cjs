@@ -41,10 +41,10 @@ const CREDENTIALS = [
 ];
 
 // A URL's user, password and host. The password may have an unescaped @ or /.
-const URL_LOGIN = /[A-Za-z0-9]:\/\/([^/\s:"[]*):([^\s"]+?)@([^\s@/?,"']*)(?:[\s/?,"']|$)/g;
+const URL_LOGIN = /[A-Za-z0-9]:\/\/([^/?#,\s:"[]*):([^\s"]+?)@([^\s@/?,"']*)(?:[\s/?,"']|$)/g;
 // A port with what follows it, or the syntax of a placeholder.
-const NOT_PASSWORD = /^(?:\d{2,5}|\{\}|\$\w+|port)[/?,;']|^(?:\$[A-Z_]+|\$\(.*\)|[$#]?\{.*\}|<.*>|\[.*\]|%s|\*+)$/;
-const SAMPLE_PASSWORD = /^(?:(?:my|your|db)?[_-]*pass(?:word)?_*|pwd?|secret|changeme|example|dummy|placeholder|test|x+)$/i;
+const NOT_PASSWORD = /^(?:\d{2,5}|\$?\{[^}]*\}|\$\w+|%d|port)[/?,;']|^(?:\$[A-Z_]+|\$\(.*\)|[$#]?\{.*\}|<.*>|\[.*\]|%s|%\(\w+\)s|%[A-Z_]+%|__[A-Z_]+__|\*+)$/;
+const SAMPLE_PASSWORD = /^(?:(?:my|your|db)?[_-]*pass(?:word)?_*|pwd?|secret|(?:change|replace)[_-]?me|postgres|example|dummy|placeholder|test|x+)$/i;
 const LOOPBACK = /^(?:localhost|127\.0\.0\.1|\[::1\])(?::|$)/;
 
 // A word that abbreviates "password" or joins it to another, as in DB_PASS and PGPASSWORD.

@@ -107,11 +107,11 @@ func credentialsIn(value string) (found []string) {
 
 var (
 	// urlLogin captures a URL's user, password and host. The password may have an unescaped @ or /.
-	urlLogin = regexp.MustCompile(`[A-Za-z0-9]://([^/\s:"\[]*):([^\s"]+?)@([^\s@/?,"']*)(?:[\s/?,"']|$)`)
+	urlLogin = regexp.MustCompile(`[A-Za-z0-9]://([^/?#,\s:"\[]*):([^\s"]+?)@([^\s@/?,"']*)(?:[\s/?,"']|$)`)
 	// notPassword matches a port with what follows it, and the syntax of placeholders.
-	notPassword = regexp.MustCompile(`^(?:\d{2,5}|\{\}|\$\w+|port)[/?,;']|^(?:\$[A-Z_]+|\$\(.*\)|[$#]?\{.*\}|<.*>|\[.*\]|%s|\*+)$`)
+	notPassword = regexp.MustCompile(`^(?:\d{2,5}|\$?\{[^}]*\}|\$\w+|%d|port)[/?,;']|^(?:\$[A-Z_]+|\$\(.*\)|[$#]?\{.*\}|<.*>|\[.*\]|%s|%\(\w+\)s|%[A-Z_]+%|__[A-Z_]+__|\*+)$`)
 	// samplePassword matches what examples have in place of a password.
-	samplePassword = regexp.MustCompile(`(?i)^(?:(?:my|your|db)?[_-]*pass(?:word)?_*|pwd?|secret|changeme|example|dummy|placeholder|test|x+)$`)
+	samplePassword = regexp.MustCompile(`(?i)^(?:(?:my|your|db)?[_-]*pass(?:word)?_*|pwd?|secret|(?:change|replace)[_-]?me|postgres|example|dummy|placeholder|test|x+)$`)
 	loopback       = regexp.MustCompile(`^(?:localhost|127\.0\.0\.1|\[::1\])(?::|$)`)
 )
 

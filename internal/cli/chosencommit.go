@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/guide"
 )
@@ -105,6 +106,21 @@ func (c *chosenCommit) checkForward(ctx context.Context, stack string, latest st
 		refusal.Next = "merge a revert" + orDeployed(deployed)
 	}
 	return cmp.Or(context.Cause(ctx), error(refusal))
+}
+
+// mayBeOlder reports whether the commit is older than the latest of a stack of the app, or their order is unknown.
+func (c *chosenCommit) mayBeOlder(ctx context.Context, stack *assembly.Stack) bool {
+	e := c.step.engine
+	status := e.Status(ctx, state.Ref{Stack: stack.Name, Region: cmp.Or(stack.Region, e.Region())})
+	if account := e.KnownAccount(); cmp.Or(stack.AccountID, account) != account { // Status reads only one account
+		return true
+	}
+	latest := status.Deployments.LatestCommit()
+	if latest == nil { // the deploy reports an unreadable record
+		return false
+	}
+	older, err := c.history.Older(ctx, latest.Origin)
+	return older || err != nil
 }
 
 // successfulCommits returns the commits of the successful deploys, in their order.

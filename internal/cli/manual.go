@@ -76,12 +76,21 @@ func (m manualStep) checkRef(own environments.Environment, declared []environmen
 	return manualErrorf("run "+m.dispatch(branch, m.request()), "the environment %s follows the branch %s, but this run is of %s", own.Name, branch, report.Line(ref))
 }
 
-// leaveOutDependencies leaves out the dependencies that no environment selects, unless the commit is the run's own.
-// Other environments share them, and may already need a later commit.
-func (m manualStep) leaveOutDependencies() {
-	if m.in.Manual.Step != "" && !m.chosen.isOwn() {
-		m.in.Exclusively, m.in.Manual.Decided["exclusively"] = true, "true"
+// withoutLaterDependencies leaves out the dependencies that no environment selects, if they may have a later commit
+// than the request's. Other environments share them, and may already need that commit.
+func (m manualStep) withoutLaterDependencies(ctx context.Context, patterns []string) []string {
+	if m.in.Manual.Step == "" || m.chosen == nil || m.chosen.isOwn() {
+		return patterns
 	}
+	ctx, cancel := m.window.Interruptible(ctx)
+	defer cancel()
+	for _, stack := range m.stacks.SharedDependencies() {
+		if i := slices.Index(patterns, stack.DisplayName); i >= 0 && m.chosen.mayBeOlder(ctx, stack) {
+			m.log.Info().Msg("leaving out the dependency " + report.Line(stack.DisplayName) + ", which may have a later commit")
+			patterns = slices.Delete(patterns, i, i+1)
+		}
+	}
+	return patterns
 }
 
 // onlyChecks reports whether a later job runs the request.

@@ -374,14 +374,34 @@ func TestUndoReachesACommitFromBeforeTheFileOnlyWithStages(t *testing.T) {
 	})
 }
 
-func TestAnotherCommitLeavesASharedDependencyAlone(t *testing.T) {
+func TestAnotherCommitLeavesOutOnlyADependencyThatIsAhead(t *testing.T) {
 	w := newManualWorld(newTargetWorld(t, true))
-	w.declareTopLevel("Shared", "Api>Shared")
-	w.writeFile([]environments.Environment{{Name: "prod", Stacks: []string{"Api"}, Deploy: environments.Manual}})
-	tagged := w.commit
-	w.wantUsed(w.do(ci.ManualRun, "prod", "deploy --yes --commit "+tagged).written, "Api Shared")
+	declare := func() {
+		w.declareTopLevel("Shared", "Api>Shared", "Dev>Shared")
+		w.writeFile([]environments.Environment{{Name: "dev", Stacks: []string{"Dev"}}, {Name: "prod", Stacks: []string{"Api"}, Deploy: environments.Manual}})
+	}
+	run := func(line string) effect { return w.do(ci.ManualRun, "prod", line) }
+	approval := func(line string) string { return printedRequest.FindStringSubmatch(run(line).log)[1] }
+	declare()
+	v1 := w.commit
 	w.push()
-	w.wantUsed(w.do(ci.ManualRun, "prod", "deploy --yes --commit "+tagged).written, "Api")
+	w.wantUsed(run("deploy --yes --commit "+v1).written, "Api Shared")
+
+	w.mergeWith("Handle Second")
+	declare()
+	planned := approval("deploy")
+	w.push()
+	w.wantUsed(run(planned).written, "Api Shared")
+
+	v3 := w.commit
+	w.push()
+	w.do(ci.Deploy, "dev", "")
+	w.wantUsed(run("deploy --yes --commit "+v3).written, "Api")
+
+	w.synthesize(v1)
+	declare()
+	w.hub.Fail(http.StatusForbidden)
+	w.wantUsed(run(approval("deploy --commit "+v1)).written, "Api")
 }
 
 func TestManualRunOnAnotherBranchPrintsTheCommandWithItsRef(t *testing.T) {

@@ -121,6 +121,14 @@ func (s Selection) withDependencies(stacks []*assembly.Stack) ([]*assembly.Stack
 	return within.Select(assembly.Selection{Patterns: displayNames(stacks)})
 }
 
+// SharedDependencies returns the stacks that the target depends on, and that no part selects.
+func (s Selection) SharedDependencies() []*assembly.Stack {
+	if !s.TargetsParts() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.AllowedInApp), func(stack *assembly.Stack) bool { return s.partByStack[stack] != "" })
+}
+
 // stacksOf returns the stacks of the app that a part selects. It returns nil before the app is read.
 func (s Selection) stacksOf(part string) (stacks []*assembly.Stack) {
 	if s.app == nil {

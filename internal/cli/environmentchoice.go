@@ -43,6 +43,9 @@ func (s *step) chooseEnvironments() (err error) {
 	if s.stacks.DefaultRegion != "" {
 		s.project.Region = ""
 	}
+	if s.in.Targets != nil && project.Invalid == nil { // a job with a target has the run's own file
+		return err
+	}
 	return selection.AtEarlierCommit(s.in, err)
 }
 

@@ -404,6 +404,13 @@ func TestAnotherCommitLeavesOutOnlyADependencyThatIsAhead(t *testing.T) {
 	w.wantUsed(run(approval("deploy --commit "+v1)).written, "Api")
 }
 
+func TestReleaseOfARenamedEnvironmentAdvisesAnUpdate(t *testing.T) {
+	manuallyInBothLayouts(t, func(w *manualWorld) {
+		w.edit("prod", func(e *environments.Environment) { e.Name = "production" })
+		w.wantRefusedByCheck("deploy --yes --commit "+w.commit, "does not declare.*init --update")
+	})
+}
+
 func TestManualRunOnAnotherBranchPrintsTheCommandWithItsRef(t *testing.T) {
 	manuallyInBothLayouts(t, func(w *manualWorld) {
 		w.edit("dev", func(e *environments.Environment) { e.Branch = "develop" })

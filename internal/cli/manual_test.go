@@ -411,6 +411,26 @@ func TestReleaseOfARenamedEnvironmentAdvisesAnUpdate(t *testing.T) {
 	})
 }
 
+func TestCheckOfAnEarlierCommitAcceptsOnlyAMergedOneThatIsNotOlder(t *testing.T) {
+	manuallyInBothLayouts(t, func(w *manualWorld) {
+		skipped, unmerged := w.commit, strings.Repeat("e", 40)
+		w.mergeWith("Handle Second")
+		w.release("deploy --yes", "Handle Second")
+		w.hub.Push("topic", unmerged, w.commit)
+		released := w.commit
+		later := w.mergeWith("Handle")
+		w.hub.Push("former", later, released)
+		w.mergeWith("Handle")
+		check := func(commit string) call {
+			return w.step("workflow_dispatch", "check", "").and("stacks", w.path("prod/**")).and("earlier-commit", commit)
+		}
+		for _, commit := range []string{skipped, unmerged, "topic", "former", "main"} {
+			w.wantRefused(check(commit), "no successful deploy of commit")
+		}
+		w.want(true, check(later), "may be deployed", "!was deployed")
+	})
+}
+
 func TestManualRunOnAnotherBranchPrintsTheCommandWithItsRef(t *testing.T) {
 	manuallyInBothLayouts(t, func(w *manualWorld) {
 		w.edit("dev", func(e *environments.Environment) { e.Branch = "develop" })

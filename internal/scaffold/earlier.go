@@ -6,9 +6,12 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/environments"
 )
 
 // This file reads what an earlier run of init has written.
@@ -18,7 +21,10 @@ var (
 	pushedBranch   = regexp.MustCompile(`(?m)^    branches: \["([^"]+)"]`)
 	synthAccount   = regexp.MustCompile(`(?m)^  ` + defaultAccountVariable + `: "?(\d{12})`)
 	roleAccount    = regexp.MustCompile(`:iam::(\d{12}):role/`)
-	jobStacks      = regexp.MustCompile(`(?m)^ +stacks: ["']?([\w./*?, -]+)`)
+	// The value of an input of a step, with any further lines.
+	jobStacks     = regexp.MustCompile(`(?m)^ +stacks: *(?:[|>]-?)?(.*(?:\n +[^-\s][^:\n]*$)*)`)
+	yamlComment   = regexp.MustCompile(`#.*`)
+	listedPattern = regexp.MustCompile(`[^\s,"']+`)
 )
 
 // textOf returns a file of the repository with Unix line ends, or "" if it is missing.
@@ -27,8 +33,7 @@ func (r repository) textOf(file string) string {
 	return strings.ReplaceAll(string(text), "\r\n", "\n")
 }
 
-// unstampedDeploy returns the text of a deploy workflow from before stamps, which deploys every environment on
-// each push. It returns "" for any other.
+// unstampedDeploy returns the text of a deploy workflow from before stamps, or "" for any other.
 func (p project) unstampedDeploy() string {
 	text := p.textOf(p.file("deploy"))
 	if _, _, isStamped := cutStamp(text); isStamped || strings.Contains(text, " target: ") {
@@ -37,9 +42,36 @@ func (p project) unstampedDeploy() string {
 	return text
 }
 
-// deploysOnPush reports whether the existing deploy workflow deploys a GitHub environment's stacks.
-func (p project) deploysOnPush(id string) bool {
-	return p.unstampedDeploy() != "" || slices.Contains(p.deployedEnvironments(), id)
+// deploysOnPush reports whether the existing deploy workflow deploys all of an entry's stacks.
+func (p project) deploysOnPush(e environments.Environment) bool {
+	if p.unstampedDeploy() == "" {
+		return slices.Contains(p.deployedEnvironments(), p.environmentID(e.Name))
+	}
+	patterns, earlier := e.Stacks, slices.Concat(p.earlierJobs()...)
+	if patterns == nil {
+		patterns = []string{e.Name + "/**"}
+	}
+	isNew := func(pattern string) bool {
+		return !slices.ContainsFunc(earlier, func(wider string) bool { return covers(wider, pattern) })
+	}
+	return earlier == nil || !slices.ContainsFunc(patterns, isNew)
+}
+
+// covers reports whether a stack pattern is known to select all that another selects.
+func covers(wider, pattern string) bool {
+	scope, isScope := strings.CutSuffix(wider, "**")
+	matches, _ := path.Match(wider, pattern) // a malformed pattern covers nothing
+	return isScope && strings.HasPrefix(pattern, scope) || matches
+}
+
+// partialJobsWarning names the environments of which the existing deploy workflow selects only a part, or returns "".
+func (p project) partialJobsWarning() (text string) {
+	for _, e := range p.environments {
+		if !p.deploysOnPush(e) && slices.Contains(p.deployedEnvironments(), p.environmentID(e.Name)) {
+			text += "\nWarning: " + p.file("deploy") + " deploys only some stacks of " + e.Name + ". The new workflows deploy all of them.\n"
+		}
+	}
+	return text
 }
 
 func (p project) deployedEnvironments() []string {
@@ -56,9 +88,11 @@ func (p project) mayDeployStage(name string) bool {
 // earlierJobs returns the patterns of each job in a deploy workflow from before stamps.
 func (p project) earlierJobs() (jobs [][]string) {
 	for _, list := range submatches(jobStacks, p.unstampedDeploy()) {
-		jobs = append(jobs, strings.Split(strings.ReplaceAll(list, " ", ""), ","))
+		if patterns := listedPattern.FindAllString(yamlComment.ReplaceAllString(list, ""), -1); patterns != nil {
+			jobs = append(jobs, patterns)
+		}
 	}
-	return jobs
+	return slices.CompactFunc(jobs, slices.Equal) // a job may have several steps
 }
 
 // newEnvironments returns the GitHub environments that the existing workflows do not name.

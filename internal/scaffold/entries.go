@@ -19,7 +19,7 @@ func isSkipped(e environments.Environment) bool { return e.Deploy == environment
 // deployOf chooses when an entry deploys. It keeps any deploy that the repository already has from init.
 func (p project) deployOf(e environments.Environment, among []environments.Environment) environments.Trigger {
 	isHarmless := len(among) == 1 || slices.Contains(preproduction, strings.ToLower(e.Name))
-	if isHarmless || p.deploysOnPush(p.environmentID(e.Name)) {
+	if isHarmless || p.deploysOnPush(e) {
 		return environments.OnPush
 	}
 	return environments.Manual
@@ -36,15 +36,16 @@ func (p project) withDeploy(all []environments.Environment) []environments.Envir
 }
 
 // checkFlowIsChosen rejects an existing file that says nothing about when to deploy, if the default would
-// begin to deploy production on each push. A file for plan comments may be like that.
+// begin to deploy production on each push. A file for plan comments may be like that, and so may one
+// with an environment that the workflows of an earlier release leave out.
 func (p project) checkFlowIsChosen(all []environments.Environment) error {
 	choosesFlow := func(e environments.Environment) bool { return e.Deploy != "" || e.Branch != "" }
-	if slices.ContainsFunc(all, choosesFlow) {
+	if slices.ContainsFunc(all, choosesFlow) && p.unstampedDeploy() == "" {
 		return nil
 	}
 	for _, e := range all {
-		if p.deployOf(e, all) == environments.Manual {
-			return fmt.Errorf(`%s does not say when %s deploys; add "deploy": "manual" to its entry to release it by hand, or "deploy": "push" to deploy each merge`,
+		if !choosesFlow(e) && p.deployOf(e, all) == environments.Manual {
+			return fmt.Errorf(`%s does not say when %s deploys; add "deploy": "manual" to its entry to release it by hand, "push" to deploy each merge, or "never" to leave it out`,
 				p.environmentsFile(), e.Name)
 		}
 	}

@@ -96,7 +96,7 @@ func (p project) releaseCommands() string {
 
 // flowNotes says what the workflows leave out, and what stops working with them.
 func (p project) flowNotes() string {
-	return p.stageNote() + p.skippedNote() + p.pipelineNote() + p.driftNote() + p.ownDeploysWarning() + p.describeStacksWarning()
+	return p.stageNote() + p.skippedNote() + p.pipelineNote() + p.driftNote() + p.partialJobsWarning() + p.ownDeploysWarning() + p.describeStacksWarning()
 }
 
 // stageNote says how to get a job for each Stage, if init could not see them.

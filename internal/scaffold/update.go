@@ -36,6 +36,10 @@ func (p project) update(root *os.Root, files []generatedFile, out io.Writer) err
 		case !isUnedited(existing):
 			target, p.facts["unmerged"] = f.name+".new", true
 			report = "Wrote " + target + " (the existing file is edited, or from an earlier release)"
+			if pending := p.textOf(target); pending != "" && !isUnedited(pending) {
+				fmt.Fprintf(out, "Skipped %s (it has your edits; move it over the file beside it, and run this command again)\n", target)
+				continue
+			}
 		}
 		if err := replace(root, target, text); err != nil {
 			return err
@@ -45,7 +49,7 @@ func (p project) update(root *os.Root, files []generatedFile, out io.Writer) err
 	next, err := p.render("update.txt")
 	fmt.Fprint(out, strings.NewReplacer(
 		"[[NewEnvironments]]", strings.Join(newEnvironments, ", "), "[[ObsoleteFiles]]", printable(strings.Join(obsolete, " and ")),
-		"[[SynthWarning]]", p.synthWarning(),
+		"[[SynthWarning]]", p.synthWarning()+p.pinWarning(),
 	).Replace(next))
 	return err
 }
@@ -79,7 +83,8 @@ func (p project) stampedTexts() map[string]string {
 func (p project) obsoleteFiles(files []generatedFile) (names []string) {
 	for _, name := range p.earlierFiles() {
 		_, _, isStamped := cutStamp(p.textOf(name))
-		isOurs := isStamped || name == p.file("diff") || name == p.file("drift")
+		isOfBranch := isStamped && strings.HasPrefix(name, ".github/workflows/cdkd-diff-")
+		isOurs := isOfBranch || name == p.file("diff") || name == p.file("drift")
 		if isOurs && !slices.ContainsFunc(files, func(f generatedFile) bool { return f.name == name }) {
 			names = append(names, name)
 		}
@@ -106,4 +111,16 @@ func (p project) synthWarning() string {
 		return ""
 	}
 	return "\nWarning: init does not change " + p.file("synth") + ". Set these under its env:\n\n" + indent(strings.Join(missing, "\n"), 5) + "\n"
+}
+
+// pinWarning returns a warning if the synth workflow may name a release from before stamps, or else "".
+func (p project) pinWarning() string {
+	action, _, _ := strings.Cut(synthAction, "@")
+	text := p.textOf(p.file("synth"))
+	isPinned := strings.Contains(text, action+"@") && !slices.Contains(strings.Fields(text), synthAction)
+	if !isPinned || p.unstampedDeploy() == "" {
+		return ""
+	}
+	return "\nWarning: " + p.file("synth") + " pins " + action + ". Pin the current release in every workflow,\n" +
+		`because earlier ones reject "deploy" and "stacks" in ` + p.environmentsFile() + ".\n"
 }

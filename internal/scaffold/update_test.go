@@ -137,3 +137,73 @@ func TestUpdateFromTheLastReleaseKeepsJobsPathsAndGitHubEnvironments(t *testing.
 		}
 	}
 }
+
+// releasedApp returns an app with the last release's workflows for dev and prod, in which prod's job has other stacks.
+func releasedApp(t *testing.T, hasStages bool, prodStacks string) Options {
+	opt, archive := appOf(t, "Dev/Api Prod/Api Prod/Old"), "workflows-stages.txtar"
+	if !hasStages {
+		opt, archive = environmentsApp(t), "workflows-environments.txtar"
+		declare(t, opt, `{"name": "dev", "context": {"env": "dev"}}, {"name": "prod", "context": {"env": "prod"}}`)
+	}
+	addReleasedFiles(t, opt, archive)
+	text := editFile(t, opt, deployFile, `"Prod/**"`, prodStacks, `"prod/**"`, prodStacks)
+	if prodStacks == "" {
+		withoutProd, _, _ := strings.Cut(text, "  deploy-prod:")
+		writeFiles(t, opt.Dir, deployFile, withoutProd)
+	}
+	opt.Update = true
+	return opt
+}
+
+func TestUpdateDoesNotBeginToDeployProduction(t *testing.T) {
+	opt := releasedApp(t, true, "")
+	opt.Stacks = []string{"Dev", "Prod"}
+	initPipeline(t, opt)
+	wantEntries(t, opt, "dev [Dev/**] push, prod [Prod/**] manual")
+
+	for _, stacks := range []string{"", `"prod/Api"`} {
+		opt = releasedApp(t, false, stacks)
+		declare(t, opt, `{"name": "dev", "context": {"env": "dev"}, "deploy": "push"}, {"name": "prod", "context": {"env": "prod"}}`)
+		wantText(t, fmt.Sprint(Write(t.Context(), opt, io.Discard)), "does not say when prod deploys", true)
+		editFile(t, opt, "cdkd-environments.json", `"prod"}`, `"prod"}, "deploy": "manual"`)
+		wantText(t, initUpdate(t, opt), "deploys only some stacks of prod", stacks != "")
+	}
+}
+
+func TestUpdateKeepsAJobWhoseStacksAreEdited(t *testing.T) {
+	for stacks, want := range map[string]string{
+		"| # both\n            Prod/Api\n            Prod/Old":         "Prod/Api Prod/Old",
+		`'Prod/**, !Prod/Old' # not migrated`:                          "Prod/** !Prod/Old",
+		"Prod/**\n      - with:\n          stacks: Prod/** # 2nd step": "Prod/**",
+	} {
+		opt := releasedApp(t, true, stacks)
+		if err := Write(t.Context(), opt, io.Discard); err != nil {
+			t.Errorf("%s: %v", stacks, err)
+			continue
+		}
+		wantEntries(t, opt, "dev [Dev/**] push, prod ["+want+"] push")
+	}
+}
+
+func TestUpdateKeepsEditsInANewFile(t *testing.T) {
+	opt := releasedApp(t, true, `"Prod/**"`)
+	initUpdate(t, opt)
+	edited := editFile(t, opt, deployFile+".new", "plan: false", "plan: true")
+	wantText(t, initUpdate(t, opt), "Skipped "+deployFile+".new", true)
+	if readText(t, opt.Dir, deployFile+".new") != edited {
+		t.Error("the edit is lost")
+	}
+}
+
+func TestUpdateWarnsOfAPinnedReleaseThatCannotReadTheFile(t *testing.T) {
+	opt := releasedApp(t, true, `"Prod/**"`)
+	editFile(t, opt, ".github/workflows/cdkd-synth.yml", "synth@v1", "synth@abc # v1.0.0")
+	wantText(t, initUpdate(t, opt), "pins org/cdkd-action/synth", true)
+}
+
+func TestUpdateDoesNotCallACopiedWorkflowObsolete(t *testing.T) {
+	opt := stagesApp(t)
+	initPipeline(t, opt)
+	writeFiles(t, opt.Dir, ".github/workflows/cdkd-nightly.yml", readText(t, opt.Dir, deployFile)+"# ours\n")
+	wantText(t, initUpdate(t, opt), "Delete", false)
+}

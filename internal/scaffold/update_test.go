@@ -207,3 +207,11 @@ func TestUpdateDoesNotCallACopiedWorkflowObsolete(t *testing.T) {
 	writeFiles(t, opt.Dir, ".github/workflows/cdkd-nightly.yml", readText(t, opt.Dir, deployFile)+"# ours\n")
 	wantText(t, initUpdate(t, opt), "Delete", false)
 }
+
+func TestUpdateKeepsTheTrustedBranchInACheckoutThatDoesNotKnowIt(t *testing.T) {
+	opt := stagesApp(t)
+	run(t, opt.Dir, "git", "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/trunk")
+	initPipeline(t, opt)
+	run(t, opt.Dir, "git", "symbolic-ref", "--delete", "refs/remotes/origin/HEAD")
+	wantText(t, initUpdate(t, opt), "Updated", false)
+}

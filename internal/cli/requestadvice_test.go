@@ -267,3 +267,27 @@ func TestTheAdvisedRequestApprovesThePlanOfADeployJob(t *testing.T) {
 		w.wantIn(log, "1 created", "!This release has")
 	})
 }
+
+func TestAPendingLossHidesNoLossThroughAnotherStack(t *testing.T) {
+	inBothKindsOfApp(t, "", func(w *behindWorld) {
+		export := func(dir string, days int) {
+			outputs := fmt.Sprintf(`, "Outputs": {"Days": {"Value": "%d", "Export": {"Name": "Days"}}}}`, days)
+			w.write(dir+"/prod/Api.json", strings.TrimSuffix(oneQueue, "}")+outputs)
+		}
+		merge := func(days int) {
+			w.mergeResources("")
+			export("cdk.out", days)
+			export("base/cdk.out", days)
+		}
+		merge(90)
+		w.wantPassed(w.send("prod", "deploy --yes"))
+		w.app += " prod/Logs"
+		w.additions = map[string]string{"prod/Logs": `, "Log": {"Type": "AWS::Logs::LogGroup", "Properties": {"RetentionInDays": {"Fn::ImportValue": "Days"}}}`}
+		merge(90)
+		w.wantPassed(w.send("prod", "deploy --yes"))
+		merge(30)
+		w.want(true, "Awaits release")
+		export("cdk.out", 7)
+		w.want(false, "to 7 days.*Awaits release", "!No new destructive changes")
+	})
+}

@@ -58,7 +58,7 @@ type check struct {
 	workflow workflowChange
 	res      *result.Run
 
-	addedUpdates []resourceKey // see [check.awaitingRelease]
+	addedUpdates []addedUpdate // see [check.awaitingRelease]
 }
 
 // Check plans a pull request, and sets its own changes apart in [result.Run.Own]. The result is never nil.

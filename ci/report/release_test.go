@@ -37,6 +37,9 @@ func TestAReleaseListsItsPullRequestsAsText(t *testing.T) {
 	}}
 	wantParts(t, StepSummary(run), "This release has 2 pull requests:\n- Fix \\#\u200B3 for \\@\u200Boctocat \\:\\:error\\:\\:&lt;b\\> ([pull request 12](https://github.com/acme/shop/pull/12))\n")
 	wantParts(t, Text(run), "\n- Fix #3 for @octocat ::error::<b> (pull request 12)\n- Add a queue (pull request 9)\n")
+	if comment := NewSection(run).Body; strings.Contains(comment, "pull/12") {
+		t.Errorf("the comment adds a cross-reference to another pull request:\n%s", comment)
+	}
 	run.Release.Incomplete = true
 	wantParts(t, Text(run), "at least 2 pull requests")
 	run.Release.PullRequests = nil

@@ -1,6 +1,7 @@
 package github
 
 import (
+	"context"
 	"fmt"
 	"testing"
 
@@ -64,4 +65,21 @@ func shippedText(release *result.Release) string {
 		return fmt.Sprint(numbers, " or more")
 	}
 	return fmt.Sprint(numbers)
+}
+
+func TestAListThatIsCutShortFailsNoLaterRequest(t *testing.T) {
+	l := newFixture(t)
+	l.Push("main", "c1", "")
+	l.Push("main", "c2", "c1")
+	l.Merge(repo, "c2", 12)
+	l.env["GITHUB_EVENT_NAME"], l.env["GITHUB_REF"], l.env["GITHUB_SHA"] = "workflow_dispatch", "refs/heads/main", "c2"
+	l.env["GITHUB_EVENT_PATH"] = event(t, `{}`)
+	deployed := state.Deployment{Origin: state.Origin{Commit: "c1"}, Outcome: state.DeploymentSucceeded}
+	run := &result.Run{Stacks: []*result.Stack{{Deployments: state.Deployments{Entries: []state.Deployment{deployed}}}}}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	h := l.history()
+	if first, second := shippedText(h.Shipped(ended, run)), shippedText(h.Shipped(t.Context(), run)); first != "[] or more" || second != "[12]" {
+		t.Errorf("got %s and then %s, want an incomplete list and then [12]", first, second)
+	}
 }

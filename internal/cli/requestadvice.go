@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/engine"
@@ -13,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/request"
 	"github.com/org/cdkd-action/internal/requestadvice"
+	"github.com/org/cdkd-action/internal/scaffold"
 )
 
 // A manualWorkflow lets a step's reports refer to the manual workflow. Only that of a job with a target takes
@@ -28,7 +30,7 @@ func (m manualWorkflow) file() string {
 	if m.in.Manual.Step != "" && own != "" {
 		return path.Base(own)
 	}
-	return requestadvice.WorkflowOf(m.appDirectory())
+	return scaffold.FileName("manual", m.appDirectory())
 }
 
 func (m manualWorkflow) targets() []environments.Environment {
@@ -70,6 +72,10 @@ func (m manualWorkflow) advisor() requestadvice.Advisor {
 			a.Settings = append(a.Settings, name)
 		}
 	}
+	onTrustedBranch := m.runs(ci.Deploy) || m.in.Manual.Step != ""
+	if onTrustedBranch && m.history().DefaultBranch() != "" { // init may have been given another branch
+		a.Branch = manualStep{m.step}.otherBranch()
+	}
 	if m.runs(ci.Deploy) {
 		a.Deploy = &requestadvice.Deploy{Stacks: m.in.Stacks, Commit: manualStep{m.step}.commit()}
 		a.Deploy.FollowsBranch = m.in.EarlierCommit == "" && !m.releases()
@@ -107,6 +113,9 @@ func (m manualWorkflow) adviseOnDrift(run *result.DriftRun, app *engine.Selectio
 	a.AddToDrift(run, m.engine.KnownAccount())
 }
 
+// listingLimit is how long the list of pull requests may delay the report of a release.
+const listingLimit = 10 * time.Second
+
 // listPullRequests tells a release's plan or result which pull requests it ships.
 func (m manualWorkflow) listPullRequests(ctx context.Context, run *result.Run) {
 	if !m.releases() || m.window.Interrupted() {
@@ -114,5 +123,7 @@ func (m manualWorkflow) listPullRequests(ctx context.Context, run *result.Run) {
 	}
 	ctx, cancel := m.window.Interruptible(ctx)
 	defer cancel()
+	ctx, stop := context.WithTimeout(ctx, listingLimit)
+	defer stop()
 	run.Release = m.history().Shipped(ctx, run)
 }

@@ -7,9 +7,8 @@
 package requestadvice
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/environments"
@@ -21,6 +20,8 @@ import (
 type Advisor struct {
 	Workflow string                     // the file of the manual workflow
 	Targets  []environments.Environment // the job's
+	// Branch is the one that the job deploys from, unless that is the default branch.
+	Branch string
 	// Stacks are those that advice may be about. An empty account or region is unknown.
 	Stacks []*assembly.Stack
 	// SeveralRoles says that the job's one environment has roles in several accounts.
@@ -104,7 +105,7 @@ func (a Advisor) command(s *assembly.Stack, name string, stacks []string, flags 
 	if err != nil {
 		return ""
 	}
-	return request.Dispatch{Workflow: a.Workflow, Branch: e.Branch, Environment: e.Name}.Command(r)
+	return request.Dispatch{Workflow: a.Workflow, Branch: cmp.Or(e.Branch, a.Branch), Environment: e.Name}.Command(r)
 }
 
 const stackRegion = "stack-region"
@@ -119,11 +120,4 @@ func repeated(name string, values []string) (flags []request.Flag) {
 		flags = append(flags, request.Flag{Name: name, Value: v})
 	}
 	return flags
-}
-
-var separators = regexp.MustCompile(`[^a-z0-9]+`)
-
-// WorkflowOf returns the file that init gives the manual workflow of the app in a directory.
-func WorkflowOf(dir string) string {
-	return strings.Trim(separators.ReplaceAllString(strings.ToLower("cdkd-manual-"+dir), "-"), "-") + ".yml"
 }

@@ -195,6 +195,15 @@ func TestARequestNamesItsBranchAndAccount(t *testing.T) {
 	pasted(t, removed.Request)
 }
 
+func TestARequestStaysOnTheBranchOfItsJob(t *testing.T) {
+	a, s := shop(), prodResult("run `cdkd-action force-unlock Api`")
+	a.Branch = "trunk"
+	a.AddTo(&result.Run{Stacks: []*result.Stack{s}}, devAccount)
+	if !strings.Contains(s.Remedy, "--ref trunk -f environment=prod") {
+		t.Errorf("the request would run on the default branch: %s", s.Remedy)
+	}
+}
+
 func TestEachDriftRemedyHasValidRequests(t *testing.T) {
 	const deploy, resource = "deploy prod/Api ", " --resource Api~Jobs:Queue --yes"
 	want := map[result.DriftAction][]string{

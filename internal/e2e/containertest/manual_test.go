@@ -14,10 +14,11 @@ func (w *workflows) manual(t *testing.T, repo checkout, failure, environment, co
 	form := map[string]string{"environment": environment, "command": command}
 	// The job check downloads no artifact, so no stub sets its URL for OIDC tokens.
 	defer func(env []string) { w.jobEnv = env }(w.jobEnv)
-	w.jobEnv = append(slices.Clip(w.jobEnv), "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=check&ref=refs/heads/main")
+	w.jobEnv = append(slices.Clip(w.jobEnv), "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=check&ref=refs/heads/main",
+		"GITHUB_WORKFLOW_REF="+repository+"/.github/workflows/cdkd-manual.yml@refs/heads/main") // act does not set it
 
 	event, _ := json.Marshal(form) // encoding strings cannot fail
-	log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", `{"inputs": `+string(event)+`}`)
+	log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", `{"repository": {"default_branch": "main"}, "inputs": `+string(event)+`}`)
 	if (err == nil) != (failure == "") || !regexp.MustCompile(failure).MatchString(log) {
 		t.Fatalf("%s: want the failure %q, got %v:\n%s", event, failure, err, log)
 	}

@@ -3,6 +3,7 @@ package containertest
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -372,9 +373,9 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 		}
 	}
 	// act names containers after the workflow, so concurrent runs need different names.
-	text = bytes.Replace(text, []byte("\nname: "), []byte("\nname: "+id+" "), 1)
+	text = bytes.Replace(text, []byte("\nname: "), []byte("\nname: "+rand.Text()[:8]+" "), 1)
 	// Remove "queue: max" from concurrency groups, because act does not support that key.
-	w.write(t, id+"/"+workflow, regexp.MustCompile(`(?m)^ +queue: max.*\n`).ReplaceAllString(string(text), ""))
+	w.write(t, id+"/"+workflow, regexp.MustCompile(`(?m)^ +queue: max.*\n|, queue: max`).ReplaceAllString(string(text), ""))
 	w.hub.Grant(token, githubtest.Actions, file.Permissions)
 	// Give the steps a minimal environment.
 	cache := filepath.Join(w.home, ".cache", "act")

@@ -62,7 +62,7 @@ func testReleasedWorkflows(t *testing.T) {
 	run("comments", "pull_request", strings.Replace(pullRequest(6, "opened", repository), `"head":`, `"url": "`+w.home+`/pull.json", "head":`, 1), "Alone")
 	w.hub.Open(repository, 7, pullHead)
 	run("diff", "pull_request", pullRequest(7, "opened", repository), "Alone")
-	w.wantComment(t, 7, "1 to create")
+	w.wantComment(t, 7, "would also create 1 resource", "`Alone/Queue`")
 	run("deploy", "push", "{}", "Alone")
 	wantDeployed("Alone", true)
 	run("drift", "schedule", "{}", "No drift")

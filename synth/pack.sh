@@ -12,6 +12,9 @@ echo "${directory#/}cdk.json at commit $commit" >"$added/cdkd-action-origin.txt"
 # The base of a pull request is planned with its own mapping.
 [[ ! -f cdkd-moves.json ]] || cp cdkd-moves.json "$added"
 
+# One synthesis does not say which environment had a stack in that base.
+[[ ! -f cdkd-environments.json || -n ${SYNTH_CONTENTS:-} ]] || cp cdkd-environments.json "$added"
+
 # The base is synthesized with the pull request's workflow, so its plan must know whether that was edited.
 workflow=$(node "$GITHUB_ACTION_PATH/workflow-hash.cjs")
 [[ -z $workflow ]] || echo "$workflow" >"$added/cdkd-action-workflow.txt"

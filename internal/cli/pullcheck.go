@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/advice"
+	"github.com/org/cdkd-action/internal/environments"
 	"github.com/org/cdkd-action/internal/guide"
 	"github.com/org/cdkd-action/internal/userfile"
 )
@@ -93,7 +94,16 @@ func (s *step) planPullRequest(ctx context.Context) (*result.Run, error) {
 		s.noteTemplatesOnly()
 	}
 	run, _ := s.engine.CheckPullRequest(ctx, opt, diff)
+	if err := s.guard().CheckMoves(run); err != nil {
+		return nil, err
+	}
 	run.Check.HasTargets = s.stacks.Targets != nil
+	if s.stacks.TargetsParts() {
+		run.Check.Jobs = s.stacks.Deployed
+	}
+	if s.stacks.WarnOfNewJobs(run, baseEnvironments(opt.Base)) {
+		s.changesJob.Store(true)
+	}
 	if run.Remedy == "" && run.Page == guide.StackSelection.URL(version) {
 		run.Remedy = s.stacks.UndeclaredRemedy()
 	}
@@ -112,6 +122,15 @@ func baseMoves(dir string) engine.Moves {
 	}
 	moves, _ := engine.ParseMoves(body)
 	return moves
+}
+
+// baseEnvironments reads the copy of the file that the synth action adds to an assembly, or returns nil.
+func baseEnvironments(dir string) []environments.Environment {
+	if dir == "" {
+		return nil
+	}
+	all, _ := readEnvironments(filepath.Join(dir, environments.File)) // the pull request may repair it
+	return all
 }
 
 // readLabel looks for the label of accept-label, if that could let the diff pass.

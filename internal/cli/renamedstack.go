@@ -15,6 +15,9 @@ import (
 // ownsFormer reports whether a stack that has left the app can only be of this app and of one environment.
 func (s *step) ownsFormer(ctx context.Context, environment string, former engine.StackStatus) bool {
 	guard := s.guard()
+	if guard.TargetsParts() {
+		environment = guard.PartOf(former.Declared.DisplayName)
+	}
 	inFile, _ := readEnvironments(s.path(environments.File)) // chooseEnvironments has reported the error
 	variables := map[string]string{}
 	for _, entry := range os.Environ() {

@@ -46,6 +46,12 @@ func (s *step) repeatedFlags() map[string][][2]string {
 			}
 		}
 	}
+	// A terminal has no target, and would also deploy the dependencies that are another environment's.
+	deploy, exclusively := string(ci.Deploy), [2]string{"--exclusively"}
+	hasNeighbors := s.stacks.TargetsParts() && len(s.stacks.Parts) > 1
+	if hasNeighbors && !slices.Contains(all[deploy], exclusively) {
+		all[deploy] = append(all[deploy], exclusively)
+	}
 	return all
 }
 

@@ -116,7 +116,9 @@ func TestABuildWithoutEnvironmentsRunsOnceInItsOwnStep(t *testing.T) {
 func TestEntriesWithStacksShareOnePlainSynthesis(t *testing.T) {
 	r := withApp(t, "cp built cdk.out", environments.File, `{"environments": [{"name": "dev", "stacks": ["Dev/**"]}, {"name": "prod", "stacks": ["Prod/**"]}]}`)
 	r.run(synthJob("install: false, build: echo once >>built"), "push")
-	wantFiles(t, r.uploaded(), map[string]string{"built": "once\n", "dev/manifest.json": ""})
+	files := r.uploaded()
+	wantFiles(t, files, map[string]string{"built": "once\n", "dev/manifest.json": ""})
+	wantText(t, files[environments.File], "Prod/**", true)
 }
 
 func TestAPersonalCopyIsNotSynthesized(t *testing.T) {

@@ -71,6 +71,8 @@ func Choose(in *ci.Inputs, p Project) (Selection, error) {
 		return plain, err
 	}
 	plain.trigger = triggerOf(in, p)
+	checksQueue := in.Command == ci.Check && in.EarlierCommit == ""
+	plain.beforeMerge = plain.Whole && (in.OnlyNewChanges || checksQueue)
 	if environments.AreParts(p.File) && (p.InWorkflow || plain.Targets != nil) {
 		plain.Parts = p.File
 	}

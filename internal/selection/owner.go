@@ -10,6 +10,8 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/environments"
@@ -28,7 +30,7 @@ func (g Guard) Owner(status engine.StackStatus) string {
 	case deployed == nil:
 		return ""
 	case deployed.Environment == "":
-		return g.partOf(deployed.DisplayName)
+		return g.PartOf(deployed.DisplayName)
 	}
 	for _, e := range g.Declared {
 		if (environments.Job{Patterns: e.Patterns()}).Selects(deployed) {
@@ -103,6 +105,29 @@ func (g Guard) CheckOwner(status engine.StackStatus) error {
 	return Errorf(next, "stack %s in %s belongs to the environment %s instead of %s", status.Stack, status.Region, owner, own)
 }
 
+// CheckMoves refuses a pull request's own moves between two parts. Each part's deploy would refuse the other's stack,
+// but a check plans both.
+func (g Guard) CheckMoves(run *result.Run) error {
+	for _, stack := range cmp.Or(run.Own, run).Stacks {
+		if stack.Plan == nil || !g.TargetsParts() {
+			continue
+		}
+		partOf := func(at plan.Location) string {
+			return g.partHolding(cmp.Or(stack.Plan.Account, stack.Account), at.TopStack(), stack.Region)
+		}
+		for _, m := range stack.Plan.Moves {
+			parts := []string{partOf(m.From), partOf(m.To)}
+			if parts[0] == parts[1] || slices.Contains(parts, "") || slices.Contains(parts, g.TakeOverFrom) {
+				continue
+			}
+			return Errorf("correct the entry; only if the resource is to pass to "+parts[1]+", set take-over-from: "+parts[0]+" in the check and in the deploy of "+
+				parts[1]+", and take-over-from: "+parts[1]+" in that of "+parts[0]+", until it is deployed",
+				"the move of %s leads from the environment %s to %s", report.Line(m.From.String()), parts[0], parts[1])
+		}
+	}
+	return nil
+}
+
 // checkNamed decides whether a stack that was given by name is the chosen environment's. fromPath says that the
 // name is only the default one for a construct path.
 func (g Guard) checkNamed(status engine.StackStatus, survey environments.Survey, fromPath bool) error {
@@ -137,12 +162,36 @@ func (g Guard) NewJobWarning(status engine.StackStatus) error {
 	if g.TargetsParts() { // its jobs are named after the file's entries
 		owner := g.Owner(status)
 		was, hadJob = cmp.Or(owner, was), hadJob || owner != ""
-		is = g.partOf(status.Declared.DisplayName)
+		is = g.PartOf(status.Declared.DisplayName)
 		hasJob = is != ""
 	}
 	if !hadJob || !hasJob || strings.EqualFold(was, is) {
 		return nil
 	}
+	return passesWarning(was, is)
+}
+
+// WarnOfNewJobs warns of each stack that the base branch's file gives to another part, and reports whether there
+// is one. The records cannot show that, because they have only paths.
+func (s Selection) WarnOfNewJobs(run *result.Run, base []environments.Environment) (warned bool) {
+	before := Selection{Parts: environments.InWorkflows(base)}
+	if !s.TargetsParts() || !environments.AreParts(base) {
+		return false
+	}
+	for _, stack := range slices.Concat(run.Stacks, cmp.Or(run.Own, run).Stacks) {
+		was, is := before.PartOf(stack.DisplayName), s.PartOf(stack.DisplayName)
+		if was == "" || is == "" || strings.EqualFold(was, is) {
+			continue
+		}
+		warning := passesWarning(was, is)
+		if text := warning.What + "; " + warning.Next; !slices.Contains(stack.Warnings, text) {
+			stack.Warnings, warned = append(slices.Clip(stack.Warnings), text), true
+		}
+	}
+	return warned
+}
+
+func passesWarning(was, is string) *engine.InputError {
 	return &engine.InputError{
 		What: fmt.Sprintf("the stack passes from %s to %s", report.Line(was), report.Line(is)),
 		Next: "required reviewers and other protection rules do not pass with it, so copy them to its job's GitHub environment before you merge",

@@ -26,7 +26,7 @@ func (s Selection) NeedsApp() bool {
 
 // InParts divides the app among the parts. It fails if two select the same stack, or if a target selects none.
 func (s Selection) InParts(app *assembly.Assembly) (_ Selection, err error) {
-	s.app, s.partByStack = app, map[*assembly.Stack]string{}
+	s.app, s.partByStack, s.Deployed = app, map[*assembly.Stack]string{}, nil
 	for _, stack := range app.Stacks {
 		parts := s.partsOf(stack.DisplayName)
 		if len(parts) > 1 {
@@ -44,7 +44,11 @@ func (s Selection) InParts(app *assembly.Assembly) (_ Selection, err error) {
 		if s.AllowedInApp, err = s.withDependencies(own); err != nil {
 			return s, err
 		}
-		jobs = append(jobs, displayNames(s.AllowedInApp))
+		planned, err := s.withDependencies(own, s.plannedBefore(name)...)
+		if err != nil {
+			return s, err
+		}
+		jobs, s.Deployed = append(jobs, displayNames(planned)), append(s.Deployed, displayNames(s.AllowedInApp))
 	}
 	if !s.Whole {
 		return s, s.checkPaths()
@@ -93,7 +97,7 @@ func (s Selection) Narrow(sel assembly.Selection) (_ assembly.Selection, err err
 		stacks, err = s.app.Select(assembly.Selection{Patterns: sel.Patterns, Exclusively: true})
 	}
 	if err == nil && !sel.Exclusively {
-		stacks, err = s.withDependencies(stacks)
+		stacks, err = s.withDependencies(stacks, s.plannedBefore(s.Targets[0])...)
 	}
 	return assembly.Selection{Patterns: displayNames(stacks), Exclusively: true}, err
 }
@@ -110,9 +114,29 @@ func (s Selection) checkTriggers(sel assembly.Selection) error {
 	return nil
 }
 
-// withDependencies adds what stacks depend on, unless another environment than theirs selects it.
-func (s Selection) withDependencies(stacks []*assembly.Stack) ([]*assembly.Stack, error) {
+// plannedBefore returns the other parts whose deploys of a merge come before a part's. A check plans the part with
+// its dependencies among them, or it would miss what their new outputs change.
+func (s Selection) plannedBefore(name string) (names []string) {
+	if !s.beforeMerge {
+		return nil
+	}
+	own := slices.Index(environments.Names(s.Parts), name)
+	for i, e := range s.Parts {
+		_, isLeftOut := environments.Find(s.leftOut, e.Name)
+		pushesFirst := i < own && e.Deploy != environments.Manual
+		if !isLeftOut && (pushesFirst || s.Parts[own].Deploy == environments.Manual) {
+			names = append(names, e.Name)
+		}
+	}
+	return names
+}
+
+// withDependencies adds what stacks depend on, unless a part selects it that is neither theirs nor one of others.
+func (s Selection) withDependencies(stacks []*assembly.Stack, others ...string) ([]*assembly.Stack, error) {
 	reachable := map[string]bool{"": true}
+	for _, name := range others {
+		reachable[name] = true
+	}
 	for _, stack := range stacks {
 		reachable[s.partByStack[stack]] = true
 	}
@@ -158,9 +182,9 @@ func (s Selection) partsOf(path string) (names []string) {
 	return names
 }
 
-// partOf returns the part that selects a construct path, or "". A repair does not read the app, so it may meet
+// PartOf returns the part that selects a construct path, or "". A repair does not read the app, so it may meet
 // a path that several select. That path is then not the target's.
-func (s Selection) partOf(path string) string {
+func (s Selection) PartOf(path string) string {
 	names := s.partsOf(path)
 	if len(names) == 0 {
 		return ""
@@ -172,10 +196,10 @@ func (s Selection) partOf(path string) string {
 // partFor returns the part for which the run uses a stack, or "".
 func (g Guard) partFor(status engine.StackStatus) string {
 	switch {
-	case len(g.Targets) == 1:
+	case len(g.Targets) == 1 && !g.beforeMerge:
 		return g.Targets[0]
 	case status.Declared.DisplayName != "":
-		return g.partOf(status.Declared.DisplayName)
+		return g.PartOf(status.Declared.DisplayName)
 	case g.app == nil:
 		return ""
 	}
@@ -183,7 +207,12 @@ func (g Guard) partFor(status engine.StackStatus) string {
 	if status.Successor.Name != "" {
 		name = status.Successor.Name
 	}
-	i := slices.IndexFunc(g.app.Stacks, func(a *assembly.Stack) bool { return g.Place.Holds(a, status.Account, name, status.Region) })
+	return g.partHolding(status.Account, name, status.Region)
+}
+
+// partHolding returns the part that has a stack in the app, or "".
+func (g Guard) partHolding(account, name, region string) string {
+	i := slices.IndexFunc(g.app.Stacks, func(a *assembly.Stack) bool { return g.Place.Holds(a, account, name, region) })
 	if i < 0 {
 		return ""
 	}

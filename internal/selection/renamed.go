@@ -33,7 +33,7 @@ func (g Guard) checkRenamed(status engine.StackStatus) error {
 		return refuse("it belongs to the environment "+other, correct)
 	}
 	if !g.Allowed.selectsFormer(g.Prefix(), was) {
-		return refuse("allowed-stacks does not select its old name or path", "deploy the rename with the job that deploys the whole environment; in a preview, correct the entry")
+		return refuse(g.limitingInput()+" does not select its old name or path", "deploy the rename with the job that deploys the whole environment; in a preview, correct the entry")
 	}
 	return nil
 }
@@ -46,11 +46,11 @@ func (g Guard) OwnsFormer(environment string, status engine.StackStatus) bool {
 	if environment == "" || len(g.Context) > 0 || latest == nil {
 		return false
 	}
-	if latest.Environment == "" || !strings.EqualFold(latest.Repository, g.Caller.Repository) {
-		return false
+	isRecorded, job := latest.Environment != "", environments.Job{Patterns: patternsOf(environment), App: g.Known, Declared: g.Placed}
+	if part, isPart := environments.Find(g.Parts, environment); isPart {
+		isRecorded, job = g.Owner(status) == environment, environments.Job{Patterns: part.Stacks}
 	}
-	job := environments.Job{Patterns: patternsOf(environment), App: g.Known, Declared: g.Placed}
-	return g.checkDeployer(job, status) == nil
+	return isRecorded && strings.EqualFold(latest.Repository, g.Caller.Repository) && g.checkDeployer(job, status) == nil
 }
 
 // IsOtherCopy reports whether a stack that the app lacks may only be a copy for another value of a variable, such
@@ -62,8 +62,8 @@ func (g Guard) IsOtherCopy(environment, stack string, inFile []environments.Envi
 		return false
 	}
 	var names []string
-	for _, known := range g.Known {
-		if known.Environment != environment {
+	for _, known := range slices.Concat(g.Known, g.stacksOf(environment)) {
+		if cmp.Or(known.Environment, g.partByStack[known]) != environment {
 			continue
 		}
 		if known.Name == stack {

@@ -35,6 +35,8 @@ type Selection struct {
 	AllowedInApp []*assembly.Stack
 	// Jobs has the patterns of each deploy job, for the check of a pull request.
 	Jobs [][]string
+	// Deployed has the stacks that each target deploys, if those are parts. Jobs adds what a check plans with them.
+	Deployed [][]string
 
 	// Targets is the input of that name. It sets Allowed, or else Whole.
 	Targets []string
@@ -45,6 +47,8 @@ type Selection struct {
 
 	leftOut []environments.Environment // see [leftOut]
 	trigger environments.Trigger       // see [triggerOf]
+	// beforeMerge says that the command checks what the jobs of whole targets will do once a commit is merged.
+	beforeMerge bool
 
 	// [Selection.InParts] sets these.
 	app         *assembly.Assembly

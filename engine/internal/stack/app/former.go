@@ -14,11 +14,12 @@ import (
 // succeed: those in its region, and those with its name in another.
 func (a *AccountStacks) FormerStacks(ctx context.Context, t *Target) (former []state.Ref, _ error) {
 	owns := a.Env.Config.OwnsFormer
-	if owns == nil || t.Environment == "" {
+	if owns == nil {
 		return nil, nil
 	}
 	undeclared, err := a.undeclared(ctx)
 	for _, status := range undeclared {
+		status.Declared = run.Declaration{Environment: t.Environment, DisplayName: t.DisplayName}
 		// An app that gives a stack no region has left none: another job may deploy it there.
 		relocated := status.Stack == t.Name && !t.anyRegion
 		if (status.Region == t.Region || relocated) && owns(ctx, t.Environment, status) {

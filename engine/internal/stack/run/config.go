@@ -55,6 +55,7 @@ type Config struct {
 	CheckStack func(StackStatus) (warnings []error, refusal error)
 	// OwnsFormer, if set, reports whether a stack that has left the app certainly was one of an environment. A
 	// new stack of that environment then needs consent to start empty in its place. It may be called concurrently.
+	// former.Declared describes the new stack. environment is "" if the assembly has none.
 	OwnsFormer func(ctx context.Context, environment string, former StackStatus) bool
 	// AppFlags are flag and value pairs that are added to the commands suggested in messages, if
 	// those commands read the app. --profile is added to the other commands too. A command that needs

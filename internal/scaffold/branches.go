@@ -32,6 +32,8 @@ func (p project) checkBranches() error {
 			switch {
 			case p.opt.StateBucket != "":
 				return fmt.Errorf("%s, but they share the state bucket in cdk.json, so either branch could change both; give each account its own state bucket, or use one branch", both)
+			case len(s.accounts) == 1 && slices.Equal(s.accounts, other.accounts):
+				return fmt.Errorf("%s, but they share an AWS account, so either branch could change both; give each branch its own account, or use one branch", both)
 			case sharesAccount:
 				return fmt.Errorf("%s, but they may share an AWS account, so either branch could change both; give each branch its own account, or use one branch", both)
 			case p.onBranch(s.branch).lossCheck() == p.onBranch(other.branch).lossCheck():

@@ -24,6 +24,7 @@ func TestEachBranchPlansOnlyItsEnvironmentsInItsOwnCheck(t *testing.T) {
 		printed := initPipeline(t, opt)
 		wantText(t, printed, "     develop: cdk-check-develop\n     main: cdk-check\n", true)
 		wantText(t, printed, "No workflow checks dev for drift", true)
+		wantText(t, printed, "Merging it deploys", false)
 		wantText(t, printed, "Found no other workflow that runs the CDK", true)
 		for _, tt := range []struct{ workflow, branch, job, want string }{
 			{"diff-develop", "develop", "cdk-check-develop", "dev 1:plan"},
@@ -81,7 +82,7 @@ func TestInitRefusesBranchesThatCouldChangeEachOther(t *testing.T) {
 	editFile(t, apps["context value"], "cdkd-environments.json", prodAccount, devAccount)
 	editFile(t, apps["Stages"], "cdk.out/Prod/manifest.json", prodAccount, devAccount)
 	for _, opt := range apps {
-		wantRefusal(t, opt, "they may share an AWS account")
+		wantRefusal(t, opt, "they share an AWS account")
 	}
 }
 

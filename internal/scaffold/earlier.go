@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
 	"regexp"
 	"slices"
@@ -104,6 +105,28 @@ func (p project) newEnvironments() (ids []string) {
 		}
 	}
 	return ids
+}
+
+// bootstrapNewAccounts returns the commands that prepare the accounts in which no existing workflow has a role, or "".
+func (p project) bootstrapNewAccounts() string {
+	var known []string
+	for _, file := range p.earlierFiles() {
+		known = append(known, submatches(roleAccount, p.textOf(file))...)
+	}
+	isKnown := func(id string) bool { return !accountID.MatchString(id) || slices.Contains(known, id) }
+	p.stages = slices.Clone(p.stages)
+	for i, s := range p.stages {
+		p.stages[i].accounts, p.stages[i].region = slices.DeleteFunc(slices.Clone(s.accounts), isKnown), cmp.Or(s.region, p.opt.Region)
+	}
+	return p.bootstrapEnvironments()
+}
+
+// hadWorkflows reports whether earlier workflows may have deployed the app from a GitHub environment. The owner
+// may have deleted ours in order to generate them again.
+func (p project) hadWorkflows(ctx context.Context) bool {
+	commit, _ := exec.CommandContext(ctx, "git", "-C", p.Root, "rev-list", "-1", "HEAD", "--", p.file("deploy")).Output() // fails without commits
+	hasOthers := p.earlierEnvironments(targetsOf(p.stages)) != "" || len(p.otherWorkflows(runsDeploy)) > 0
+	return len(commit) > 0 || p.hasGenerated("deploy") || hasOthers
 }
 
 // earlierFiles returns the existing workflows that call the app's synth workflow, and its role template.

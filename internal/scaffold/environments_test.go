@@ -62,9 +62,13 @@ func TestInitDeclaresEnvironmentsAndGivesEachAJob(t *testing.T) {
 	for _, want := range []string{
 		"bootstrap aws://" + devAccount + "/eu-west-1\n     cdkd-action bootstrap aws://" + prodAccount + "/us-east-1\n\n",
 		"import 'dev/**' --migrate-from-cloudformation --dry-run\n     cdkd-action import 'prod/**' --migrate",
-		"or the deploy role will refuse dev, prod.", "Copy the required reviewers and other protection rules of aws",
+		"environments.md#from-a-tag",
 	} {
 		wantText(t, printed, want, true)
+	}
+	wantText(t, printed, "earlier workflows", false)
+	for _, want := range []string{"or the deploy role will refuse dev, prod.", "Copy the required reviewers and other protection rules of aws"} {
+		wantText(t, initPipeline(t, opt), want, true)
 	}
 	for _, unwanted := range []string{"Found no Stages", "does not set", "--environments", "AWS_ACCOUNT_ID", "[["} {
 		wantText(t, printed, unwanted, false)

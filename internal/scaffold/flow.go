@@ -1,10 +1,13 @@
 package scaffold
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/guide"
 )
 
 // This file has the values that say when each environment deploys.
@@ -55,7 +58,7 @@ func (p project) fillFlow(text string) string {
 		"[[PushedEnvironments]]", strings.Join(targetsOf(p.pushed()), ", "), "[[PushedBranches]]", quotedList(branches),
 		"[[PlanRolesByTarget]]", roles("plan"), "[[DeployRolesByTarget]]", roles("deploy"),
 		"[[ChosenEnvironment]]", p.chosenEnvironment(), "[[ReleaseCommands]]", p.releaseCommands(),
-		"[[OfBranch]]", p.ofBranch, "[[ChecksByBranch]]", p.checksByBranch(),
+		"[[TagURL]]", guide.Environments.URL(p.opt.Version)+"#from-a-tag", "[[OfBranch]]", p.ofBranch, "[[ChecksByBranch]]", p.checksByBranch(),
 		"[[Checkout]]", checkoutSteps().String(), "[[RestoreOfPlan]]", p.restorePlanSteps(),
 	).Replace(text)
 }
@@ -96,7 +99,7 @@ func (p project) releaseCommands() string {
 
 // flowNotes says what the workflows leave out, and what stops working with them.
 func (p project) flowNotes() string {
-	return p.stageNote() + p.skippedNote() + p.pipelineNote() + p.driftNote() + p.partialJobsWarning() + p.ownDeploysWarning() + p.describeStacksWarning()
+	return cmp.Or(p.soleEntryNote, p.stageNote()) + p.severalStagesWarning() + p.skippedNote() + p.pipelineNote() + p.driftNote() + p.partialJobsWarning() + p.ownDeploysWarning() + p.describeStacksWarning()
 }
 
 // stageNote says how to get a job for each Stage, if init could not see them.

@@ -13,7 +13,9 @@ import (
 // update rewrites the unedited files, writes a new version beside each other one, and prints the next steps.
 func (p project) update(root *os.Root, files []generatedFile, out io.Writer) error {
 	newEnvironments, obsolete, versions := p.newEnvironments(), p.obsoleteFiles(files), p.stampedTexts()
+	bootstrap := p.bootstrapNewAccounts()
 	p.facts = maps.Clone(p.facts)
+	p.facts["new-accounts"] = bootstrap != ""
 	p.facts["new-environments"], p.facts["obsolete"] = newEnvironments != nil, obsolete != nil
 	for _, f := range files {
 		existing := p.textOf(f.name)
@@ -49,7 +51,7 @@ func (p project) update(root *os.Root, files []generatedFile, out io.Writer) err
 	next, err := p.render("update.txt")
 	fmt.Fprint(out, strings.NewReplacer(
 		"[[NewEnvironments]]", strings.Join(newEnvironments, ", "), "[[ObsoleteFiles]]", printable(strings.Join(obsolete, " and ")),
-		"[[SynthWarning]]", p.synthWarning()+p.pinWarning(),
+		"[[SynthWarning]]", p.synthWarning()+p.pinWarning(), "[[BootstrapNewAccounts]]", bootstrap,
 	).Replace(next))
 	return err
 }

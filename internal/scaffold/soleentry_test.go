@@ -1,0 +1,69 @@
+package scaffold
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/org/cdkd-action/internal/environments"
+)
+
+func TestSoleEntryIsManualIfItMayHoldSeveralEnvironments(t *testing.T) {
+	const (
+		byName, bySynthesis = "with --stacks for each environment", "     cdk synth"
+		stages              = "class Shop extends cdk.Stage {}; use(app.node.tryGetContext('account'))"
+	)
+	for _, tt := range []struct{ stacks, code, advice string }{
+		{"site-prod site-beta oidc", "", byName},
+		{"Api Api-dev", "", byName},
+		{"ProdApi StagingSite", "", byName},
+		{"Api", stages, bySynthesis + " -c account=VALUE\n"},
+		{"", "new Stage(app, 'Prod')", bySynthesis + "\n"},
+		{"Api", "use(app.node.tryGetContext('devAccount'), app.node.tryGetContext('prodAccount'))", bySynthesis + " -c devAccount=VALUE -c prodAccount=VALUE\n"},
+		{"ProdApi ProdDb Products", "", ""},
+		{"DevPortal LoadTest Api", "", ""},
+		{"Api", "use(app.node.tryGetContext('domain')); new apigateway.Stage(this, 'Live')", ""},
+		{"Api", "if (app.node.tryGetContext('preview')) new cdk.Stage(app, 'Pr')", ""},
+	} {
+		opt := appOf(t, tt.stacks)
+		writeFiles(t, opt.Dir, "app.js", "require('aws-cdk-lib'); "+tt.code)
+		printed := initPipeline(t, opt)
+		wantText(t, printed, "No merge deploys aws", tt.advice != "")
+		wantText(t, printed, "Merging it deploys", tt.advice == "")
+		wantText(t, printed, tt.advice, true)
+		wantText(t, readWorkflow(t, opt.Dir, "deploy"), "command: deploy", tt.advice == "")
+	}
+}
+
+func TestAdviceForASoleEntrySeparatesTheEnvironments(t *testing.T) {
+	opt := appOf(t, "site-prod site-dev")
+	initPipeline(t, opt)
+	check(t, os.Remove(filepath.Join(opt.Dir, environments.File)))
+	opt.Update, opt.Stacks = true, []string{"*-dev", "*-prod"}
+	initPipeline(t, opt)
+	wantEntries(t, opt, "dev [*-dev] push, prod [*-prod] manual")
+}
+
+func TestSoleEntryKeepsItsDeploy(t *testing.T) {
+	opt := appOf(t, "site-prod site-dev")
+	addReleasedFiles(t, opt, "workflows.txtar")
+	wantText(t, initUpdate(t, opt), "No merge deploys", false)
+	wantEntries(t, opt, "aws [**] push")
+}
+
+func TestUpdateWarnsOfAnEntryThatPushesSeveralStages(t *testing.T) {
+	for deploy, warns := range map[string]bool{"push": true, "manual": false} {
+		opt := appOf(t, "Tools Dev/Api Dev/Db Prod/Api")
+		declare(t, opt, `{"name": "aws", "stacks": ["**"], "deploy": "`+deploy+`"}`)
+		initPipeline(t, opt)
+		wantText(t, initUpdate(t, opt), "Warning: aws deploys the Stages Dev, Prod on each push", warns)
+	}
+}
+
+func TestUpdateBootstrapsANewAccount(t *testing.T) {
+	opt := environmentsApp(t, "dev="+devAccount, "prod="+prodAccount)
+	initPipeline(t, opt)
+	editFile(t, opt, environments.File, prodAccount, thirdAccount)
+	wantText(t, initUpdate(t, opt), ":\n\n     cdkd-action bootstrap aws://"+thirdAccount+"/eu-west-1\n\n", true)
+	wantText(t, initUpdate(t, opt), "bootstrap", false)
+}

@@ -21,7 +21,7 @@ type Refusal struct {
 	Warning string // the entry of the stack's Warnings that says the same, if there is one
 	// Override holds the inputs with which a deploy makes the change. It is nil if no input lifts the refusal.
 	Override *Override
-	// Outdated is set if the change may only undo the commit in [Stack.Lacks]. The engine does not set it.
+	// Outdated is set if the change may only undo a later commit, such as that in [Stack.Lacks]. The engine does not set it.
 	Outdated bool
 }
 

@@ -226,7 +226,7 @@ func TestTrustPoliciesOfTwelveStagesFitTheQuota(t *testing.T) {
 	roles := oidctest.ReadRoles(t, file, repository)
 	arn := "arn:aws:iam::" + prodAccount + ":role/" + regexp.MustCompile(`RoleName: (.*-deploy)`).FindStringSubmatch(text)[1]
 	for environment, want := range map[string]bool{"staging-us-east-1-infra": true, "github-pages": false, "staging": false, "": false} {
-		claims := oidctest.JobClaims(t, root, repository, "deploy-production-us-east-1-infra", "refs/heads/main")
+		claims := oidctest.JobClaims(t, root, repository, "run", "refs/heads/main")
 		claims["environment"], claims["sub"] = environment, "repo:"+repository+":environment:"+environment
 		if got := roles.Trust(arn, claims); got != want {
 			t.Errorf("environment %q: trusted is %t", environment, got)

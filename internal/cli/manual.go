@@ -79,7 +79,8 @@ func (m manualStep) checkRef(own environments.Environment, declared []environmen
 // withoutLaterDependencies leaves out the dependencies that no environment selects, if they may have a later commit
 // than the request's. Other environments share them, and may already need that commit.
 func (m manualStep) withoutLaterDependencies(ctx context.Context, patterns []string) []string {
-	if m.in.Manual.Step == "" || m.chosen == nil || m.chosen.isOwn() {
+	namesStacks := len(m.in.Stacks) > 0 // none is then a mere dependency
+	if m.in.Manual.Step == "" || m.chosen == nil || m.chosen.isOwn() || namesStacks {
 		return patterns
 	}
 	ctx, cancel := m.window.Interruptible(ctx)

@@ -402,6 +402,7 @@ func TestAnotherCommitLeavesOutOnlyADependencyThatIsAhead(t *testing.T) {
 	declare()
 	w.hub.Fail(http.StatusForbidden)
 	w.wantUsed(run(approval("deploy --commit "+v1)).written, "Api")
+	w.wantUsed(run(approval("deploy Shared --commit "+v1)).written, "Shared")
 }
 
 func TestReleaseOfARenamedEnvironmentAdvisesAnUpdate(t *testing.T) {

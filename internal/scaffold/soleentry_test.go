@@ -60,6 +60,14 @@ func TestUpdateWarnsOfAnEntryThatPushesSeveralStages(t *testing.T) {
 	}
 }
 
+func TestUpdateCreatesTheRolesInANewAccount(t *testing.T) {
+	opt := appOf(t, "Api")
+	opt.Accounts = []string{devAccount}
+	initPipeline(t, opt)
+	opt.Update, opt.Accounts = true, []string{thirdAccount}
+	wantText(t, initPipeline(t, opt), "Update the roles", true)
+}
+
 func TestUpdateBootstrapsANewAccount(t *testing.T) {
 	opt := environmentsApp(t, "dev="+devAccount, "prod="+prodAccount)
 	initPipeline(t, opt)

@@ -22,7 +22,7 @@ func (p project) update(root *os.Root, files []generatedFile, out io.Writer) err
 		if f.name == p.file("roles") {
 			_, earlierBody, _ := cutStamp(existing)
 			_, body, _ := cutStamp(f.text)
-			p.facts["new-roles"] = earlierBody != body
+			p.facts["new-roles"] = earlierBody != body || bootstrap != "" // a new account has none yet
 		}
 		target, text := f.name, withVersions(f.text, versions[f.name]+versions[""])
 		report := "Updated " + f.name

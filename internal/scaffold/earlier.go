@@ -51,6 +51,12 @@ func (p project) deploysOnPush(e environments.Environment) bool {
 	patterns, earlier := e.Stacks, slices.Concat(p.earlierJobs()...)
 	if patterns == nil {
 		patterns = []string{e.Name + "/**"}
+		leavesOut := func(pattern string) bool {
+			return strings.HasPrefix(pattern, "!"+e.Name+"/") && !slices.Contains(earlier, pattern[1:])
+		}
+		if slices.ContainsFunc(earlier, leavesOut) { // such an entry cannot exclude a stack
+			return false
+		}
 	}
 	isNew := func(pattern string) bool {
 		return !slices.ContainsFunc(earlier, func(wider string) bool { return covers(wider, pattern) })

@@ -161,7 +161,7 @@ func TestUpdateDoesNotBeginToDeployProduction(t *testing.T) {
 	initPipeline(t, opt)
 	wantEntries(t, opt, "dev [Dev/**] push, prod [Prod/**] manual")
 
-	for _, stacks := range []string{"", `"prod/Api"`} {
+	for _, stacks := range []string{"", `"prod/Api"`, `"prod/**, !prod/Old"`} {
 		opt = releasedApp(t, false, stacks)
 		declare(t, opt, `{"name": "dev", "context": {"env": "dev"}, "deploy": "push"}, {"name": "prod", "context": {"env": "prod"}}`)
 		wantText(t, fmt.Sprint(Write(t.Context(), opt, io.Discard)), "does not say when prod deploys", true)

@@ -58,12 +58,17 @@ func (p project) doubtAbout(e environments.Environment, app *assembly.Assembly) 
 	again := "delete " + p.environmentsFile() + ", and run init --update"
 	if names := ofTwoEnvironments(stackNames(app)); names != "" && mayDeployProduction(e, app) {
 		return "the stacks " + names + " seem to be of different environments.\n" +
-			"To separate them, " + again + " with --stacks for each environment,\nsuch as --stacks '*-dev' --stacks '*-prod'."
+			"To separate them, " + again + " with --stacks for each environment,\nsuch as --stacks '*-prod' for production."
+	}
+	coversAll := slices.Contains(e.Stacks, "**")
+	if coversAll && p.selectorHint() != "" {
+		return "the app seems to choose its environment.\nTo declare them, " + again + " with --environments."
 	}
 	keys := slices.DeleteFunc(slices.Clone(p.reads.context), func(key string) bool { return key == "preview" || p.opt.Context.Has(key) })
 	mayBeForPreviews := slices.Contains(p.reads.context, "preview") && len(keys) == 0
 	lacksStages := declaresStage.MatchString(p.reads.code) && !mayBeForPreviews
-	if !slices.Contains(e.Stacks, "**") || (!lacksStages && ofTwoEnvironments(keys) == "") {
+	seemsIncomplete := lacksStages || ofTwoEnvironments(keys) != "" || (app == nil && p.hasWorkflowsOfTwoEnvironments())
+	if !coversAll || !seemsIncomplete {
 		return ""
 	}
 	synth := "cdk synth"
@@ -73,6 +78,11 @@ func (p project) doubtAbout(e environments.Environment, app *assembly.Assembly) 
 	return "the app seems to have environments that are not in " + printable(p.opt.output()) + ".\n" +
 		"To give each its own entry, synthesize with the values that the workflows will have:\n\n     " + synth + "\n\n" +
 		"Then " + again + ". Without Stages, add --stacks for each environment."
+}
+
+// hasWorkflowsOfTwoEnvironments reports whether the names of the workflows that run cdk deploy mention two environments.
+func (p project) hasWorkflowsOfTwoEnvironments() bool {
+	return ofTwoEnvironments(slices.DeleteFunc(p.otherWorkflows(deploysWithCDK), p.isGenerated)) != ""
 }
 
 func stackNames(app *assembly.Assembly) (names []string) {

@@ -20,6 +20,7 @@ func TestSoleEntryIsManualIfItMayHoldSeveralEnvironments(t *testing.T) {
 		{"Api", stages, bySynthesis + " -c account=VALUE\n"},
 		{"", "new Stage(app, 'Prod')", bySynthesis + "\n"},
 		{"Api", "use(app.node.tryGetContext('devAccount'), app.node.tryGetContext('prodAccount'))", bySynthesis + " -c devAccount=VALUE -c prodAccount=VALUE\n"},
+		{"Api", "use(process.env.ENVIRONMENT)", "--variable ENVIRONMENT --environments dev,prod"},
 		{"ProdApi ProdDb Products", "", ""},
 		{"DevPortal LoadTest Api", "", ""},
 		{"Api", "use(app.node.tryGetContext('domain')); new apigateway.Stage(this, 'Live')", ""},
@@ -32,6 +33,15 @@ func TestSoleEntryIsManualIfItMayHoldSeveralEnvironments(t *testing.T) {
 		wantText(t, printed, "Merging it deploys", tt.advice == "")
 		wantText(t, printed, tt.advice, true)
 		wantText(t, readWorkflow(t, opt.Dir, "deploy"), "command: deploy", tt.advice == "")
+	}
+}
+
+func TestSoleEntryOfAnUnsynthesizedAppIsManualBesideWorkflowsOfTwoEnvironments(t *testing.T) {
+	for other, isManual := range map[string]bool{"deploy-beta.yml": true, "deploy-docs.yml": false} {
+		opt := appOf(t, "site-prod site-beta")
+		check(t, os.RemoveAll(filepath.Join(opt.Dir, "cdk.out")))
+		writeFiles(t, opt.Dir, ".github/workflows/deploy-prod.yml", "run: npx cdk deploy", ".github/workflows/"+other, "run: npx cdk deploy")
+		wantText(t, initPipeline(t, opt), "No merge deploys aws", isManual)
 	}
 }
 

@@ -74,10 +74,10 @@ func (m manualWorkflow) advisor() requestadvice.Advisor {
 	}
 	onTrustedBranch := m.runs(ci.Deploy) || m.in.Manual.Step != ""
 	if onTrustedBranch && m.history().DefaultBranch() != "" { // init may have been given another branch
-		a.Branch = manualStep{m.step}.otherBranch()
+		a.Branch = manualStep(m).otherBranch()
 	}
 	if m.runs(ci.Deploy) {
-		a.Deploy = &requestadvice.Deploy{Stacks: m.in.Stacks, Commit: manualStep{m.step}.commit()}
+		a.Deploy = &requestadvice.Deploy{Stacks: m.in.Stacks, Commit: manualStep(m).commit()}
 		a.Deploy.FollowsBranch = m.in.EarlierCommit == "" && !m.releases()
 	}
 	return a

@@ -70,6 +70,7 @@ func TestRunResultIsWrittenAsStepOutputs(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	others := []string{"comment-url", "plan-file", "stacks", "waves", "matrix", "assembly", "drifted"} // outputs that SetRun does not write
+	others = append(others, "released", "next", "commit", "approved-plan")                             // those of the manual workflow
 	for _, o := range Outputs() {
 		if _, written := got[o.Name]; !written && !slices.Contains(others, o.Name) {
 			t.Errorf("%s is documented and not written", o.Name)

@@ -40,11 +40,11 @@ var (
 var neededBy = map[string][]string{
 	"--override-file":     planning,
 	"--parameters":        resolving,
-	"--working-directory": onStacks,                                        // cdk.json may name the state bucket
+	"--working-directory": slices.Concat(onStacks, []string{"init"}),       // cdk.json may name the state bucket
 	"--role-arn":          slices.Concat(onStacks, []string{"state list"}), // bootstrap is suggested when the role lacks permissions
 	"--state-bucket":      onState,
 	"--state-prefix":      onState,
-	"--profile":           slices.Concat(onState, []string{"permissions", "gc", "state migrate"}),
+	"--profile":           slices.Concat(onState, []string{"permissions", "gc", "state migrate", "init"}),
 }
 
 // flagsFor chooses the flags that a command needs, given its words. Without them it would read

@@ -74,7 +74,7 @@ func (s refusedStore) advise(consent string) {
 // orphanAdvice repeats the command of a remedy that removes a resource from state, or returns "".
 func orphanAdvice(remedy string) string {
 	for _, part := range advice.Split(remedy) {
-		if part.Kind == advice.Span && strings.HasPrefix(part.Text, advice.Command("state orphan")) {
+		if part.Kind == advice.Span && strings.Contains(part.Text, " state orphan ") {
 			return "; to leave it in AWS, run " + part.String()
 		}
 	}

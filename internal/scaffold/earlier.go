@@ -68,7 +68,7 @@ func (p project) deploysOnPush(e environments.Environment) bool {
 func covers(wider, pattern string) bool {
 	scope, isScope := strings.CutSuffix(wider, "**")
 	matches, _ := path.Match(wider, pattern) // a malformed pattern covers nothing
-	return isScope && strings.HasPrefix(pattern, scope) || matches
+	return (isScope && strings.HasPrefix(pattern, scope)) || matches
 }
 
 // partialJobsWarning names the environments of which the existing deploy workflow selects only a part, or returns "".

@@ -67,7 +67,8 @@ func (p project) doubtAbout(e environments.Environment, app *assembly.Assembly) 
 	keys := slices.DeleteFunc(slices.Clone(p.reads.context), func(key string) bool { return key == "preview" || p.opt.Context.Has(key) })
 	mayBeForPreviews := slices.Contains(p.reads.context, "preview") && len(keys) == 0
 	lacksStages := declaresStage.MatchString(p.reads.code) && !mayBeForPreviews
-	seemsIncomplete := lacksStages || ofTwoEnvironments(keys) != "" || (app == nil && p.hasWorkflowsOfTwoEnvironments())
+	mayHideStacks := app == nil && p.hasWorkflowsOfTwoEnvironments()
+	seemsIncomplete := lacksStages || ofTwoEnvironments(keys) != "" || mayHideStacks
 	if !coversAll || !seemsIncomplete {
 		return ""
 	}

@@ -67,7 +67,7 @@ func TestShortHelpListsFewFlagsAndSaysWhereTheRestAre(t *testing.T) {
 		}
 		_, completions, _ := start(t, nil, strings.Fields("__complete "+string(c.Name)+" --")...)
 		for _, in := range table {
-			if in.ActionOnly || in.Retired || !in.Of(c.Name) {
+			if in.ActionOnly || !in.Of(c.Name) {
 				continue
 			}
 			listed := slices.ContainsFunc(flagLine.FindAllStringSubmatch(full, -1), func(m []string) bool { return m[1] == in.Name })

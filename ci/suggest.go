@@ -46,9 +46,7 @@ func suggest(name string, known []string) (meant string) {
 
 func inputNames() (names []string) {
 	for _, in := range table {
-		if !in.Retired {
-			names = append(names, in.Name)
-		}
+		names = append(names, in.Name)
 	}
 	return names
 }
@@ -59,11 +57,7 @@ func flagError(c *cobra.Command, err error) error {
 	message := fmt.Sprintf("%v; see %s --help", err, c.CommandPath())
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		var names []string
-		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if !isRetired(strings.TrimPrefix(f.Name, "no-")) {
-				names = append(names, f.Name)
-			}
-		})
+		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 		name := unknown.GetSpecifiedName()
 		if _, advice := cdksupport.Of(cdksupport.Flag, c.Name(), strings.TrimPrefix(name, "no-")); advice != "" {
 			message = fmt.Sprintf("cdk's --%s is not supported: %s", name, advice)

@@ -39,9 +39,6 @@ type Input struct {
 	// in cdk.json. An input with a DefaultNote has no default in action.yml, because the runner passes
 	// those defaults as if the user had set them.
 	DefaultNote string
-	// Retired marks an input that selects nothing. It accepts one value, and is left out of the help
-	// and the reference. action.yml declares it, because GitHub warns of undeclared inputs.
-	Retired bool
 	// Fallback documents the value that a command uses if an input without a Default is not set.
 	Fallback string
 	// Details follow Description in action.yml and --help-all. The reference has them only for
@@ -88,7 +85,6 @@ var table = slices.Concat(
 	section("Replacement and deletion", replacementSection),
 	section("Asset", assetSection),
 	section("Advanced", advancedSection),
-	retiredInputs(),
 )
 
 func section(title string, inputs []Input) []Input {

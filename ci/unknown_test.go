@@ -55,7 +55,6 @@ func TestPostStepRunsWithInputsThatTheMainStepRejects(t *testing.T) {
 	for variables, want := range map[string]Name{
 		"": Deploy,
 		"INPUT_COMMAND=destroy INPUT_YES=true INPUT_FILE=a INPUT_STACK=b": Destroy,
-		"INPUT_COMMAND=deploy CDKD_BEHAVIOR_VERSION=3":                    Deploy,
 	} {
 		var ran Name
 		run := func(_ context.Context, in *Inputs) error {

@@ -104,7 +104,7 @@ func TestAnInputOfOneCommandNamesIt(t *testing.T) {
 // The runner would pass a default as if the user had set it, which overrides cdk.json.
 func TestInputsThatOtherSettingsDecideHaveNoDefaultInTheAction(t *testing.T) {
 	text := files()["action.yml"]
-	for _, name := range strings.Fields("rollback require-approval outputs-file synth-validation behavior-version cdk-compat state-schema-version") {
+	for _, name := range strings.Fields("rollback require-approval outputs-file synth-validation") {
 		if !regexp.MustCompile(`\n  ` + name + `:\n    description: .*\n(      .*\n)*    required: false\n(  )?\w`).MatchString(text) {
 			t.Errorf("action.yml lacks %s, or gives it a default", name)
 		}

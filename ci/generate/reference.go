@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/ci"
@@ -59,7 +58,7 @@ This page lists every input, [command](#commands), [output](#outputs) and [exit 
 	}
 	b.WriteString(withBackquotes.Replace(formats))
 	writeCommands(&b)
-	writeInputs(&b, slices.DeleteFunc(others, func(in ci.Input) bool { return in.Retired }))
+	writeInputs(&b, others)
 	b.WriteString("\n## Outputs\n\n| Output | Description |\n| --- | --- |\n")
 	for _, o := range ci.Outputs() {
 		fmt.Fprintf(&b, "| `%s` | %s |\n", o.Name, o.Description)

@@ -19,7 +19,7 @@ func TestReferenceOpensWithTheCommonInputsAndHasOneRowForEachInput(t *testing.T)
 		}
 	}
 	for _, in := range others {
-		if rows(opening, in) != 0 || !in.Retired && rows(rest, in) != 1 {
+		if rows(opening, in) != 0 || rows(rest, in) != 1 {
 			t.Errorf("want one row for %s, among the other inputs", in.Name)
 		}
 	}

@@ -15,7 +15,7 @@ var (
 	// ownSettings are this program's settings, which belong under context.cdkd in cdk.json.
 	ownSettings = []string{"stateBucket", "useCdkBootstrapAssets", "autoAssetStorage", "captureObservedState"}
 	// checkedElsewhere are further keys of context.cdkd, which have their own messages.
-	checkedElsewhere = []string{"prefixUserSuppliedNames", "behaviorVersion"}
+	checkedElsewhere = []string{"prefixUserSuppliedNames"}
 	// cdkSettings are the top-level keys of cdk.json whose misspelling would silently change a
 	// deploy.
 	cdkSettings = []string{"context", "profile", "region", "requireApproval", "outputsFile", "rollback"}

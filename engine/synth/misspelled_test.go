@@ -16,7 +16,7 @@ func TestMisspelledSettingsCauseAWarning(t *testing.T) {
 		`{"context": {"cdkd": {"statePrefix": "a"}}}`:  `{"statePrefix": …}} is ignored; the settings there are stateBucket,`,
 		`{"require-approval": "broadening"}`:           `did you mean "requireApproval"?`,
 
-		`{"context": {"cdkd": {"behaviorVersion": 4, "stateBucket": "b"}}}`:                          "",
+		`{"context": {"cdkd": {"prefixUserSuppliedNames": false, "stateBucket": "b"}}}`:              "",
 		`{"context": {"stateBucket": "b", "tfStateBucket": "b", "prod": {"stateBucket": "b"}}}`:      "",
 		`{"app": "x", "output": "o", "watch": {"include": []}, "progress": "bar", "rollback": true}`: "",
 	}

@@ -62,7 +62,7 @@ func (s *step) repeats(in ci.Input, next ci.Name) bool {
 	if in.Name == "allowed-stacks" && next == ci.Rollback { // its patterns match names, and other commands' match paths
 		return s.runs(ci.Rollback)
 	}
-	accepted := !in.ActionOnly && !in.Retired && in.Of(s.in.Command) && in.Of(next)
+	accepted := !in.ActionOnly && in.Of(s.in.Command) && in.Of(next)
 	return accepted && !slices.Contains(slices.Concat(locatingInputs, choiceInputs, reportInputs), in.Name)
 }
 

@@ -33,7 +33,7 @@ func TestAdviceRepeatsEveryInputOrPrintsNoCommand(t *testing.T) {
 	for ran, advised := range continuations {
 		for _, next := range advised {
 			for _, in := range ci.Table() {
-				shared := !in.ActionOnly && !in.Retired && in.Of(ran) && in.Of(next)
+				shared := !in.ActionOnly && in.Of(ran) && in.Of(next)
 				if !shared || slices.Contains(dropped, in.Name) || slices.Contains(locatingInputs, in.Name) {
 					continue
 				}

@@ -10,7 +10,6 @@ type Link string
 
 // The links of messages, reports, the help, the descriptions of inputs, and the init command.
 const (
-	UpgradeSteps     Link = "CHANGELOG.md#upgrade-steps"
 	EarlierAdoptions Link = "docs/earlier-upgrades.md#earlier-adoptions"
 	ExampleWorkflows Link = "examples/workflows"
 

@@ -25,11 +25,14 @@ import (
 const account = "123456789012"
 
 // strayVariable makes any command fail that it reaches.
-const strayVariable = "CDKD_CDK_COMPAT=false"
+const strayVariable = "CDKD_STRAY=true"
 
 // The test binary stands in for cdkd-action.
 func TestMain(m *testing.M) {
 	if os.Getenv("SMOKE_CHILD") != "" {
+		if slices.Contains(os.Environ(), strayVariable) {
+			panic("the command received " + strayVariable)
+		}
 		cli.Main("test")
 	}
 	os.Exit(m.Run())

@@ -18,7 +18,7 @@ func (p Program) checkUnknown(variables []string, mayChange bool) error {
 				meant += ": false"
 			}
 			faults = append(faults, Fault{Want: fmt.Sprintf("unknown input %s; did you mean %q?", quoteValue(name), meant)})
-		case mayChange:
+		case mayChange && !slices.Contains(deletedInputs, name):
 			// The runner passes inputs and the job's own variables alike.
 			faults = append(faults, Fault{Want: fmt.Sprintf(`unknown input %s; remove it or, if it is a variable of the job, add %s: "" to this step's env`, quoteValue(name), variable)})
 		default:
@@ -30,6 +30,9 @@ func (p Program) checkUnknown(variables []string, mayChange bool) error {
 	}
 	return nil
 }
+
+// deletedInputs restrict nothing, and workflows that an earlier init generated may still have them.
+var deletedInputs = []string{"behavior-version", "cdk-compat", "state-schema-version"}
 
 // readOnly lists the commands that change neither resources nor state, whatever their inputs are.
 var readOnly = []Name{Diff, Check, Synth, List, Permissions, Doctor, Events, StateInfo, StateList, StateShow, StateRows}

@@ -35,6 +35,22 @@ func TestUnknownInputFailsOnlyCommandsThatChangeSomething(t *testing.T) {
 	}
 }
 
+func TestDeletedInputOnlyWarns(t *testing.T) {
+	for _, variable := range []string{"INPUT_BEHAVIOR-VERSION=4", "INPUT_BEHAVIOR-VERSION=1", "INPUT_CDK-COMPAT=false", "INPUT_STATE-SCHEMA-VERSION=8"} {
+		wantWarning := func(in *Inputs, out string, err error) {
+			t.Helper()
+			if in == nil || err != nil || strings.Count(out, "ignoring unknown input") != 1 {
+				t.Errorf("%s: got %v and %q; want only a warning", variable, err, out)
+			}
+		}
+		for _, command := range []Name{Diff, Deploy, Destroy} {
+			wantWarning(start(t, []string{"INPUT_COMMAND=" + string(command), "INPUT_YES=true", variable}, ActionCommand))
+		}
+		wantWarning(startManual(t, ManualCheck, "deploy", variable))
+		wantWarning(startManual(t, ManualRun, "deploy", variable))
+	}
+}
+
 func TestJobVariableThatLooksLikeAnInputCanBeBlanked(t *testing.T) {
 	_, _, err := start(t, []string{"INPUT_COMMAND=deploy", "INPUT_Bucket=hunter2"}, ActionCommand)
 	if want := `unknown input "bucket"; remove it or, if it is a variable of the job, add INPUT_Bucket: "" to this step's env`; err == nil || err.Error() != want {

@@ -5,7 +5,7 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { Failure, run } = require('./annotations.cjs');
 const { FILE, readEnvironments } = require('./environments-file.cjs');
-const { snapshot } = require('./snapshot.cjs');
+const { backUp } = require('./backup.cjs');
 
 // The app always writes here, so that its assets get the same hashes as with plain cdk synth.
 const OUTPUT = path.resolve('cdk.out');
@@ -84,7 +84,7 @@ function manifest(environments) {
 function saveWorkspace(backups) {
   const workspace = fs.realpathSync(process.env.GITHUB_WORKSPACE);
   const root = process.cwd().startsWith(workspace + path.sep) ? workspace : process.cwd();
-  const restore = snapshot(root, backups, [OUTPUT, fs.realpathSync(process.env.RUNNER_TEMP)]);
+  const restore = backUp(root, backups, [OUTPUT, fs.realpathSync(process.env.RUNNER_TEMP)]);
   return () => {
     try {
       restore();

@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// renewalNote returns a phrase that explains the renewal of a snapshot, or "". It names one cause, because
+// renewalNote returns a phrase that explains the renewal of a capture, or "". It names one cause, because
 // the rows of the captured resources show them all.
 func (in *scope) renewalNote(r plan.Renewal) string {
 	if r.Overdue {

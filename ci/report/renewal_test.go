@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-func TestRenewedSnapshotNamesItsCause(t *testing.T) {
+func TestRenewedCaptureNamesItsCause(t *testing.T) {
 	parameter := plan.CapturedValue{LogicalID: "Api", Property: "Policy"}
 	function := plan.CapturedValue{LogicalID: "Get", Property: "Integration", Source: plan.Reference{LogicalID: "Fn", Attribute: "Arn"}, Unknown: true}
 	for want, renewal := range map[string]plan.Renewal{

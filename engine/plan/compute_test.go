@@ -440,10 +440,10 @@ func TestComputeIsPure(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 2))
 		in := randomInput(r)
 		in.Current = recordAfter(randomInput(r))
-		before := snapshot(in)
+		before := describeInput(in)
 		p := compute(t, in)
 		again := compute(t, in)
-		if d := cmp.Diff(before, snapshot(in)); d != "" {
+		if d := cmp.Diff(before, describeInput(in)); d != "" {
 			t.Fatalf("seed %d: the input changed (-before +after)\n%s", seed, d)
 		}
 		if d := cmp.Diff(p, again, same); d != "" || p.Digest() != again.Digest() {
@@ -452,7 +452,7 @@ func TestComputeIsPure(t *testing.T) {
 	}
 }
 
-func snapshot(in Input) (list []string) {
+func describeInput(in Input) (list []string) {
 	for _, r := range in.Desired {
 		list = append(list, r.LogicalID, value.JSON(r.Properties), fmt.Sprint(r.References))
 	}

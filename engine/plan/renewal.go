@@ -2,16 +2,16 @@ package plan
 
 import "slices"
 
-// A Renewal says why a snapshot, such as a REST API's deployment or a Lambda version, is replaced although
+// A Renewal says why a capture, such as a REST API's deployment or a Lambda version, is replaced although
 // its own properties do not require it. It is empty for any other change.
 type Renewal struct {
 	// Values lists the captured values that the plan changes.
 	Values []CapturedValue
-	// Overdue is true if an earlier run changed a captured value, and ended before it replaced the snapshot.
+	// Overdue is true if an earlier run changed a captured value, and ended before it replaced the capture.
 	Overdue bool
 }
 
-// A CapturedValue is a changing value in a property that a snapshot captured.
+// A CapturedValue is a changing value in a property that a capture covers.
 type CapturedValue struct {
 	LogicalID, Property string
 	// Source is the reference through which the value follows another change. It is zero if there is none,

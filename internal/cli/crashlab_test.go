@@ -14,12 +14,12 @@ import (
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
-// A crashAWS is a sandbox backed by the moto emulator, with snapshots for quickly restoring the
+// A crashAWS is a sandbox backed by the moto emulator, with backups for quickly restoring the
 // start of a scenario. Moto is used because it supports VPCs, and tags on every type in the test
 // stack.
 type crashAWS struct {
 	*sandbox.Sandbox
-	before map[string]*sandbox.Snapshot // keyed by the commands that ran before the snapshot
+	before map[string]*sandbox.Backup // keyed by the commands that ran before the backup
 }
 
 func needMoto(t *testing.T) {
@@ -37,24 +37,24 @@ func startMoto(t *testing.T) *crashAWS {
 	}
 	t.Cleanup(func() { aws.Close() })
 	aws.S3.AddBucket(stateBucket, "us-east-1", "")
-	// Call each service once, so that moto loads it before being forked for snapshots.
+	// Call each service once, so that moto loads it before being forked for backups.
 	listResources(t, aws)
-	a := &crashAWS{aws, map[string]*sandbox.Snapshot{}}
+	a := &crashAWS{aws, map[string]*sandbox.Backup{}}
 	a.keep(t, nil)
 	return a
 }
 
-// keep snapshots the account as the result of the given runs.
+// keep backs up the account as the result of the given runs.
 func (a *crashAWS) keep(t *testing.T, runs [][]string) {
 	t.Helper()
-	now, err := a.Snapshot(t.Context())
+	now, err := a.Backup(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	a.before[fmt.Sprint(runs)] = now
 }
 
-// restore restores the snapshot for the given runs, and reports whether one exists.
+// restore restores the backup for the given runs, and reports whether one exists.
 func (a *crashAWS) restore(t *testing.T, runs [][]string) bool {
 	t.Helper()
 	then := a.before[fmt.Sprint(runs)]
@@ -128,7 +128,7 @@ func newCrashWorld(t *testing.T, aws *crashAWS) *crashWorld {
 	return &crashWorld{t: t, aws: aws, dir: dir}
 }
 
-// prepare runs a scenario's setup commands, or restores their snapshot.
+// prepare runs a scenario's setup commands, or restores their backup.
 func (w *crashWorld) prepare(runs [][]string) {
 	w.t.Helper()
 	if len(runs) == 0 || w.aws.restore(w.t, runs) {

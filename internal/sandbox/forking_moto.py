@@ -1,4 +1,4 @@
-"""A moto_server that forks on request to implement snapshots. The child serves a copy
+"""A moto_server that forks on request to implement backups. The child serves a copy
 of the current state at its own address.
 
 Creating a resource under an existing name handles tags as AWS does: see CREATES.

@@ -11,7 +11,7 @@ import (
 )
 
 // Sandboxes that are forked from one moto process share no resources. Closing one sandbox stops
-// only its own processes, including those of its snapshots.
+// only its own processes, including those of its backups.
 func TestForkedMotoSandboxesAreIndependent(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	var stock Stock
@@ -28,7 +28,7 @@ func TestForkedMotoSandboxesAreIndependent(t *testing.T) {
 	if _, err := sqs.NewFromConfig(boxes[0].Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("q")}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := boxes[0].Snapshot(t.Context()); err != nil {
+	if _, err := boxes[0].Backup(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	boxes[0].Close()

@@ -60,7 +60,7 @@ func (s *Sandbox) AgeTables(d time.Duration) { s.strict.AgeTables(d) }
 
 // Served returns what the callers of a REST API's stage get. ok is false if the stage has no deployment.
 // It needs Options.Strict.
-func (s *Sandbox) Served(apiID, stage string) (snapshot strict.Snapshot, ok bool) {
+func (s *Sandbox) Served(apiID, stage string) (capture strict.Capture, ok bool) {
 	return s.strict.Served(apiID, stage)
 }
 

@@ -50,7 +50,7 @@ func TestDeploymentHistoryStoresStableErrorNames(t *testing.T) {
 func newReporters() (top *run.Reporter, childOf func(parent *run.Reporter, logicalID string) *run.Reporter) {
 	r := run.New(run.NewEnv(run.Config{}, run.Catalog{}), nil, "id", run.Options{})
 	return run.NewReporter(r, run.StackName{Name: "App"}, nil), func(parent *run.Reporter, logicalID string) *run.Reporter {
-		return run.NewReporter(r, run.StackName{Name: parent.Snapshot().Name + "~" + logicalID, LogicalID: logicalID}, parent)
+		return run.NewReporter(r, run.StackName{Name: parent.ResultSoFar().Name + "~" + logicalID, LogicalID: logicalID}, parent)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestNestedStackResultIsMergedIntoParentOnce(t *testing.T) {
 		Timeline: []result.Span{{LogicalID: "Db/Table"}}, Warnings: []string{"before", "after"},
 		WarningOrigins: []result.WarningOrigin{{Stack: "App~Db", Text: "before"}, {Stack: "App~Db", Text: "after"}},
 	}
-	if diff := cmp.Diff(want, top.Snapshot()); diff != "" {
+	if diff := cmp.Diff(want, top.ResultSoFar()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }
@@ -107,7 +107,7 @@ func TestResultListsEachUndeletedResourceOnce(t *testing.T) {
 		{Stack: "App~Db", LogicalID: "Remaining", PhysicalID: "id", Reason: "rollback"},
 		{Stack: "App~Db", LogicalID: "Repeated", PhysicalID: "id", Reason: "destroy"},
 	}}
-	if diff := cmp.Diff(want, top.Snapshot()); diff != "" {
+	if diff := cmp.Diff(want, top.ResultSoFar()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }

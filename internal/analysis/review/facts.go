@@ -110,7 +110,7 @@ func resourceFacts(p *plan.Plan, c *plan.Change) (facts []fact) {
 }
 
 // replacementFact returns the fact that c replaces a resource, or may. For a new revision, the review of one
-// covers the other, because a possible renewal is certain once a deploy has changed what the snapshot captured.
+// covers the other, because a possible renewal is certain once a deploy has changed a captured value.
 func replacementFact(label, resource string, c *plan.Change) fact {
 	as := func(action plan.Action) string {
 		return form(resource, string(action), c.UpdateReplacePolicy, string(c.Recreate), c.Retyped, c.Restores)

@@ -10,9 +10,9 @@ import (
 	"github.com/org/cdkd-action/internal/cfn/schema"
 )
 
-// notSnapshots lists, by reason, the types that are named like snapshots but need no CapturesContent.
+// notCaptures lists, by reason, the types that are named like captures but need no CapturesContent.
 // Each is a regular expression for a name without its first part. The reasons are model-labelled.
-var notSnapshots = map[string]string{
+var notCaptures = map[string]string{
 	"its properties have or locate its content": `AppConfig::.*|CloudFormation::.*|ElasticBeanstalk::ApplicationVersion|Glue::SchemaVersion|Greengrass(V2)?::.*|` +
 		`IoT::SoftwarePackageVersion|Lambda::(LayerVersion|RuntimeVersion|WebFunctionRevision)|LaunchWizard::Deployment|M2::Deployment|Omics::WorkflowVersion|Panorama::PackageVersion|` +
 		`NetworkSecurityManager::Deployment|RDS::CustomDBEngineVersion|SDC::Deployment|SageMaker::ImageVersion|Serverless::LayerVersion`,
@@ -21,20 +21,20 @@ var notSnapshots = map[string]string{
 	"the service is discontinued":                                       `RoboMaker::.*`,
 }
 
-func TestEveryTypeThatIsNamedLikeASnapshotIsClassified(t *testing.T) {
-	namedLikeSnapshot := regexp.MustCompile(`(Version|Deployment|Snapshot|Revision)$`)
+func TestEveryTypeThatIsNamedLikeACaptureIsClassified(t *testing.T) {
+	namedLikeCapture := regexp.MustCompile(`(Version|Deployment|Snapshot|Revision)$`)
 	for _, typ := range schema.Names() {
 		excused := false
-		for _, pattern := range notSnapshots {
+		for _, pattern := range notCaptures {
 			excused = excused || regexp.MustCompile(`^\w+::(`+pattern+`)$`).MatchString(typ)
 		}
-		if namedLikeSnapshot.MatchString(typ) && catalog.Of(typ).CapturesContent == excused {
-			t.Errorf("%s must either have CapturesContent or be in notSnapshots", typ)
+		if namedLikeCapture.MatchString(typ) && catalog.Of(typ).CapturesContent == excused {
+			t.Errorf("%s must either have CapturesContent or be in notCaptures", typ)
 		}
 	}
 }
 
-func TestRenewedSnapshotsNameWhatTheyCapture(t *testing.T) {
+func TestRenewedCapturesNameWhatTheyCover(t *testing.T) {
 	for typ, entry := range catalog.All() {
 		if entry.HashedLogicalID && entry.Captures.Host == "" {
 			t.Errorf("the CDK hashes %s, but it lacks Captures", typ)
@@ -74,7 +74,7 @@ func TestDeploymentsCaptureEveryPartOfTheirAPI(t *testing.T) {
 
 // API Gateway's guides require a deployment after these changes, and the CDK publishes a version after those of a
 // function. Reserved concurrency belongs to no version.
-func TestSnapshotsCaptureWhatNeedsANewOne(t *testing.T) {
+func TestCapturesCoverWhatNeedsANewOne(t *testing.T) {
 	for _, property := range strings.Fields("EndpointAccessMode EndpointConfiguration Policy SecurityPolicy") {
 		if !catalog.Of("AWS::ApiGateway::Deployment").Captures.Has("AWS::ApiGateway::RestApi", property) {
 			t.Errorf("a deployment does not capture %s", property)

@@ -52,9 +52,9 @@ type environment struct {
 	*sandbox.Sandbox
 	app      *everydayApp
 	baseline baseline
-	// empty and initial are snapshots of the account before and after the first deploy of the app's
+	// empty and initial are backups of the account before and after the first deploy of the app's
 	// dev copy.
-	empty, initial *sandbox.Snapshot
+	empty, initial *sandbox.Backup
 	// fresh maps an assembly's directory to the resources that result from deploying it from
 	// scratch.
 	fresh map[string]description
@@ -70,13 +70,13 @@ func startEnvironment(t *testing.T, app *everydayApp) *environment {
 	s.S3.AddBucket("cdk-hnb659fds-assets-"+DevAccount+"-"+EdgeRegion, EdgeRegion, "")
 	e := &environment{Sandbox: s, app: app, fresh: map[string]description{}}
 	e.deployBystanders(t)
-	e.empty, err = s.Snapshot(t.Context())
+	e.empty, err = s.Backup(t.Context())
 	check(t, err)
 	if !newUser(t, e).release(commit{}, true) || t.Failed() {
 		t.Fatal("a copy that collides with nothing must deploy without advice")
 	}
 	e.fresh[app.assembly(dev, nil)] = e.describe(t, e.read(t))
-	e.initial, err = s.Snapshot(t.Context())
+	e.initial, err = s.Backup(t.Context())
 	check(t, err)
 	return e
 }

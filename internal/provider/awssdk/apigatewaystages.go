@@ -25,7 +25,7 @@ var (
 	updateRestDeploymentInput = provider.Bind[apigateway.CreateDeploymentInput](provider.Only("Description"))
 )
 
-// A deployment is a snapshot of an API. It can also create and configure a stage.
+// A deployment is a capture of an API. It can also create and configure a stage.
 func restDeployment() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ApiGateway::Deployment",

@@ -13,7 +13,7 @@ import (
 )
 
 // duplicates lists the creates that AWS rejects if their resource exists. Each rule asks the emulator,
-// so it also sees resources that came from an exempt call or a snapshot.
+// so it also sees resources that came from an exempt call or a backup.
 var duplicates = []struct {
 	creates operations
 	// find returns the text that identifies the duplicate in the error message, or "".

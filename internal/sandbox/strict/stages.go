@@ -6,29 +6,29 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/wire"
 )
 
-// A stage of a REST API serves the snapshot that its deployment took, and later updates of the API reach no
-// caller. The emulators keep no snapshots. The source is "Create a deployment for a REST API" in the
+// A stage of a REST API serves the capture that its deployment took, and later updates of the API reach no
+// caller. The emulators keep no captures. The source is "Create a deployment for a REST API" in the
 // API Gateway Developer Guide.
 
-// A Snapshot is the definition of a REST API at the time of a deployment.
-type Snapshot struct {
+// A Capture is the definition of a REST API at the time of a deployment.
+type Capture struct {
 	Policy       string
 	Integrations map[string]string // the URI of each method, by a text such as "GET /orders"
 	Authorizers  map[string]string // the URI of each authorizer, by name
 }
 
-// A restAPI has the snapshots of an API, and the deployments of its stages.
+// A restAPI has the captures of an API, and the deployments of its stages.
 type restAPI struct {
-	snapshots map[string]Snapshot // by deployment ID
-	stages    map[string]string   // deployment IDs, by stage name
+	captures map[string]Capture // by deployment ID
+	stages   map[string]string  // deployment IDs, by stage name
 }
 
 // Served returns what the callers of a REST API's stage get. ok is false if the stage has no deployment.
-func (l *Layer) Served(apiID, stage string) (s Snapshot, ok bool) {
+func (l *Layer) Served(apiID, stage string) (s Capture, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	api := l.restAPIs[apiID]
-	s, ok = api.snapshots[api.stages[stage]]
+	s, ok = api.captures[api.stages[stage]]
 	return s, ok
 }
 
@@ -39,27 +39,27 @@ func (l *Layer) trackStages(c Call, response []byte) {
 		return
 	}
 	id, last, out := path.Base(apiID(c, nil)), path.Base(c.HTTP.URL.Path), wire.Parse(response)
-	var taken Snapshot
+	var taken Capture
 	if c.Action == "CreateDeployment" {
-		taken = takeSnapshot(c.Emulator, "/restapis/"+id)
+		taken = takeCapture(c.Emulator, "/restapis/"+id)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	api, known := l.restAPIs[id]
 	if !known {
-		api = restAPI{map[string]Snapshot{}, map[string]string{}}
+		api = restAPI{map[string]Capture{}, map[string]string{}}
 		l.restAPIs[id] = api
 	}
 	switch c.Action {
 	case "CreateDeployment":
-		api.snapshots[out.Value("id")] = taken
+		api.captures[out.Value("id")] = taken
 		if stage := c.Body.Value("stageName"); stage != "" {
 			api.stages[stage] = out.Value("id")
 		}
 	case "CreateStage", "UpdateStage":
 		api.stages[out.Value("stageName")] = out.Value("deploymentId")
 	case "DeleteDeployment":
-		delete(api.snapshots, last)
+		delete(api.captures, last)
 	case "DeleteStage":
 		delete(api.stages, last)
 	case "DeleteRestApi":
@@ -67,8 +67,8 @@ func (l *Layer) trackStages(c Call, response []byte) {
 	}
 }
 
-func takeSnapshot(e Emulator, apiPath string) Snapshot {
-	s := Snapshot{Policy: e.Get(apiPath).Value("policy"), Integrations: map[string]string{}, Authorizers: map[string]string{}}
+func takeCapture(e Emulator, apiPath string) Capture {
+	s := Capture{Policy: e.Get(apiPath).Value("policy"), Integrations: map[string]string{}, Authorizers: map[string]string{}}
 	for _, resource := range nodesAt(e.Get(apiPath+"/resources?embed=methods&limit=500"), "item", "*") {
 		for _, method := range nodesAt(resource, "resourceMethods", "*") {
 			s.Integrations[method.Name+" "+resource.Value("path")] = method.Value("methodIntegration.uri")

@@ -11,7 +11,7 @@
 //   - checks: the request is invalid, by the API model or by a documented rule;
 //   - tableRules: a DynamoDB table's settings, indexes or recent changes forbid the request.
 //
-// It also merges the members of an HTTP API's CORS configuration, as AWS does, and keeps the snapshot
+// It also merges the members of an HTTP API's CORS configuration, as AWS does, and keeps the capture
 // that each stage of a REST API serves.
 //
 // A lag lasts for a number of requests, so a client that retries succeeds however briefly it

@@ -65,7 +65,7 @@ func (g *Template) undeclaredProperties(c *plan.Change, row *state.Resource, liv
 
 // shouldCreateInstead reports whether to create a new resource instead of adopting physicalID, which an
 // earlier run created. All of these must be true of the earlier resource:
-//   - No update can make it match the template, as for a snapshot of other values.
+//   - No update can make it match the template, as for a capture of other values.
 //   - It can coexist with the new resource.
 //   - It holds no data.
 //   - The deploy's cleanup phase will be able to find and delete it.

@@ -36,7 +36,7 @@ func (l *Loop) Destroy(ctx context.Context, p *plan.Plan, deleted func()) error 
 	}
 	// Some resources could not be deleted. Report them as skipped instead of returning an error, so
 	// that the destroy counts as partly successful.
-	for _, f := range l.report.Snapshot().Failures {
+	for _, f := range l.report.ResultSoFar().Failures {
 		l.report.Skipped(f.LogicalID, f.Type, f.PhysicalID, f.Message, l.destroyRemedy(f))
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 )
 
 // deleteRemovedMethods deletes the methods that were removed from a REST API before its new API
-// Gateway deployment takes a snapshot of the API. CloudFormation deletes them after the snapshot,
+// Gateway deployment takes a capture of the API. CloudFormation deletes them after the capture,
 // so the stage keeps serving them (aws/aws-cdk#14660). Deleting early is safe: clients are
 // unaffected until the stage switches deployments, and a rollback recreates the methods.
 func (g *Template) deleteRemovedMethods(ctx context.Context) error {

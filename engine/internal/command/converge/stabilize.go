@@ -87,7 +87,7 @@ func (g *Template) verifications() (tasks []graph.Task) {
 	if l.stack.Run.Options.Wait == provider.WaitNone {
 		return nil
 	}
-	for _, u := range g.report.Snapshot().Unawaited {
+	for _, u := range g.report.ResultSoFar().Unawaited {
 		driver, c := l.cloud.Router().Driver(u.Type), g.plan.Plan.Change(u.LogicalID)
 		if u.Stack == l.stack.Target.Name && c != nil && driver != nil && driver.Resource().Verify != nil {
 			tasks = append(tasks, l.task(u.LogicalID, u.Type, 0, func(ctx context.Context) error { return g.verify(ctx, c, driver) }))

@@ -127,7 +127,7 @@ func (s *stack) ownerOf(ctx context.Context, name, region string) run.Owner {
 // ownedByOtherRepository reports whether the stack was last deployed from another repository. If
 // so, the resources that the plan removes belong to that repository's app.
 func (p *proposal) ownedByOtherRepository() (foreign bool) {
-	// Edit is used here only to read. Snapshot would also copy the stack's outcome, which the
+	// Edit is used here only to read. ResultSoFar would also copy the stack's outcome, which the
 	// stack's own goroutine may be setting.
 	p.stack.report.Edit(func(res *result.Stack) {
 		owner := res.Deployments.LatestCommit()

@@ -54,7 +54,7 @@ type approvals map[*app.Target]*proposal
 // A deploy that moves resources is planned here even if it needs no approval, so that nothing is
 // moved unless every stack can be planned and no plan is refused.
 func approve(ctx context.Context, stacks *app.Stacks, opt DeployOptions, g *gate, res *result.Run) (approvals, error) {
-	hasMoves := slices.ContainsFunc(stacks.Accounts(), func(a *app.AccountStacks) bool { return a.MoveSnapshots() != nil })
+	hasMoves := slices.ContainsFunc(stacks.Accounts(), func(a *app.AccountStacks) bool { return a.MoveEdits() != nil })
 	if opt.Approve == nil && !hasMoves {
 		return nil, nil
 	}

@@ -115,7 +115,7 @@ func (d *deployer) keptEarlier(c refgraph.Stack, leaving []*converge.Leaving) (e
 // this one reads from would keep every resource that they replace in the meantime.
 func (d *deployer) keepsOnlyForOtherRegions() bool {
 	h := d.hold
-	settled := h.awaited == nil && len(d.stack.report.Snapshot().Unaddressed) == 0
+	settled := h.awaited == nil && len(d.stack.report.ResultSoFar().Unaddressed) == 0
 	return settled && h.outdated != nil && slices.Equal(h.consumers, h.outdated)
 }
 

@@ -142,7 +142,7 @@ func (d *destroyer) apply(ctx context.Context, r checkpoint.Reading, p *plan.Pla
 	}
 	err := cmp.Or(s.loop.Destroy(ctx, p, d.stateDeleted), stopped)
 	cp.FinishHistory(err)
-	if s.session.purgeHistory && err == nil && len(s.report.Snapshot().Unaddressed) == 0 {
+	if s.session.purgeHistory && err == nil && len(s.report.ResultSoFar().Unaddressed) == 0 {
 		cp.AwaitHistory()
 		cp.PurgeHistory()
 	}
@@ -211,7 +211,7 @@ func (d *destroyer) checkImporters(ctx context.Context, record *state.Record, ig
 	}
 	for _, text := range destroyWarnings(self, references, s.session.inRun) {
 		// The same warning may have been shown already, before the confirmation prompt.
-		if !slices.Contains(s.report.Snapshot().Warnings, text) {
+		if !slices.Contains(s.report.ResultSoFar().Warnings, text) {
 			s.report.Warn("%s", text)
 		}
 	}

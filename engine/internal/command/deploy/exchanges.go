@@ -99,7 +99,7 @@ func (p *proposal) warnOfSharedConsent(proposals map[string]*proposal) {
 			}
 		}
 		text := fmt.Sprintf("force-stateful-recreation: %s matches data stores in stacks %s; to consent for one stack, specify Stack:%[1]s", id, strings.Join(names, ", "))
-		if len(names) > 1 && names[0] == p.plan.Stack && !slices.Contains(p.stack.report.Snapshot().Warnings, text) {
+		if len(names) > 1 && names[0] == p.plan.Stack && !slices.Contains(p.stack.report.ResultSoFar().Warnings, text) {
 			p.stack.report.Warn("%s", text)
 		}
 	}

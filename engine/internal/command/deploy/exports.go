@@ -308,7 +308,7 @@ func (g exportGuard) refuse(inUse *ExportInUseError) error {
 		text += "this run also deploys their importers (" + strings.Join(importers, ", ") + ")"
 		cp.Report.Detail("%s", inUse.describeConflicts())
 	}
-	if !slices.Contains(cp.Report.Snapshot().Warnings, text) { // the checks before and after the updates may both find the conflict
+	if !slices.Contains(cp.Report.ResultSoFar().Warnings, text) { // the checks before and after the updates may both find the conflict
 		cp.Report.Warn("%s", text)
 	}
 	return nil

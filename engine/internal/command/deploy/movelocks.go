@@ -25,7 +25,7 @@ type lockedTree struct {
 
 type lockedTrees []*lockedTree
 
-// moveLocks locks the stacks that a [move.Snapshot] writes.
+// moveLocks locks the stacks that a [move.LoadedEdit] writes.
 type moveLocks struct {
 	account *app.AccountStacks
 	app     move.App
@@ -34,7 +34,7 @@ type moveLocks struct {
 	trees   lockedTrees // in order of name
 }
 
-func newMoveLocks(a *app.AccountStacks, planned *move.Snapshot, opt DeployOptions) *moveLocks {
+func newMoveLocks(a *app.AccountStacks, planned *move.LoadedEdit, opt DeployOptions) *moveLocks {
 	l := &moveLocks{account: a, app: planned.App, opt: opt, shared: newSession(run.New(a.Env, a.Store, "", run.Options{}))}
 	byTop := map[string]*lockedTree{}
 	for _, name := range planned.Locks() {
@@ -54,13 +54,13 @@ func checkMoveSources(ctx context.Context, stacks *app.Stacks) error {
 	return stacks.EachAccount(func(a *app.AccountStacks) error {
 		ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
 		defer cancel()
-		for _, snapshot := range a.MoveSnapshots() {
-			for _, name := range snapshot.Locks() {
-				isRenamed := a.Successor(name, snapshot.App.Region) != nil // LoadMoves has checked it
-				if isRenamed || stackname.Nested(name) || slices.Contains(snapshot.App.Selected, name) {
+		for _, edit := range a.MoveEdits() {
+			for _, name := range edit.Locks() {
+				isRenamed := a.Successor(name, edit.App.Region) != nil // LoadMoves has checked it
+				if isRenamed || stackname.Nested(name) || slices.Contains(edit.App.Selected, name) {
 					continue
 				}
-				if err := a.Env.CheckStack(ctx, a.Store.Stack(name, snapshot.App.Region)); err != nil {
+				if err := a.Env.CheckStack(ctx, a.Store.Stack(name, edit.App.Region)); err != nil {
 					return err
 				}
 			}

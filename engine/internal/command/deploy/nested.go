@@ -90,7 +90,7 @@ func (n *nestedProvider) Delete(ctx context.Context, r *provider.Request) (provi
 	child.checkpoint.SetCause(parent.Cause())
 	err := (&destroyer{stack: child}).destroy(ctx)
 	remains := child.report.HasOwnUnaddressed()
-	deleted := err == nil && !remains && len(child.report.Snapshot().Pending) == 0
+	deleted := err == nil && !remains && len(child.report.ResultSoFar().Pending) == 0
 	if parent.Cause() == checkpoint.Rollback {
 		parent.Report.Retract(child.report, deleted)
 	} else {

@@ -60,7 +60,7 @@ func (p *stagedParameters) commit(outcome error) {
 	cp, effective := p.checkpoint, p.staged
 	if outcome == nil {
 		effective = p.final
-	} else if cp.Report.Snapshot().RolledBack || (cp.Journal.Initial() && !cp.Inventory.Touched()) {
+	} else if cp.Report.ResultSoFar().RolledBack || (cp.Journal.Initial() && !cp.Inventory.Touched()) {
 		effective = p.previous
 	}
 	if effective.Equal(p.staged) || cp.TakenOver() {

@@ -101,10 +101,10 @@ func applyMoves(ctx context.Context, stacks *app.Stacks, runID string, opt Deplo
 	var mu sync.Mutex
 	saved := savedMoves{}
 	err := stacks.EachAccount(func(a *app.AccountStacks) error {
-		for _, snapshot := range a.MoveSnapshots() {
-			moves, err := applySnapshot(ctx, a, snapshot, runID, opt, approved)
+		for _, edit := range a.MoveEdits() {
+			moves, err := applyEdit(ctx, a, edit, runID, opt, approved)
 			mu.Lock()
-			saved.add(a, snapshot.App.Region, moves)
+			saved.add(a, edit.App.Region, moves)
 			mu.Unlock()
 			if err != nil {
 				return err
@@ -115,11 +115,11 @@ func applyMoves(ctx context.Context, stacks *app.Stacks, runID string, opt Deplo
 	return saved, err
 }
 
-// applySnapshot locks the stacks, checks that the planned moves are still valid, and writes them to
-// state. An approved plan is bound to the ETag of its state file. applySnapshot gives those plans
+// applyEdit locks the stacks, checks that the planned moves are still valid, and writes them to
+// state. An approved plan is bound to the ETag of its state file. applyEdit gives those plans
 // the new ETags, so that the moves do not invalidate the approval, even if another run wrote the
 // same moves first.
-func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snapshot, runID string, opt DeployOptions, approved approvals) (completed []plan.Move, err error) {
+func applyEdit(ctx context.Context, a *app.AccountStacks, planned *move.LoadedEdit, runID string, opt DeployOptions, approved approvals) (completed []plan.Move, err error) {
 	ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
 	names, locks := planned.Locks(), newMoveLocks(a, planned, opt)
@@ -165,10 +165,10 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 	return current.Moves, nil
 }
 
-// write sends a snapshot's writes, and updates its ETags. It returns what it saved, also with an error.
-func (locked lockedStacks) write(ctx context.Context, snapshot *move.Snapshot) (move.Records, error) {
+// write sends an edit's writes, and updates its ETags. It returns what it saved, also with an error.
+func (locked lockedStacks) write(ctx context.Context, edit *move.LoadedEdit) (move.Records, error) {
 	saved := move.Records{}
-	for _, round := range snapshot.Writes {
+	for _, round := range edit.Writes {
 		for _, s := range locked {
 			if err := s.checkpoint.Lock.Assure(ctx); err != nil {
 				return saved, err
@@ -176,11 +176,11 @@ func (locked lockedStacks) write(ctx context.Context, snapshot *move.Snapshot) (
 		}
 		etags, errs := make([]state.ETag, len(round)), make([]error, len(round))
 		routine.Each(movedAtOnce, round, func(i int, w move.Write) {
-			etags[i], errs[i] = locked[w.Stack].checkpoint.State.Replace(ctx, snapshot.ETags[w.Stack], nil, w.Record)
+			etags[i], errs[i] = locked[w.Stack].checkpoint.State.Replace(ctx, edit.ETags[w.Stack], nil, w.Record)
 		})
 		for i, w := range round {
 			if errs[i] == nil {
-				snapshot.ETags[w.Stack], saved[w.Stack] = etags[i], w.Record
+				edit.ETags[w.Stack], saved[w.Stack] = etags[i], w.Record
 			}
 		}
 		if err := cmp.Or(errs...); err != nil {

@@ -138,7 +138,7 @@ func (d *deployment) finish(err error) {
 		return
 	}
 	window := d.stack.env.Config.Window
-	switch res := d.stack.report.Snapshot(); {
+	switch res := d.stack.report.ResultSoFar(); {
 	case err != nil && window.Interrupted():
 		return
 	case res.RolledBack:

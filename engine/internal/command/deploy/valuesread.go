@@ -50,7 +50,7 @@ func (d *deployer) isConsumer(values []state.ValueRead) bool {
 // keepsOldInstances reports whether the stack or a nested stack may still have replaced or removed
 // resources that were not deleted.
 func (d *deployer) keepsOldInstances() bool {
-	return d.hold.consumers != nil || len(d.stack.report.Snapshot().Unaddressed) > 0
+	return d.hold.consumers != nil || len(d.stack.report.ResultSoFar().Unaddressed) > 0
 }
 
 // mayUse reports whether a held resource may have a value in its properties.

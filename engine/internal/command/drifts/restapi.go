@@ -9,14 +9,14 @@ import (
 	"github.com/org/cdkd-action/internal/cfn/catalog"
 )
 
-// A REST API's stage serves a deployment, which is a snapshot of the API's definition. Drift compares the
-// definition and the deployment's ID, so it cannot tell whether the snapshot has a manual change.
+// A REST API's stage serves a deployment, which is a capture of the API's definition. Drift compares the
+// definition and the deployment's ID, so it cannot tell whether the capture has a manual change.
 
 const (
 	restAPI   = "AWS::ApiGateway::RestApi"
 	restStage = "AWS::ApiGateway::Stage"
 
-	// A deployment made by hand would be drift of the stage, whose revert restores the old snapshot.
+	// A deployment made by hand would be drift of the stage, whose revert restores the old capture.
 	redeployAdvice = "deploy the API again from the app, not by hand: for example, pass a new value to its latestDeployment.addToLogicalId"
 )
 

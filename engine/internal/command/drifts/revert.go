@@ -28,7 +28,7 @@ func (c *comparison) revert(ctx, reads context.Context) error {
 	stack := c.recorded.Stack
 	defer func() {
 		stack.Release()
-		ended := stack.Report.Snapshot()
+		ended := stack.Report.ResultSoFar()
 		c.result.Pending, c.result.LockReleased = ended.Pending, ended.LockReleased
 	}()
 	before, err := stack.Acquire(reads, state.LockOptions{Operation: "drift-revert", FailFast: true})

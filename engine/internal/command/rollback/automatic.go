@@ -28,7 +28,7 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 		return op.ChangeType != state.OpUpdate || !s.inv.IsPartlyApplied(op.LogicalID)
 	})
 
-	deleted := s.report.Snapshot().Counts.Deleted
+	deleted := s.report.ResultSoFar().Counts.Deleted
 	g.deleteRemnants(ctx)
 	remaining := g.undo(ctx, completed)
 	g.reportStaleOutputs()
@@ -45,7 +45,7 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 	s.report.Count(func(n *result.Counts) { n.Deleted = deleted })
 
 	s.stack.Commit()
-	if s.stack.State.FlushOrWarn() == nil && g.progress.clean() && !s.report.Snapshot().RollbackIncomplete {
+	if s.stack.State.FlushOrWarn() == nil && g.progress.clean() && !s.report.ResultSoFar().RollbackIncomplete {
 		s.finishClean()
 		return false
 	}

@@ -206,7 +206,7 @@ func (s *Stack) warnOfUnjournaledReplacements(orphans []string) {
 			ids = run.AppendUnique(ids, in.LogicalID)
 		}
 	}
-	if ids != nil && len(s.report.Snapshot().Unaddressed) == 0 {
+	if ids != nil && len(s.report.ResultSoFar().Unaddressed) == 0 {
 		s.report.Warn("replacements by an earlier run without a rollback journal are not rolled back (%s); "+
 			"the replaced resources remain until a deploy succeeds", strings.Join(ids, ", "))
 	}

@@ -19,7 +19,7 @@ import (
 type outlook struct {
 	stores        []located // the data stores that the rollback deletes
 	deleted       []located // the resources that the deploys deleted
-	snapshots     []located // the renewed snapshots, such as an API's deployment, whose originals are gone
+	captures      []located // the renewed captures, such as an API's deployment, whose originals are gone
 	partlyApplied []located // the failed updates that need revert-failed
 	pending       []located // the operations whose outcome is unknown, in stacks read without a lock
 	failedUpdates []string  // the paths of all updates that are known to have failed
@@ -118,8 +118,8 @@ func (s *Stack) deletesStore(c *plan.Change, row *state.Resource) bool {
 // returns whether there is any. The release is complete once its deploy deletes resources.
 func (o *outlook) refuseBrokenReferences(report *run.Reporter) (refused bool) {
 	const finishFirst = "deploy the same version again to finish the release, then deploy the version that you want"
-	if o.snapshots != nil {
-		report.StackSkipped("the new release stays: a rollback would return to the previous "+list(o.snapshots)+
+	if o.captures != nil {
+		report.StackSkipped("the new release stays: a rollback would return to the previous "+list(o.captures)+
 			", which is already deleted, and a new one would capture the new release", finishFirst)
 		return true
 	}

@@ -88,7 +88,7 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 		default:
 			gone = append(gone, op)
 			if wouldCaptureRelease(op, journal) {
-				s.family.outlook.snapshots = append(s.family.outlook.snapshots, located{s, op.LogicalID, op.Previous})
+				s.family.outlook.captures = append(s.family.outlook.captures, located{s, op.LogicalID, op.Previous})
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 	return run.Join(errs)
 }
 
-// wouldCaptureRelease reports whether op replaced a snapshot that cannot be recreated with its old content, because
+// wouldCaptureRelease reports whether op replaced a capture that cannot be recreated with its old content, because
 // its API or function is reverted only afterwards. One that was replaced too is restored first.
 func wouldCaptureRelease(op *state.Operation, journal *state.Journal) bool {
 	host := catalog.Of(op.ResourceType).Captures.Host

@@ -232,7 +232,7 @@ func TestDeployAdoptsExistingAPIRouteOnlyIfTheKilledRunCreatedIt(t *testing.T) {
 	}
 }
 
-// An API Gateway deployment is a snapshot of the API. The one that a killed run created may be of a
+// An API Gateway deployment is a capture of the API. The one that a killed run created may be of a
 // different API definition, so the next deploy replaces it instead of adopting it.
 func TestAPIGatewayDeploymentCreatedByKilledRunIsReplaced(t *testing.T) {
 	t.Parallel()

@@ -45,7 +45,7 @@ func TestInterruptedCreateOfUntaggableTypeLeavesNoDuplicate(t *testing.T) {
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.S3.AddBucket("code", "us-east-1", "")
 	s.S3.PutObject("code", "layer.zip", append([]byte("PK\x05\x06"), make([]byte, 18)...))
-	empty := enginetest.Must(s.Snapshot(t.Context()))
+	empty := enginetest.Must(s.Backup(t.Context()))
 	for _, tt := range []struct {
 		create, resources string
 		count             func() int
@@ -137,7 +137,7 @@ func TestTwoIdenticalIntegrationsAreBothCreatedAfterAKill(t *testing.T) {
 func TestDeployDeletesObsoleteAPIIntegrationLeftByAKilledRun(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
-	empty := enginetest.Must(s.Snapshot(t.Context()))
+	empty := enginetest.Must(s.Backup(t.Context()))
 	for name, tt := range map[string]struct {
 		now  string
 		want int

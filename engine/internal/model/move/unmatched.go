@@ -16,20 +16,20 @@ import (
 // taken to be obsolete.
 //
 // It must run before any stack is deployed, because the mistake cannot be detected once the new
-// store exists. It reads further stacks only if an entry is unmatched in the snapshot's state.
-func (s *Snapshot) CheckUnmatched(ctx context.Context, read Reader) error {
-	if _, found := s.App.unmatched(s.After); !found {
+// store exists. It reads further stacks only if an entry is unmatched in the edit's state.
+func (e *LoadedEdit) CheckUnmatched(ctx context.Context, read Reader) error {
+	if _, found := e.App.unmatched(e.After); !found {
 		return nil
 	}
-	records := maps.Clone(s.After)
-	failed := records.Gather(ctx, read, s.App.DeclaredStacks())
+	records := maps.Clone(e.After)
+	failed := records.Gather(ctx, read, e.App.DeclaredStacks())
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
-		if slices.Contains(s.App.Selected, plan.Location{Stack: name}.TopStack()) {
+		if slices.Contains(e.App.Selected, plan.Location{Stack: name}.TopStack()) {
 			// Only a selected stack has to be readable. The run may lack access to the others.
 			return failed[name]
 		}
 	}
-	return s.App.checkUnmatched(records)
+	return e.App.checkUnmatched(records)
 }
 
 // unmatched returns the last entry of the mapping file that does not lead, directly or through

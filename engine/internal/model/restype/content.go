@@ -9,8 +9,8 @@ const (
 	CDKMetadata = "AWS::CDK::Metadata"
 )
 
-// CapturesContent reports whether a resource is a snapshot of another resource, as a Lambda version
-// is of its function. The snapshot's properties do not describe the content that it captured.
+// CapturesContent reports whether a resource is a capture of another resource, as a Lambda version
+// is of its function. The capture's properties do not describe the content that it captured.
 func CapturesContent(typ string) bool { return catalog.Of(typ).CapturesContent }
 
 // HasReplicas reports whether a resource has replicas in other regions.

@@ -5,7 +5,7 @@ import "github.com/org/cdkd-action/internal/cfn/catalog"
 // RestMethod is a method of a REST API.
 const RestMethod = "AWS::ApiGateway::Method"
 
-// RestDeployment is a snapshot of a REST API's definition.
+// RestDeployment is a capture of a REST API's definition.
 const RestDeployment = "AWS::ApiGateway::Deployment"
 
 // SearchProperties returns the properties needed to find a resource, in addition to

@@ -330,7 +330,7 @@ func (r *Repairer) ClearFamilyMarks(ctx context.Context) {
 			// The deleted resource is no longer in any stack's state. Keep the record of its
 			// deletion after a rollback or an incomplete deploy, because a later deploy may create
 			// the resource again.
-			return r.rollingBack() || len(r.report.Snapshot().Unaddressed) > 0
+			return r.rollingBack() || len(r.report.ResultSoFar().Unaddressed) > 0
 		}
 		if !owned && r.rollingBack() {
 			r.report.Warn("an earlier run may have removed resources that other stacks attached to %s; the next deploy checks and reapplies them", mark)

@@ -174,8 +174,8 @@ func (ev *Evaluator) recordRead(account string, ref template.StackOutput, v any)
 // readStack reads the outputs of a stack in this account from its state. Without state it asks
 // CloudFormation, unless this run is about to create the stack.
 func (ev *Evaluator) readStack(ctx context.Context, ref template.StackOutput) (source, error) {
-	if s := ev.stacks.MoveSnapshot(ref.Region); ev.stack.Top().Run.Options.DryRun && s != nil && s.After[ref.StackName] != nil {
-		return stateSource(s.After[ref.StackName]), nil // a renamed stack has no state until the deploy
+	if edit := ev.stacks.MoveEdit(ref.Region); ev.stack.Top().Run.Options.DryRun && edit != nil && edit.After[ref.StackName] != nil {
+		return stateSource(edit.After[ref.StackName]), nil // a renamed stack has no state until the deploy
 	}
 	record, err := ev.stack.Run.Store.Stack(ref.StackName, ref.Region).View(ctx)
 	if err != nil {

@@ -38,7 +38,7 @@ func (p *Plan) MarkDataEffects(ctx context.Context, neighbors []*Plan) {
 			if effect == "" || p.stack.Run.Options.DryRun || dataedit.PrunesNewPrefix(c) {
 				continue
 			}
-			if text := dataWarning(s.Plan, c, effect); !slices.Contains(p.stack.Report.Snapshot().Warnings, text) {
+			if text := dataWarning(s.Plan, c, effect); !slices.Contains(p.stack.Report.ResultSoFar().Warnings, text) {
 				p.stack.Report.Warn("%s", text)
 			}
 		}

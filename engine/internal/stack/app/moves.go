@@ -27,7 +27,7 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 			return err
 		}
 	}
-	a.account, a.moves = account, map[string]*move.Snapshot{}
+	a.account, a.moves = account, map[string]*move.LoadedEdit{}
 	for _, region := range run.SortedKeys(regions) {
 		regional := a.MoveApp(region)
 		if regional.Mapping, err = mapping.For(account, region); err != nil {
@@ -42,26 +42,26 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 				}
 			}
 		}
-		snapshot, err := move.Load(ctx, a.Store, regional, interrupted)
+		edit, err := move.Load(ctx, a.Store, regional, interrupted)
 		// Retry once. No locks are held, so another run may have moved resources between the reads
 		// of two stacks' state.
 		if run.Is[*move.Error](err) {
-			snapshot, err = move.Load(ctx, a.Store, regional, interrupted)
+			edit, err = move.Load(ctx, a.Store, regional, interrupted)
 		}
 		if err != nil {
 			return err
 		}
-		for _, text := range snapshot.Warnings {
+		for _, text := range edit.Warnings {
 			a.Env.Observe(run.Event{Kind: run.Warning, Text: text})
 		}
-		if len(snapshot.Writes) > 0 {
-			a.moves[region] = snapshot
+		if len(edit.Writes) > 0 {
+			a.moves[region] = edit
 		}
 		if err := a.prepareRenames(ctx, region); err != nil {
 			return err
 		}
 		if !slices.Contains(a.Targets[0].Replacements.LoseData, everyResource) {
-			if err := snapshot.CheckUnmatched(ctx, a.StateReader(region, false)); err != nil {
+			if err := edit.CheckUnmatched(ctx, a.StateReader(region, false)); err != nil {
 				return err
 			}
 		}
@@ -111,17 +111,17 @@ func (a *AccountStacks) stacksElsewhere(account, region string) (names []string)
 	return names
 }
 
-// MoveSnapshots returns the resource moves that LoadMoves found to apply, one snapshot per region,
+// MoveEdits returns the resource moves that LoadMoves found to apply, one edit per region,
 // ordered by region.
-func (a *AccountStacks) MoveSnapshots() (all []*move.Snapshot) {
+func (a *AccountStacks) MoveEdits() (all []*move.LoadedEdit) {
 	for _, region := range run.SortedKeys(a.moves) {
 		all = append(all, a.moves[region])
 	}
 	return all
 }
 
-// MoveSnapshot returns the resource moves that LoadMoves found to apply in a region, or nil.
-func (a *AccountStacks) MoveSnapshot(region string) *move.Snapshot {
+// MoveEdit returns the resource moves that LoadMoves found to apply in a region, or nil.
+func (a *AccountStacks) MoveEdit(region string) *move.LoadedEdit {
 	if a == nil {
 		return nil
 	}
@@ -130,11 +130,11 @@ func (a *AccountStacks) MoveSnapshot(region string) *move.Snapshot {
 
 // Moves returns the moves into, out of and within a top-level stack.
 func (a *AccountStacks) Moves(t *Target) []plan.Move {
-	snapshot := a.MoveSnapshot(t.Region)
-	if snapshot == nil {
+	edit := a.MoveEdit(t.Region)
+	if edit == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(snapshot.Moves), func(m plan.Move) bool { return !m.Involves(t.Name) })
+	return slices.DeleteFunc(slices.Clone(edit.Moves), func(m plan.Move) bool { return !m.Involves(t.Name) })
 }
 
 // DeclaredTypes returns the types of the app's resources in one account and region.

@@ -24,8 +24,8 @@ func (t *Target) Constructs() move.Constructs {
 
 // Renames returns the renames of stacks that LoadMoves found to apply in a region.
 func (a *AccountStacks) Renames(region string) move.Renames {
-	if snapshot := a.MoveSnapshot(region); snapshot != nil {
-		return snapshot.Renames
+	if edit := a.MoveEdit(region); edit != nil {
+		return edit.Renames
 	}
 	return nil
 }
@@ -33,11 +33,11 @@ func (a *AccountStacks) Renames(region string) move.Renames {
 // FormerObjects returns the objects that a top-level or nested stack has under its old name until this run
 // renames it, or nil.
 func (a *AccountStacks) FormerObjects(t *Target) *state.Stack {
-	snapshot := a.MoveSnapshot(t.Region)
-	if snapshot == nil {
+	edit := a.MoveEdit(t.Region)
+	if edit == nil {
 		return nil
 	}
-	for _, r := range snapshot.Begun {
+	for _, r := range edit.Begun {
 		if stackname.Within(t.Name, r.To) {
 			return a.Store.Stack(move.Renames{{From: r.To, To: r.From}}.Stack(t.Name), t.Region)
 		}

@@ -49,7 +49,7 @@ type AccountStacks struct {
 	all       *Stacks
 	described map[string]map[string]provider.Description // results of DescribeType, by region and type
 	encrypted []dynamicref.Reference                     // the encrypted responses in state; set by OrderAsDeployed
-	moves     map[string]*move.Snapshot                  // set by LoadMoves, by region
+	moves     map[string]*move.LoadedEdit                // set by LoadMoves, by region
 	storages  sync.Map                                   // the *state.AssetStorage of each region that PrefetchStorage read
 
 	// Listed returns the stacks that have state, as of its first successful call, up to the first that is

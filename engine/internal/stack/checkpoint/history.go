@@ -32,7 +32,7 @@ func (s *Stack) FinishHistory(err error) {
 	if history == nil || s.Parent != nil {
 		return
 	}
-	n := s.Report.Snapshot().Counts
+	n := s.Report.ResultSoFar().Counts
 	outcome := state.Succeeded
 	if err != nil || n.Skipped > 0 {
 		outcome = state.Failed

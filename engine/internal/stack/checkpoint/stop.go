@@ -161,9 +161,9 @@ func (s *Stack) verify() error {
 
 // Interrupted returns the error for a stack that a signal stopped. p may be nil.
 func (s *Stack) Interrupted(p *plan.Plan) error {
-	e := &run.InterruptedError{Moved: s.Report.Snapshot().Moved}
+	e := &run.InterruptedError{Moved: s.Report.ResultSoFar().Moved}
 	if p != nil && s.State.IsOpen() {
-		res := s.Report.Snapshot()
+		res := s.Report.ResultSoFar()
 		res.Plan = p
 		n := plancount.Done(&res)
 		e.Done, e.Unrecorded = n.Created+n.Updated+n.Deleted, len(s.State.unsaved()) > 0

@@ -123,7 +123,7 @@ func (r *Reporter) FirstFailure() error {
 
 // ResourcesError returns a *ResourcesError for the failures so far.
 func (r *Reporter) ResourcesError(first error) error {
-	return &ResourcesError{Stack: r.stack.Name, Region: r.stack.Region, Failed: len(r.Snapshot().Failures), First: first}
+	return &ResourcesError{Stack: r.stack.Name, Region: r.stack.Region, Failed: len(r.ResultSoFar().Failures), First: first}
 }
 
 // Unaddressed is like [Reporter.Skipped], but also records the skipped resource in the stack's

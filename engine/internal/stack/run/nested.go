@@ -72,7 +72,7 @@ func (r *Reporter) Retract(child *Reporter, gone bool) {
 		return staterow.Ref{Stack: u.Stack, LogicalID: u.LogicalID, PhysicalID: u.PhysicalID}
 	}
 	repeated := map[staterow.Ref]bool{}
-	for _, u := range child.Snapshot().Unaddressed {
+	for _, u := range child.ResultSoFar().Unaddressed {
 		repeated[ref(u)] = true
 	}
 	r.Edit(func(s *result.Stack) {

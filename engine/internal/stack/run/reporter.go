@@ -134,8 +134,8 @@ func (r *Reporter) Edit(edit func(*result.Stack)) {
 	edit(r.result)
 }
 
-// Snapshot returns a copy of the result that is safe to read while resource operations are running.
-func (r *Reporter) Snapshot() result.Stack {
+// ResultSoFar returns a copy of the result that is safe to read while resource operations are running.
+func (r *Reporter) ResultSoFar() result.Stack {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := *r.result

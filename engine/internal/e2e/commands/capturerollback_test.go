@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestSnapshotOfAStateMachineIsCompleteAfterARollback(t *testing.T) {
+func TestCaptureOfAStateMachineIsCompleteAfterARollback(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Code: "ValidationException"})
@@ -47,17 +47,17 @@ func TestSnapshotOfAStateMachineIsCompleteAfterARollback(t *testing.T) {
 	}
 }
 
-func TestRollbackOfARenewalNeedsTheOldSnapshot(t *testing.T) {
+func TestRollbackOfARenewalNeedsTheOldCapture(t *testing.T) {
 	t.Parallel()
 	const slowDelete = `"Topic": {"Type": "AWS::SNS::Topic"}`
 	api := apiWithMethod("", hostURL)
 	for name, app := range map[string]string{
-		"a stage": api + "," + stagedDeployment(hashedSnapshot, ""),
+		"a stage": api + "," + stagedDeployment(hashedCapture, ""),
 		"a deployment that names its stage": api + "," +
-			strings.Replace(apiDeployment(hashedSnapshot, ""), `"Properties": {`, `"Properties": {"StageName": "prod", `, 1),
+			strings.Replace(apiDeployment(hashedCapture, ""), `"Properties": {`, `"Properties": {"StageName": "prod", `, 1),
 	} {
 		t.Run(name+", after the cleanup deleted it", func(t *testing.T) {
-			a := newSnapshotApp(t)
+			a := newCaptureApp(t)
 			a.declare(app, slowDelete)
 			a.deploy(result.Success)
 			a.setHost("new")
@@ -66,7 +66,7 @@ func TestRollbackOfARenewalNeedsTheOldSnapshot(t *testing.T) {
 			held := a.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true, Drop: true, Optional: true})
 			process := a.ProcessWithoutDeadline()
 			a.OnEvent = func(ev engine.Event) {
-				if ev.Kind == engine.ResourceSucceeded && ev.LogicalID == hashedSnapshot && a.CountRequests("DeleteDeployment") > 0 {
+				if ev.Kind == engine.ResourceSucceeded && ev.LogicalID == hashedCapture && a.CountRequests("DeleteDeployment") > 0 {
 					process.Interrupt()
 				}
 			}
@@ -84,11 +84,11 @@ func TestRollbackOfARenewalNeedsTheOldSnapshot(t *testing.T) {
 			a.wantServed("old.example.com")
 		})
 		t.Run(name+", before the cleanup", func(t *testing.T) {
-			a := newSnapshotApp(t)
+			a := newCaptureApp(t)
 			a.declare(app)
 			a.deploy(result.Success)
 			a.setHost("new")
-			last := hashedSnapshot
+			last := hashedCapture
 			if name == "a stage" {
 				last = "Stage"
 			}

@@ -11,13 +11,13 @@ import (
 	"github.com/org/cdkd-action/internal/cfn/catalog"
 )
 
-// The CDK gives a snapshot, such as a Lambda version, a new logical ID when the template's text changes. It
-// cannot do so when only the value of an expression changes, so the plan renews the snapshot: it replaces it
+// The CDK gives a capture, such as a Lambda version, a new logical ID when the template's text changes. It
+// cannot do so when only the value of an expression changes, so the plan renews the capture: it replaces it
 // under the same logical ID. Stages and aliases follow by reference, before the cleanup deletes anything.
 
 var endsInHash = regexp.MustCompile(`[0-9a-f]{32}$`)
 
-// planRenewals notes in p.input the snapshots that the plan outdates, so that the recomputed plan also
+// planRenewals notes in p.input the captures that the plan outdates, so that the recomputed plan also
 // updates their dependents. It reports whether it changed p.input.
 func (p *Plan) planRenewals() (changed bool) {
 	for i, r := range p.input.Desired {
@@ -34,16 +34,16 @@ func (p *Plan) planRenewals() (changed bool) {
 	return changed
 }
 
-// followsContent reports whether the app means a snapshot to have the latest content. It does not if the CDK
-// did not hash its logical ID, or if another snapshot may be the latest. An exported one cannot follow,
+// followsContent reports whether the app means a capture to have the latest content. It does not if the CDK
+// did not hash its logical ID, or if another capture may be the latest. An exported one cannot follow,
 // because an export that is in use must not change.
-func (p *Plan) followsContent(snapshot plan.Resource) bool {
+func (p *Plan) followsContent(capture plan.Resource) bool {
 	mayBeLatest := func(other plan.Resource) bool {
-		isSibling := other.Type == snapshot.Type && other.LogicalID != snapshot.LogicalID && sameHost(snapshot, other)
+		isSibling := other.Type == capture.Type && other.LogicalID != capture.LogicalID && sameHost(capture, other)
 		return isSibling && (endsInHash.MatchString(other.LogicalID) || p.compared.Row(other.LogicalID) == nil)
 	}
-	exported := p.exports(func(ref plan.Reference) bool { return ref.LogicalID == snapshot.LogicalID })
-	return endsInHash.MatchString(snapshot.LogicalID) && !exported && !slices.ContainsFunc(p.input.Desired, mayBeLatest)
+	exported := p.exports(func(ref plan.Reference) bool { return ref.LogicalID == capture.LogicalID })
+	return endsInHash.MatchString(capture.LogicalID) && !exported && !slices.ContainsFunc(p.input.Desired, mayBeLatest)
 }
 
 // exports reports whether a matching reference is exported: by the stack, through its parents, or to another region.
@@ -65,25 +65,25 @@ func (p *Plan) exports(matches func(plan.Reference) bool) bool {
 	})
 }
 
-// sameHost reports whether other is the API or function of a snapshot, or belongs to it too.
-func sameHost(snapshot, other plan.Resource) bool {
-	host := catalog.Of(snapshot.Type).Captures.Host
-	return value.Equal(snapshot.Written.Value(host), other.Written.Value(host)) ||
-		slices.ContainsFunc(snapshot.References[host], func(ref plan.Reference) bool { return ref.LogicalID == other.LogicalID })
+// sameHost reports whether other is the API or function of a capture, or belongs to it too.
+func sameHost(capture, other plan.Resource) bool {
+	host := catalog.Of(capture.Type).Captures.Host
+	return value.Equal(capture.Written.Value(host), other.Written.Value(host)) ||
+		slices.ContainsFunc(capture.References[host], func(ref plan.Reference) bool { return ref.LogicalID == other.LogicalID })
 }
 
-// capturedBy returns the resources that a snapshot captures, and that a deploy changes before it.
-func (p *Plan) capturedBy(snapshot plan.Resource) (parts []plan.Resource) {
+// capturedBy returns the resources that a capture covers, and that a deploy changes before it.
+func (p *Plan) capturedBy(capture plan.Resource) (parts []plan.Resource) {
 	for _, r := range p.input.Desired {
-		_, listed := catalog.Of(snapshot.Type).Captures.Properties[r.Type]
-		if listed && sameHost(snapshot, r) && p.Waits.Reaches(snapshot.LogicalID, r.LogicalID) {
+		_, listed := catalog.Of(capture.Type).Captures.Properties[r.Type]
+		if listed && sameHost(capture, r) && p.Waits.Reaches(capture.LogicalID, r.LogicalID) {
 			parts = append(parts, r)
 		}
 	}
 	return parts
 }
 
-// ChangesCaptured reports whether a resource is a snapshot of values that the plan may change. A snapshot
+// ChangesCaptured reports whether a resource is a capture of values that the plan may change. A capture
 // that an earlier run took then lacks those values.
 func (p *Plan) ChangesCaptured(logicalID string) bool {
 	return len(p.changingValues(p.desired(logicalID))) > 0
@@ -99,12 +99,12 @@ func (p *Plan) desired(logicalID string) plan.Resource {
 	return plan.Resource{}
 }
 
-// changingValues returns the values of expressions that a snapshot captures and that the plan may change.
-func (p *Plan) changingValues(snapshot plan.Resource) (all []plan.CapturedValue) {
-	for _, part := range p.capturedBy(snapshot) {
+// changingValues returns the values of expressions that a capture covers and that the plan may change.
+func (p *Plan) changingValues(capture plan.Resource) (all []plan.CapturedValue) {
+	for _, part := range p.capturedBy(capture) {
 		c, written := p.Plan.Change(part.LogicalID), p.Scope.Resource(part.LogicalID).Properties
 		for _, property := range c.Properties {
-			if !catalog.Of(snapshot.Type).Captures.Has(part.Type, property.Path) {
+			if !catalog.Of(capture.Type).Captures.Has(part.Type, property.Path) {
 				continue
 			}
 			eachExpression(written.Value(property.Path), property.Old, c.Desired.Value(property.Path), func(expression, before, after any) {
@@ -135,7 +135,7 @@ func (p *Plan) compareExpression(expression, before, after any) (v plan.Captured
 }
 
 // eachExpression visits the smallest parts of a property's old and new value that come from an expression in
-// written. Literal edits do not count, because the CDK has already decided whether they need a new snapshot.
+// written. Literal edits do not count, because the CDK has already decided whether they need a new capture.
 func eachExpression(written, before, after any, visit func(expression, before, after any)) {
 	if !plan.Unresolved(written) && !value.Contains(written, isDynamicReference) {
 		return

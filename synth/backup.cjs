@@ -28,9 +28,9 @@ function isReadable(file) {
   }
 }
 
-// snapshot copies the files below root to the directory backups, and returns a function that restores them and
+// backUp copies the files below root to the directory backups, and returns a function that restores them and
 // deletes all newer files. It leaves the paths in excluded alone.
-function snapshot(root, backups, excluded) {
+function backUp(root, backups, excluded) {
   let count = 0;
   const leaveAlone = () => {};
 
@@ -82,4 +82,4 @@ function snapshot(root, backups, excluded) {
   return saveDirectory(root);
 }
 
-module.exports = { snapshot };
+module.exports = { backUp };

@@ -19,37 +19,37 @@ import (
 )
 
 const (
-	// hashedSnapshot is a logical ID as the CDK gives it to a deployment or a version.
-	hashedSnapshot = "Snapshot0123456789abcdef0123456789abcdef"
-	hashedSibling  = "Siblingffffffffffffffffffffffffffffffff"
-	capturedHash   = "cdkd-action:captured"
+	// hashedCapture is a logical ID as the CDK gives it to a deployment or a version.
+	hashedCapture = "Snapshot0123456789abcdef0123456789abcdef"
+	hashedSibling = "Siblingffffffffffffffffffffffffffffffff"
+	capturedHash  = "cdkd-action:captured"
 
 	hostURL = `{"Fn::Sub": "https://${Host}.example.com"}`
 )
 
-// A snapshotApp is a stack with the parameters Host, which is "old" at first, and Token, which is NoEcho.
-type snapshotApp struct {
+// A captureApp is a stack with the parameters Host, which is "old" at first, and Token, which is NoEcho.
+type captureApp struct {
 	*enginetest.Stack
 	options engine.DeployOptions
 	outputs string
 }
 
-func newSnapshotApp(t *testing.T) *snapshotApp {
+func newCaptureApp(t *testing.T) *captureApp {
 	t.Parallel()
-	a := &snapshotApp{Stack: enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto, Strict: true}, "{}")}
+	a := &captureApp{Stack: enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto, Strict: true}, "{}")}
 	a.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Code: "ValidationException", Optional: true})
 	a.options.Parameters = map[string]string{"Host": "old"}
 	return a
 }
 
-func (a *snapshotApp) declare(resources ...string) {
+func (a *captureApp) declare(resources ...string) {
 	a.Write("Slow.template.json", `{"Parameters": {"Host": {"Type": "String"}, "Token": {"Type": "String", "NoEcho": true, "Default": "default-token"}},
 		"Conditions": {"IsOld": {"Fn::Equals": [{"Ref": "Host"}, "old"]}}, "Outputs": {`+a.outputs+`}, "Resources": {`+strings.Join(resources, ",")+`}}`)
 }
 
-func (a *snapshotApp) setHost(host string) { a.options.Parameters["Host"] = host }
+func (a *captureApp) setHost(host string) { a.options.Parameters["Host"] = host }
 
-func (a *snapshotApp) deploy(want result.Outcome) *result.Stack {
+func (a *captureApp) deploy(want result.Outcome) *result.Stack {
 	a.T.Helper()
 	a.Settle()
 	a.ClearLog()
@@ -58,27 +58,27 @@ func (a *snapshotApp) deploy(want result.Outcome) *result.Stack {
 	return st
 }
 
-func (a *snapshotApp) plan() *plan.Plan {
+func (a *captureApp) plan() *plan.Plan {
 	opt := a.options
 	opt.DryRun = true
 	return a.Process().DeployWith(opt).Plan
 }
 
-func (a *snapshotApp) wantPlanned(want plan.Action) {
+func (a *captureApp) wantPlanned(want plan.Action) {
 	a.T.Helper()
-	if got := a.plan().Change(hashedSnapshot).Action; got != want {
-		a.T.Errorf("the snapshot's action is %s, want %s", got, want)
+	if got := a.plan().Change(hashedCapture).Action; got != want {
+		a.T.Errorf("the capture's action is %s, want %s", got, want)
 	}
 }
 
-func (a *snapshotApp) wantAtRest() {
+func (a *captureApp) wantAtRest() {
 	a.T.Helper()
 	if a.plan().Changed() || strings.Contains(a.Object(enginetest.SlowKey+"state.json"), capturedHash) {
 		a.T.Errorf("want no planned change and no stored hash\n%s", &a.Output)
 	}
 }
 
-func (a *snapshotApp) served() strict.Snapshot {
+func (a *captureApp) served() strict.Capture {
 	a.T.Helper()
 	s, ok := a.Served(*a.IDOf("Api"), "prod")
 	if !ok {
@@ -87,14 +87,14 @@ func (a *snapshotApp) served() strict.Snapshot {
 	return s
 }
 
-func (a *snapshotApp) wantServed(text string) {
+func (a *captureApp) wantServed(text string) {
 	a.T.Helper()
 	if got := fmt.Sprint(a.served()); !strings.Contains(got, text) {
 		a.T.Errorf("the stage serves %s, want %s\n%s", got, text, &a.Output)
 	}
 }
 
-func (a *snapshotApp) wantDeployments(n int) {
+func (a *captureApp) wantDeployments(n int) {
 	a.T.Helper()
 	out := enginetest.Must(apigateway.NewFromConfig(a.LenientConfig()).GetDeployments(a.T.Context(), &apigateway.GetDeploymentsInput{RestApiId: a.IDOf("Api")}))
 	if len(out.Items) != n {
@@ -103,7 +103,7 @@ func (a *snapshotApp) wantDeployments(n int) {
 }
 
 // liveVariables returns the environment of the version that the alias points to.
-func (a *snapshotApp) liveVariables() map[string]string {
+func (a *captureApp) liveVariables() map[string]string {
 	ctx, c := a.T.Context(), lambda.NewFromConfig(a.LenientConfig())
 	alias := enginetest.Must(c.GetAlias(ctx, &lambda.GetAliasInput{FunctionName: a.IDOf("Fn"), Name: new("live")}))
 	return enginetest.Must(c.GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: a.IDOf("Fn"), Qualifier: alias.FunctionVersion})).Configuration.Environment.Variables
@@ -130,13 +130,13 @@ func functionWith(properties string) string {
 }
 
 func aliasedFunction(variables string) string {
-	return functionWith(`"Environment": {"Variables": {`+variables+`}}`) + "," + declareAWS(hashedSnapshot, "Lambda::Version", `"FunctionName": {"Ref": "Fn"}`) + "," +
-		declareAWS("Live", "Lambda::Alias", `"Name": "live", "FunctionName": {"Ref": "Fn"}, "FunctionVersion": {"Fn::GetAtt": ["`+hashedSnapshot+`", "Version"]}`)
+	return functionWith(`"Environment": {"Variables": {`+variables+`}}`) + "," + declareAWS(hashedCapture, "Lambda::Version", `"FunctionName": {"Ref": "Fn"}`) + "," +
+		declareAWS("Live", "Lambda::Alias", `"Name": "live", "FunctionName": {"Ref": "Fn"}, "FunctionVersion": {"Fn::GetAtt": ["`+hashedCapture+`", "Version"]}`)
 }
 
 func failingAfter(id string) string { return strings.TrimPrefix(enginetest.FailingResource(id), ",") }
 
-func TestSnapshotOfAPIFollowsAParameter(t *testing.T) {
+func TestCaptureOfAPIFollowsAParameter(t *testing.T) {
 	policy := func(network string) string {
 		return `, "Policy": {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "execute-api:Invoke", "Resource": "*",
 			"Condition": {"IpAddress": {"aws:SourceIp": [` + network + `]}}}]}`
@@ -148,8 +148,8 @@ func TestSnapshotOfAPIFollowsAParameter(t *testing.T) {
 		"in a condition between values": {apiWithMethod(policy(`{"Fn::If": ["IsOld", "0.0.0.0/0", "192.0.2.0/24"]}`), fixedURL), "192.0.2.0/24"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := newSnapshotApp(t)
-			a.declare(tt.api, stagedDeployment(hashedSnapshot, ""))
+			a := newCaptureApp(t)
+			a.declare(tt.api, stagedDeployment(hashedCapture, ""))
 			a.deploy(result.Success)
 			a.wantAtRest()
 			a.setHost("new")
@@ -162,14 +162,14 @@ func TestSnapshotOfAPIFollowsAParameter(t *testing.T) {
 	}
 }
 
-func TestSnapshotOfAPILeavesAReplacedFunctionBeforeItsDeletion(t *testing.T) {
-	a := newSnapshotApp(t)
-	a.declare(functionWith(`"FunctionName": "first"`), stagedDeployment(hashedSnapshot, ""),
+func TestCaptureOfAPILeavesAReplacedFunctionBeforeItsDeletion(t *testing.T) {
+	a := newCaptureApp(t)
+	a.declare(functionWith(`"FunctionName": "first"`), stagedDeployment(hashedCapture, ""),
 		apiWithMethod("", `{"Fn::Join": ["", ["https://example.com/", {"Fn::GetAtt": ["Fn", "Arn"]}]]}`))
 	a.deploy(result.Success)
 	a.Edit(`"first"`, `"second"`)
 	cause := plan.CapturedValue{LogicalID: "Get", Property: "Integration", Source: plan.Reference{LogicalID: "Fn", Attribute: "Arn"}, Unknown: true}
-	if c := a.plan().Change(hashedSnapshot); c.Action != plan.MayReplace || !slices.Equal(c.Renewal.Values, []plan.CapturedValue{cause}) {
+	if c := a.plan().Change(hashedCapture); c.Action != plan.MayReplace || !slices.Equal(c.Renewal.Values, []plan.CapturedValue{cause}) {
 		t.Errorf("got %s for %+v, want a possible replacement for the function's ARN", c.Action, c.Renewal)
 	}
 	a.deploy(result.Success)
@@ -184,9 +184,9 @@ func TestSnapshotOfAPILeavesAReplacedFunctionBeforeItsDeletion(t *testing.T) {
 	a.wantAtRest()
 }
 
-func TestSnapshotStaysIfAnUnknownValueTurnsOutTheSame(t *testing.T) {
-	a := newSnapshotApp(t)
-	a.declare(declareAWS("Topic", "SNS::Topic", `"TopicName": {"Ref": "Host"}`), stagedDeployment(hashedSnapshot, ""),
+func TestCaptureStaysIfAnUnknownValueTurnsOutTheSame(t *testing.T) {
+	a := newCaptureApp(t)
+	a.declare(declareAWS("Topic", "SNS::Topic", `"TopicName": {"Ref": "Host"}`), stagedDeployment(hashedCapture, ""),
 		apiWithMethod("", `{"Fn::Join": ["", ["https://example.com/", {"Fn::Select": [3, {"Fn::Split": [":", {"Ref": "Topic"}]}]}]]}`))
 	a.deploy(result.Success)
 	a.setHost("new")
@@ -197,8 +197,8 @@ func TestSnapshotStaysIfAnUnknownValueTurnsOutTheSame(t *testing.T) {
 	a.wantAtRest()
 }
 
-func TestSnapshotIsLeftAlone(t *testing.T) {
-	api, staged := apiWithMethod("", hostURL), stagedDeployment(hashedSnapshot, "")
+func TestCaptureIsLeftAlone(t *testing.T) {
+	api, staged := apiWithMethod("", hostURL), stagedDeployment(hashedCapture, "")
 	for name, tt := range map[string]struct {
 		app, added, outputs string
 		edit                [2]string // made instead of a new Host
@@ -206,12 +206,12 @@ func TestSnapshotIsLeftAlone(t *testing.T) {
 		"without a hash in its logical ID": {app: api + "," + stagedDeployment("Pinned0123ABCD", "")},
 		"beside a hashed deployment":       {app: api + "," + staged + "," + apiDeployment(hashedSibling, "")},
 		"beside a new deployment":          {app: api + "," + staged, added: "," + apiDeployment("Next", "")},
-		"if it is exported":                {app: api + "," + staged, outputs: `"Id": {"Value": {"Ref": "` + hashedSnapshot + `"}, "Export": {"Name": "id"}}`},
+		"if it is exported":                {app: api + "," + staged, outputs: `"Id": {"Value": {"Ref": "` + hashedCapture + `"}, "Export": {"Name": "id"}}`},
 		"after a literal edit":             {app: api + "," + staged, edit: [2]string{`"IntegrationHttpMethod": "GET"`, `"IntegrationHttpMethod": "PUT"`}},
 		"after a new description":          {app: apiWithMethod(`, "Description": {"Ref": "Host"}`, `"https://example.com"`) + "," + staged},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := newSnapshotApp(t)
+			a := newCaptureApp(t)
 			a.outputs = tt.outputs
 			a.declare(tt.app)
 			a.deploy(result.Success)
@@ -231,12 +231,12 @@ func TestSnapshotIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestSnapshotOfANestedStackFollowsUnlessItsParentExportsIt(t *testing.T) {
+func TestCaptureOfANestedStackFollowsUnlessItsParentExportsIt(t *testing.T) {
 	for export, want := range map[string]int{"": 1, `, "Export": {"Name": "id"}`: 0} {
 		t.Run(fmt.Sprint(want, " new deployments"), func(t *testing.T) {
-			a := newSnapshotApp(t)
-			a.Write("nested.json", `{"Parameters": {"Host": {"Type": "String"}}, "Outputs": {"Id": {"Value": {"Ref": "`+hashedSnapshot+`"}}},
-				"Resources": {`+apiWithMethod("", hostURL)+","+stagedDeployment(hashedSnapshot, "")+`}}`)
+			a := newCaptureApp(t)
+			a.Write("nested.json", `{"Parameters": {"Host": {"Type": "String"}}, "Outputs": {"Id": {"Value": {"Ref": "`+hashedCapture+`"}}},
+				"Resources": {`+apiWithMethod("", hostURL)+","+stagedDeployment(hashedCapture, "")+`}}`)
 			a.outputs = `"Id": {"Value": {"Fn::GetAtt": ["N", "Outputs.Id"]}` + export + `}`
 			a.declare(`"N": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "nested.json"},
 				"Properties": {"TemplateURL": "https://example.com/nested.json", "Parameters": {"Host": {"Ref": "Host"}}}}`)
@@ -251,9 +251,9 @@ func TestSnapshotOfANestedStackFollowsUnlessItsParentExportsIt(t *testing.T) {
 }
 
 // The CDK's retainDeployments sets no UpdateReplacePolicy.
-func TestSnapshotIsRetainedByItsDeletionPolicy(t *testing.T) {
-	a := newSnapshotApp(t)
-	a.declare(apiWithMethod("", hostURL), stagedDeployment(hashedSnapshot, `"DeletionPolicy": "Retain",`))
+func TestCaptureIsRetainedByItsDeletionPolicy(t *testing.T) {
+	a := newCaptureApp(t)
+	a.declare(apiWithMethod("", hostURL), stagedDeployment(hashedCapture, `"DeletionPolicy": "Retain",`))
 	a.deploy(result.Success)
 	a.setHost("new")
 	a.deploy(result.Success)
@@ -262,13 +262,13 @@ func TestSnapshotIsRetainedByItsDeletionPolicy(t *testing.T) {
 	a.wantAtRest()
 }
 
-func TestSnapshotThatNamesItsStageMovesIt(t *testing.T) {
-	a := newSnapshotApp(t)
-	app := apiWithMethod("", hostURL) + "," + strings.Replace(apiDeployment(hashedSnapshot, ""), `"RestApiId"`, `"StageName": "prod", "RestApiId"`, 1)
+func TestCaptureThatNamesItsStageMovesIt(t *testing.T) {
+	a := newCaptureApp(t)
+	app := apiWithMethod("", hostURL) + "," + strings.Replace(apiDeployment(hashedCapture, ""), `"RestApiId"`, `"StageName": "prod", "RestApiId"`, 1)
 	a.declare(app)
 	a.deploy(result.Success)
 	a.setHost("new")
-	a.declare(app, failingAfter(hashedSnapshot))
+	a.declare(app, failingAfter(hashedCapture))
 	a.deploy(result.Failed)
 	a.wantServed("old.example.com")
 	a.declare(app)
@@ -277,20 +277,20 @@ func TestSnapshotThatNamesItsStageMovesIt(t *testing.T) {
 	a.wantDeployments(1)
 }
 
-func TestSnapshotAfterAnUnfinishedRenewal(t *testing.T) {
-	app := apiWithMethod("", hostURL) + "," + stagedDeployment(hashedSnapshot, "")
-	stops := map[string]func(*snapshotApp){
-		"a failure before the deployment": func(a *snapshotApp) {
+func TestCaptureAfterAnUnfinishedRenewal(t *testing.T) {
+	app := apiWithMethod("", hostURL) + "," + stagedDeployment(hashedCapture, "")
+	stops := map[string]func(*captureApp){
+		"a failure before the deployment": func(a *captureApp) {
 			defer a.RemoveFault(a.AddFault(sandbox.Fault{Action: "CreateDeployment", Status: 400, Code: "BadRequestException"}))
 			a.options.NoRollback = true
 			a.deploy(result.Failed)
 		},
-		"a failure after the switch": func(a *snapshotApp) {
+		"a failure after the switch": func(a *captureApp) {
 			a.declare(app, failingAfter("Stage"))
 			a.options.NoRollback = true
 			a.deploy(result.Failed)
 		},
-		"a rollback": func(a *snapshotApp) {
+		"a rollback": func(a *captureApp) {
 			a.declare(app, failingAfter("Stage"))
 			if !a.deploy(result.Failed).RolledBack {
 				a.T.Errorf("want a complete rollback\n%s", &a.Output)
@@ -298,17 +298,17 @@ func TestSnapshotAfterAnUnfinishedRenewal(t *testing.T) {
 			a.wantServed("old.example.com")
 			a.wantDeployments(1)
 		},
-		"a cancel": func(a *snapshotApp) {
+		"a cancel": func(a *captureApp) {
 			a.CancelAt("CreateDeployment", func(p *enginetest.Process) *result.Stack { return p.DeployWith(a.options) })
 		},
-		"a kill": func(a *snapshotApp) {
+		"a kill": func(a *captureApp) {
 			a.KillAfter("CreateDeployment", func() *result.Stack { return a.Process().DeployWith(a.options) })
 		},
 	}
 	for name, stop := range stops {
 		for _, next := range []string{"old", "new", "third"} {
 			t.Run(name+", then the "+next+" value", func(t *testing.T) {
-				a := newSnapshotApp(t)
+				a := newCaptureApp(t)
 				a.declare(app)
 				a.deploy(result.Success)
 				a.setHost("new")
@@ -327,8 +327,8 @@ func TestSnapshotAfterAnUnfinishedRenewal(t *testing.T) {
 	}
 }
 
-func TestSnapshotOfFunctionLeavesAReplacedTopic(t *testing.T) {
-	a := newSnapshotApp(t)
+func TestCaptureOfFunctionLeavesAReplacedTopic(t *testing.T) {
+	a := newCaptureApp(t)
 	a.options.Parameters["Token"] = "first-secret-value"
 	a.declare(declareAWS("Topic", "SNS::Topic", `"TopicName": {"Ref": "Host"}`), aliasedFunction(`"TOPIC": {"Ref": "Topic"}, "TOKEN": {"Ref": "Token"}`))
 	a.deploy(result.Success)
@@ -344,8 +344,8 @@ func TestSnapshotOfFunctionLeavesAReplacedTopic(t *testing.T) {
 	a.wantAtRest()
 }
 
-func TestSnapshotIgnoresSecrets(t *testing.T) {
-	a := newSnapshotApp(t)
+func TestCaptureIgnoresSecrets(t *testing.T) {
+	a := newCaptureApp(t)
 	a.declare(aliasedFunction(`"HOST": {"Ref": "Host"}, "TOKEN": {"Ref": "Token"}`))
 	for _, token := range []string{"first-secret-value", "second-secret-value"} {
 		a.options.Parameters["Token"] = token
@@ -359,7 +359,7 @@ func TestSnapshotIgnoresSecrets(t *testing.T) {
 }
 
 // storePlaintext puts a token into the function's state, as a tool would that does not mask it.
-func (a *snapshotApp) storePlaintext(token string) {
+func (a *captureApp) storePlaintext(token string) {
 	record := a.SavedState()
 	row := record.Row("Fn")
 	row.Properties.Set("Environment", value.NewObject("Variables", value.NewObject("HOST", "old", "TOKEN", token)))
@@ -368,13 +368,13 @@ func (a *snapshotApp) storePlaintext(token string) {
 }
 
 // failRenewal returns the hash that a deploy with a new Host stores before it fails.
-func (a *snapshotApp) failRenewal() string {
+func (a *captureApp) failRenewal() string {
 	a.T.Helper()
 	defer a.RemoveFault(a.AddFault(sandbox.Fault{Action: "UpdateFunctionConfiguration", Status: 400, Code: "InvalidParameterValueException"}))
 	a.setHost("new")
 	a.options.NoRollback = true
 	a.deploy(result.Failed)
-	hash := a.SavedState().Row(hashedSnapshot).Attributes.String(capturedHash)
+	hash := a.SavedState().Row(hashedCapture).Attributes.String(capturedHash)
 	if hash == "" {
 		a.T.Fatal("no hash is stored")
 	}
@@ -382,8 +382,8 @@ func (a *snapshotApp) failRenewal() string {
 }
 
 // If the hash is the same for two secrets, it cannot confirm a guess.
-func TestSnapshotHashDoesNotDependOnASecret(t *testing.T) {
-	a := newSnapshotApp(t)
+func TestCaptureHashDoesNotDependOnASecret(t *testing.T) {
+	a := newCaptureApp(t)
 	a.declare(aliasedFunction(`"HOST": {"Ref": "Host"}, "TOKEN": {"Ref": "Token"}`))
 	hashes := map[string]bool{}
 	for i, token := range []string{"first-secret-value", "second-secret-value", "third-secret-value"} {
@@ -400,8 +400,8 @@ func TestSnapshotHashDoesNotDependOnASecret(t *testing.T) {
 	}
 }
 
-func TestSnapshotHashIsScrubbedWithAValueThatBecomesSecret(t *testing.T) {
-	a := newSnapshotApp(t)
+func TestCaptureHashIsScrubbedWithAValueThatBecomesSecret(t *testing.T) {
+	a := newCaptureApp(t)
 	a.options.Parameters["Token"] = "first-secret-value"
 	a.declare(aliasedFunction(`"HOST": {"Ref": "Host"}, "TOKEN": {"Ref": "Token"}`))
 	a.Edit(`"NoEcho": true`, `"NoEcho": false`)

@@ -13,8 +13,8 @@ import (
 	"github.com/org/cdkd-action/internal/testutil/tier"
 )
 
-// A snapshot can be restored repeatedly, after any changes.
-func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
+// A backup can be restored repeatedly, after any changes.
+func TestBackupCanBeRestoredRepeatedly(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	ctx := t.Context()
 	s, err := sandbox.Start(ctx, sandbox.Options{Upstream: sandbox.Moto})
@@ -65,15 +65,15 @@ func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	snapshot := func() *sandbox.Snapshot {
+	backup := func() *sandbox.Backup {
 		t.Helper()
-		kept, err := s.Snapshot(ctx)
+		kept, err := s.Backup(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return kept
 	}
-	restore := func(to *sandbox.Snapshot) {
+	restore := func(to *sandbox.Backup) {
 		t.Helper()
 		if err := s.Restore(ctx, to); err != nil {
 			t.Fatal(err)
@@ -81,9 +81,9 @@ func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
 	}
 	s.S3.AddBucket("some-bucket", "us-east-1", "")
 	add("a")
-	one := snapshot()
+	one := backup()
 	add("b")
-	two := snapshot()
+	two := backup()
 	want("a", "b")
 	add("c")
 	for range 2 {
@@ -100,13 +100,13 @@ func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
 	}
 }
 
-func TestSnapshotFailsWithKumoEmulator(t *testing.T) {
+func TestBackupFailsWithKumoEmulator(t *testing.T) {
 	s, err := sandbox.Start(context.Background(), sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if _, err := s.Snapshot(t.Context()); err == nil {
-		t.Error("want an error for a snapshot of kumo")
+	if _, err := s.Backup(t.Context()); err == nil {
+		t.Error("want an error for a backup of kumo")
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/s3"
 )
 
-// A Snapshot is a copy of an account's contents. Restoring it takes milliseconds.
-type Snapshot struct {
+// A Backup is a copy of an account's contents. Restoring it takes milliseconds.
+type Backup struct {
 	s3      *s3.Server
 	control *cloudcontrol.Server
 	// moto is an idle process that Restore forks. It is nil if the sandbox has no upstream
@@ -24,18 +24,18 @@ type Snapshot struct {
 	tokens    map[string]tokenUse
 }
 
-// Snapshot copies the account's contents. Kumo is not supported. No call or Cloud Control operation
+// Backup copies the account's contents. Kumo is not supported. No call or Cloud Control operation
 // may be in progress.
-func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
+func (s *Sandbox) Backup(ctx context.Context) (*Backup, error) {
 	if s.kind == Kumo {
-		return nil, errors.New("snapshot: kumo cannot be copied, use moto")
+		return nil, errors.New("backup: kumo cannot be copied, use moto")
 	}
 	control, err := s.CloudControl.Clone()
 	if err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
-	kept := &Snapshot{
+	kept := &Backup{
 		s3: s.S3.Clone(), control: control, moto: s.upstream,
 		functions: maps.Clone(s.functions), mirrored: maps.Clone(s.mirrored), tokens: maps.Clone(s.tokens),
 	}
@@ -54,9 +54,9 @@ func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
 	return kept, nil
 }
 
-// Restore resets the account to a snapshot, which can be reused, and clears the log, faults and
+// Restore resets the account to a backup, which can be reused, and clears the log, faults and
 // latencies. It assigns new servers to the fields S3 and CloudControl. No call may be in flight.
-func (s *Sandbox) Restore(ctx context.Context, to *Snapshot) error {
+func (s *Sandbox) Restore(ctx context.Context, to *Backup) error {
 	if to.moto != nil {
 		fresh, err := to.moto.fork(ctx)
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 )
 
 // A run can end after it has changed a method, but before it has renewed the API's deployment. The next plan
-// then has no change of that method. A deploy therefore first stores a hash of what the snapshot captured, and
-// the snapshot is outdated while state has other values. Unlike a flag, the hash is right after a rollback too.
+// then has no change of that method. A deploy therefore first stores a hash of the capture's content, and
+// the capture is outdated while state has other values. Unlike a flag, the hash is right after a rollback too.
 
 const (
 	capturedAttribute = "cdkd-action:captured"
@@ -22,8 +22,8 @@ const (
 	forgottenHash = "unknown"
 )
 
-// MarkSnapshots saves a hash of what the snapshots that the plan renews have captured. Call it before any change.
-func (p *Plan) MarkSnapshots() error {
+// MarkCaptures saves a hash of the content of each capture that the plan renews. Call it before any change.
+func (p *Plan) MarkCaptures() error {
 	var marks []inventory.Transition
 	for _, c := range p.Plan.Changes {
 		row := p.stack.Inventory.Row(c.LogicalID)
@@ -41,9 +41,9 @@ func (p *Plan) MarkSnapshots() error {
 	return p.stack.State.FlushOrFail()
 }
 
-// UnmarkSnapshots drops the hashes that a successful deploy no longer needs, and reports whether there were any.
+// UnmarkCaptures drops the hashes that a successful deploy no longer needs, and reports whether there were any.
 // They would otherwise be outdated by changes that need no renewal, such as a new stored form of a secret.
-func (p *Plan) UnmarkSnapshots() (changed bool) {
+func (p *Plan) UnmarkCaptures() (changed bool) {
 	for _, r := range p.input.Desired {
 		row := p.stack.Inventory.Row(r.LogicalID)
 		if row == nil || !row.Attributes.Has(capturedAttribute) {
@@ -60,8 +60,8 @@ func (p *Plan) UnmarkSnapshots() (changed bool) {
 	return changed
 }
 
-// ForgetCaptured erases a snapshot's hash, so that it cannot confirm a guess of a value that has since been
-// declared secret. The next deploy renews the snapshot. It reports whether row, which may be nil, had a hash.
+// ForgetCaptured erases a capture's hash, so that it cannot confirm a guess of a value that has since been
+// declared secret. The next deploy renews the capture. It reports whether row, which may be nil, had a hash.
 func ForgetCaptured(row *state.Resource) bool {
 	if row == nil || !row.Attributes.Has(capturedAttribute) || row.Attributes.String(capturedAttribute) == forgottenHash {
 		return false
@@ -80,22 +80,22 @@ func (p *Plan) decideRenewal(c *plan.Change) plan.Renewal {
 	return plan.Renewal{Overdue: c.Renewal.Planned() && p.isOutdated(p.desired(c.LogicalID))}
 }
 
-// isOutdated reports whether a snapshot has a hash, and state has other values than the snapshot captured.
-func (p *Plan) isOutdated(snapshot plan.Resource) bool {
-	row := p.stack.Inventory.Row(snapshot.LogicalID)
-	return row != nil && row.Attributes.Has(capturedAttribute) && row.Attributes.String(capturedAttribute) != p.hashOfCaptured(snapshot)
+// isOutdated reports whether a capture has a hash, and state has other values than it captured.
+func (p *Plan) isOutdated(capture plan.Resource) bool {
+	row := p.stack.Inventory.Row(capture.LogicalID)
+	return row != nil && row.Attributes.Has(capturedAttribute) && row.Attributes.String(capturedAttribute) != p.hashOfCaptured(capture)
 }
 
-// hashOfCaptured hashes the values that state now has for what a snapshot captures, except for secrets.
-func (p *Plan) hashOfCaptured(snapshot plan.Resource) string {
+// hashOfCaptured hashes the values that state now has for the content of a capture, except for secrets.
+func (p *Plan) hashOfCaptured(capture plan.Resource) string {
 	all := &value.Object{}
-	for _, part := range p.capturedBy(snapshot) {
+	for _, part := range p.capturedBy(capture) {
 		row := p.stack.Inventory.Row(part.LogicalID)
 		if row == nil {
 			continue
 		}
 		for name, v := range row.Properties.All() {
-			if catalog.Of(snapshot.Type).Captures.Has(part.Type, name) {
+			if catalog.Of(capture.Type).Captures.Has(part.Type, name) {
 				addPublicValues(all, part.Type+" "+row.PhysicalID+" "+name, v, part.Properties.Value(name))
 			}
 		}

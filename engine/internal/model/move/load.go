@@ -17,9 +17,9 @@ import (
 	"github.com/org/cdkd-action/internal/stackname"
 )
 
-// A Snapshot is an [Edit], a set of resource moves and their state writes, together with the ETags
+// A LoadedEdit is an [Edit], a set of resource moves and their state writes, together with the ETags
 // of the state files from which the Edit was computed.
-type Snapshot struct {
+type LoadedEdit struct {
 	*Edit
 	App   App
 	ETags map[string]state.ETag
@@ -29,33 +29,33 @@ type Snapshot struct {
 
 // Load reads the state and computes the edit that applies the app's mapping. The edit also
 // completes or cancels the interrupted moves of the stacks named in extra. Load writes nothing.
-func Load(ctx context.Context, store *state.Store, app App, extra []string) (*Snapshot, error) {
-	s := &Snapshot{App: app, ETags: map[string]state.ETag{}, store: store}
-	records, err := s.read(ctx, append(app.Stacks(), extra...))
+func Load(ctx context.Context, store *state.Store, app App, extra []string) (*LoadedEdit, error) {
+	e := &LoadedEdit{App: app, ETags: map[string]state.ETag{}, store: store}
+	records, err := e.read(ctx, append(app.Stacks(), extra...))
 	if err != nil {
 		return nil, err
 	}
-	if s.Edit, err = Resolve(app, records); err != nil {
+	if e.Edit, err = Resolve(app, records); err != nil {
 		return nil, err
 	}
-	if err := s.checkUnconfirmed(ctx); err != nil {
+	if err := e.checkUnconfirmed(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.checkVacant(ctx); err != nil {
+	if err := e.checkVacant(ctx); err != nil {
 		return nil, err
 	}
-	err = readEach(s.Locks(), func(_ int, name string) error {
-		return cmp.Or(s.stack(name).Own(s.After[name]), s.checkIdle(ctx, name, records[name]))
+	err = readEach(e.Locks(), func(_ int, name string) error {
+		return cmp.Or(e.stack(name).Own(e.After[name]), e.checkIdle(ctx, name, records[name]))
 	})
 	if err != nil {
 		return nil, err
 	}
-	return s, nil
+	return e, nil
 }
 
 // read returns the state of the named stacks, their parents, and the other sides of their interrupted
-// moves. It sets s.ETags.
-func (s *Snapshot) read(ctx context.Context, queue []string) (Records, error) {
+// moves. It sets e.ETags.
+func (e *LoadedEdit) read(ctx context.Context, queue []string) (Records, error) {
 	records := Records{}
 	for len(queue) > 0 {
 		var names []string
@@ -66,7 +66,7 @@ func (s *Snapshot) read(ctx context.Context, queue []string) (Records, error) {
 		}
 		found, etags := make([]*state.Record, len(names)), make([]state.ETag, len(names))
 		err := readEach(names, func(i int, name string) (err error) {
-			found[i], etags[i], err = s.stack(name).Read(ctx)
+			found[i], etags[i], err = e.stack(name).Read(ctx)
 			return err
 		})
 		if err != nil {
@@ -74,7 +74,7 @@ func (s *Snapshot) read(ctx context.Context, queue []string) (Records, error) {
 		}
 		queue = nil
 		for i, name := range names {
-			records[name], s.ETags[name] = found[i], etags[i]
+			records[name], e.ETags[name] = found[i], etags[i]
 			for _, m := range Interrupted(name, found[i]) {
 				queue = append(queue, m.From.Stack, m.To.Stack)
 			}
@@ -83,7 +83,7 @@ func (s *Snapshot) read(ctx context.Context, queue []string) (Records, error) {
 			}
 		}
 		if names != nil {
-			queue = append(queue, s.App.neededForRenames(records)...)
+			queue = append(queue, e.App.neededForRenames(records)...)
 		}
 	}
 	return records, nil
@@ -98,27 +98,27 @@ func readEach(stacks []string, read func(i int, stack string) error) error {
 	return cmp.Or(errs...)
 }
 
-// Completes reports whether applying s has the same result as applying earlier, a snapshot that was
-// loaded before it. s may have fewer moves, because another run may have applied some or all of
+// Completes reports whether applying e has the same result as applying earlier, an edit that was
+// loaded before it. e may have fewer moves, because another run may have applied some or all of
 // them in the meantime.
-func (s *Snapshot) Completes(earlier *Snapshot) bool {
+func (e *LoadedEdit) Completes(earlier *LoadedEdit) bool {
 	locks := earlier.Locks()
-	return !slices.ContainsFunc(s.Locks(), func(name string) bool { return !slices.Contains(locks, name) }) &&
-		!slices.ContainsFunc(s.Moves, func(m plan.Move) bool { return !slices.Contains(earlier.Moves, m) }) &&
+	return !slices.ContainsFunc(e.Locks(), func(name string) bool { return !slices.Contains(locks, name) }) &&
+		!slices.ContainsFunc(e.Moves, func(m plan.Move) bool { return !slices.Contains(earlier.Moves, m) }) &&
 		!slices.ContainsFunc(earlier.Moves, func(m plan.Move) bool {
-			applied := s.After.vacated(m.From) && s.After[m.From.Stack].MovedTo.String(m.From.LogicalID) == m.To.String()
-			return !applied && !slices.Contains(s.Moves, m)
+			applied := e.After.vacated(m.From) && e.After[m.From.Stack].MovedTo.String(m.From.LogicalID) == m.To.String()
+			return !applied && !slices.Contains(e.Moves, m)
 		})
 }
 
-// SameResult reports whether two snapshots leave a stack with the same resources and outputs.
-func (s *Snapshot) SameResult(other *Snapshot, stack string) bool {
-	a, b := s.After[stack], other.After[stack]
-	if a == nil || b == nil {
-		return a == b
+// SameResult reports whether two edits leave a stack with the same resources and outputs.
+func (e *LoadedEdit) SameResult(other *LoadedEdit, stack string) bool {
+	ours, theirs := e.After[stack], other.After[stack]
+	if ours == nil || theirs == nil {
+		return ours == theirs
 	}
-	return value.JSON(a.Outputs) == value.JSON(b.Outputs) &&
-		maps.EqualFunc(a.Resources, b.Resources, func(a, b *state.Resource) bool { return a.PhysicalID == b.PhysicalID && staterow.SameDeclaration(a, b) })
+	return value.JSON(ours.Outputs) == value.JSON(theirs.Outputs) &&
+		maps.EqualFunc(ours.Resources, theirs.Resources, func(a, b *state.Resource) bool { return a.PhysicalID == b.PhysicalID && staterow.SameDeclaration(a, b) })
 }
 
 // Interrupted returns the moves that a stack's state marks as in progress. Only From and To are
@@ -136,33 +136,33 @@ func Interrupted(stack string, r *state.Record) (moves []plan.Move) {
 	return moves
 }
 
-func (s *Snapshot) stack(name string) *state.Stack { return s.store.Stack(name, s.App.Region) }
+func (e *LoadedEdit) stack(name string) *state.Stack { return e.store.Stack(name, e.App.Region) }
 
 // checkIdle rejects the move of a resource on which an earlier run left unfinished work, such as a
 // pending operation. That work is stored by logical ID, so resuming it or rolling it back could
 // delete the moved resource.
-func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Record) error {
-	busy, canRollBack, err := unfinished(ctx, s.stack(stack), s.After[stack])
+func (e *LoadedEdit) checkIdle(ctx context.Context, stack string, before *state.Record) error {
+	busy, canRollBack, err := unfinished(ctx, e.stack(stack), e.After[stack])
 	if err != nil {
 		return err
 	}
-	for _, r := range s.Begun {
+	for _, r := range e.Begun {
 		if stackname.Within(stack, r.From) && (busy != nil || keepsOldResources(before)) {
-			next := cmp.Or(s.holdRemedy(r.From), deployAsBefore("rename", r.From))
+			next := cmp.Or(e.holdRemedy(r.From), deployAsBefore("rename", r.From))
 			return r.refuse("an earlier run left unfinished work in "+stack, next)
 		}
 	}
-	for _, m := range s.started {
+	for _, m := range e.started {
 		for _, l := range []plan.Location{m.From, m.To} {
 			for more := true; more; l, more = parent(l.Stack) {
 				if l.Stack == stack && slices.Contains(busy, l.LogicalID) {
 					next := deployAsBefore("move", l.TopStack())
-					if held := s.holdRemedy(l.TopStack()); held != "" {
+					if held := e.holdRemedy(l.TopStack()); held != "" {
 						next = held
 					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 {
 						// The stack's first deploy never finished. Deploying the app as it was before
 						// the move may not help, because that version may not have this stack.
-						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Code(advice.Command("state destroy", stack, "--stack-region", s.App.Region))
+						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Code(advice.Command("state destroy", stack, "--stack-region", e.App.Region))
 					} else if canRollBack {
 						next = "roll back stack " + l.TopStack() + " or " + next
 					}
@@ -186,9 +186,9 @@ func keepsOldResources(r *state.Record) bool {
 
 // holdRemedy tells the user how to finish the deletes that a stack has postponed because other
 // stacks use the resources. It returns "" if there are none.
-func (s *Snapshot) holdRemedy(stack string) string {
+func (e *LoadedEdit) holdRemedy(stack string) string {
 	var consumers []string
-	for _, c := range cmp.Or(s.After[stack], &state.Record{}).CleanupAwaits {
+	for _, c := range cmp.Or(e.After[stack], &state.Record{}).CleanupAwaits {
 		consumers = append(consumers, c.Name)
 	}
 	if consumers == nil {
@@ -200,10 +200,10 @@ func (s *Snapshot) holdRemedy(stack string) string {
 // checkUnconfirmed rejects a mapping entry whose source is not in state but may have been created
 // by an interrupted run. If the deploy continued and found that data store, it would delete the
 // store instead of moving it.
-func (s *Snapshot) checkUnconfirmed(ctx context.Context) error {
-	for _, entry := range s.absent {
+func (e *LoadedEdit) checkUnconfirmed(ctx context.Context) error {
+	for _, entry := range e.absent {
 		from := entry.From
-		busy, _, err := unfinished(ctx, s.stack(from.Stack), s.After[from.Stack])
+		busy, _, err := unfinished(ctx, e.stack(from.Stack), e.After[from.Stack])
 		if err != nil {
 			return err
 		}
@@ -216,15 +216,15 @@ func (s *Snapshot) checkUnconfirmed(ctx context.Context) error {
 
 // checkVacant rejects a rename whose old stack has no resource in state, but may have some from an interrupted
 // run. The new stack would create them again.
-func (s *Snapshot) checkVacant(ctx context.Context) error {
-	stacks := slices.DeleteFunc(slices.Sorted(maps.Keys(s.After)), func(name string) bool { return s.vacant.Stack(name) == name })
+func (e *LoadedEdit) checkVacant(ctx context.Context) error {
+	stacks := slices.DeleteFunc(slices.Sorted(maps.Keys(e.After)), func(name string) bool { return e.vacant.Stack(name) == name })
 	return readEach(stacks, func(_ int, name string) error {
-		busy, _, err := unfinished(ctx, s.stack(name), s.After[name])
+		busy, _, err := unfinished(ctx, e.stack(name), e.After[name])
 		if busy == nil {
 			return err
 		}
 		old := stackname.Top(name)
-		return Rename{old, s.vacant.Stack(old)}.refuse("an interrupted run may have created resources in "+name, deployAsBefore("rename", old))
+		return Rename{old, e.vacant.Stack(old)}.refuse("an interrupted run may have created resources in "+name, deployAsBefore("rename", old))
 	})
 }
 

@@ -24,8 +24,8 @@ const (
 
 // pageOf maps each marked section to the page that has it.
 var pageOf = map[string]string{
-	"typical": headlinePage, "modeled": headlinePage, "plans": headlinePage, "lambda": headlinePage, "assets": headlinePage,
-	"build": detailPage, "measured": detailPage, "chart": detailPage, "preview chart": detailPage,
+	"typical": headlinePage, "modeled": headlinePage, "plans": headlinePage,
+	"build": detailPage, "measured": detailPage, "lambda": detailPage, "assets": detailPage, "chart": detailPage, "preview chart": detailPage,
 }
 
 // untilLastListed returns the runs of a scenario that its published rows need.

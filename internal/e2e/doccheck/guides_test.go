@@ -22,6 +22,8 @@ const (
 	index = "docs/README.md"
 	// earlierUpgrades continues the changelog, so it is not part of the manual.
 	earlierUpgrades = "docs/earlier-upgrades.md"
+	// differences is generated, and grows with each known difference from CloudFormation.
+	differences = "docs/reference/removed-properties.md"
 )
 
 var (
@@ -48,13 +50,13 @@ func manual(t *testing.T) []string {
 	return slices.Concat(guides(t), glob(t, "README.md", "docs/*.md", "docs/reference/*.md"))
 }
 
-func TestManualHasAtMost43000Words(t *testing.T) {
+func TestManualHasAtMost40000Words(t *testing.T) {
 	total := len(strings.Fields(read(t, "README.md")))
 	err := fs.WalkDir(repository, "docs", func(name string, _ fs.DirEntry, err error) error {
 		if name == "docs/contributing" {
 			return fs.SkipDir
 		}
-		if path.Ext(name) == ".md" && name != earlierUpgrades {
+		if path.Ext(name) == ".md" && name != earlierUpgrades && name != differences {
 			total += len(strings.Fields(read(t, name)))
 		}
 		return err
@@ -63,7 +65,7 @@ func TestManualHasAtMost43000Words(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("%d words", total)
-	if total > 43_000 {
+	if total > 40_000 {
 		t.Errorf("the manual has %d words; shorten it by leaving something out", total)
 	}
 }

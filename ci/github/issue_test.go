@@ -179,6 +179,7 @@ func TestNewAlertsGetOneComment(t *testing.T) {
 func TestManualWorkflowIsLinkedOnlyIfItExists(t *testing.T) {
 	l := newFixture(t)
 	l.env["GITHUB_SERVER_URL"] = "https://github.com"
+	l.env["GITHUB_BASE_REF"] = "Team/dev"
 	l.AddFile(".github/workflows/cdkd-manual.yml")
 	l.AddFile(".github/workflows/cdkd-manual-infra.yml")
 	l.Grant("ghs_issues", githubtest.Actions, githubtest.Permissions{"issues": "write"})
@@ -188,6 +189,10 @@ func TestManualWorkflowIsLinkedOnlyIfItExists(t *testing.T) {
 		{"nightly.yml", "ghs_read", page + "cdkd-manual.yml"},
 		{"cdkd-drift-infra.yml", "ghs_read", page + "cdkd-manual-infra.yml"},
 		{"cdkd-drift-web.yml", "ghs_read", ""},
+		{"cdkd-diff-team-dev.yml", "ghs_read", page + "cdkd-manual.yml"},
+		{"cdkd-diff-team-dev-infra.yml", "ghs_read", page + "cdkd-manual-infra.yml"},
+		{"cdkd-diff-team-dev-web.yml", "ghs_read", ""},
+		{"cdkd-diff-infra.yml", "ghs_read", page + "cdkd-manual-infra.yml"},
 		{"cdkd-drift.yml", "ghs_issues", ""},
 	} {
 		l.env["GITHUB_WORKFLOW_REF"] = repo + "/.github/workflows/" + tt.running + "@refs/heads/main"

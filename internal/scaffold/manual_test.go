@@ -157,9 +157,7 @@ func TestWorkflowsOfTwoEnvironmentsAreShortAndInterpretNoCommand(t *testing.T) {
 			wantText(t, passesCommand.ReplaceAllString(text, ""), "inputs.command", false)
 		}
 		t.Log(lines)
-		// Each step in a subdirectory names it.
-		isTooLong := lines["all"] > 250 && tt.suffix == ""
-		if isTooLong || lines["manual"] > 80 {
+		if lines["all"] > 250 || lines["manual"] > 80 {
 			t.Errorf("got the numbers of lines %v; want at most 250 in all, and 80 in the manual workflow", lines)
 		}
 	}

@@ -29,10 +29,36 @@ func (p project) checkAccounts(code sources, stacks []*assembly.Stack) error {
 	if len(missing) == 0 {
 		return nil
 	}
+	flags := missing
+	if p.opt.Update { // any --account replaces the earlier ones
+		flags = slices.Concat(p.opt.Accounts, missing)
+	}
 	first := stacks[slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return s.AccountID == missing[0] })]
 	return fmt.Errorf("%s is in account %s, for which the workflows would have no role; add --account %s, or select other stacks with --stacks. "+
 		"If the workflows synthesize it for another account, first run cdk synth with their variables and context",
-		printable(first.DisplayName), first.AccountID, strings.Join(missing, " --account "))
+		printable(first.DisplayName), first.AccountID, strings.Join(flags, " --account "))
+}
+
+// accountsWarning says if the jobs get the roles of other accounts than their own, or returns "".
+func (p project) accountsWarning() string {
+	var stacks []*assembly.Stack
+	var unplaced []stage
+	for _, s := range p.stages {
+		stacks = append(stacks, s.stacks...)
+		if s.account == "" && len(s.accounts) > 1 {
+			unplaced = append(unplaced, s)
+		}
+	}
+	named := namedAccounts(stacks)
+	switch {
+	case len(p.opt.Accounts) == 0 && len(named) > 1:
+		return "\nWarning: the stacks are in several accounts, but the workflows have roles in only one.\n" +
+			"Run init --update --account " + strings.Join(named, " --account ") + "\n"
+	case len(p.environments) > 1 && unplaced != nil:
+		return "\nWarning: the jobs of " + describe(unplaced) + " get the deploy role of each of the accounts " + strings.Join(unplaced[0].accounts, ", ") + ".\n" +
+			`To give each only its own, set "account" in each entry in ` + p.environmentsFile() + ", and run init --update.\n"
+	}
+	return ""
 }
 
 // namedAccounts returns the distinct accounts that the stacks name.

@@ -43,10 +43,11 @@ func (p project) unstampedDeploy() string {
 	return text
 }
 
-// deploysOnPush reports whether the existing deploy workflow deploys all of an entry's stacks.
+// deploysOnPush reports whether the existing deploy workflow deploys all of an entry's stacks. One that init has
+// just written has deployed nothing.
 func (p project) deploysOnPush(e environments.Environment) bool {
 	if p.unstampedDeploy() == "" {
-		return slices.Contains(p.deployedEnvironments(), p.environmentID(e.Name))
+		return p.isCommitted && slices.Contains(p.deployedEnvironments(), p.environmentID(e.Name))
 	}
 	patterns, earlier := e.Stacks, slices.Concat(p.earlierJobs()...)
 	if patterns == nil {
@@ -74,7 +75,7 @@ func covers(wider, pattern string) bool {
 // partialJobsWarning names the environments of which the existing deploy workflow selects only a part, or returns "".
 func (p project) partialJobsWarning() (text string) {
 	for _, e := range p.environments {
-		if !p.deploysOnPush(e) && slices.Contains(p.deployedEnvironments(), p.environmentID(e.Name)) {
+		if p.unstampedDeploy() != "" && !p.deploysOnPush(e) && slices.Contains(p.deployedEnvironments(), p.environmentID(e.Name)) {
 			text += "\nWarning: " + p.file("deploy") + " deploys only some stacks of " + e.Name + ". The new workflows deploy all of them.\n"
 		}
 	}
@@ -129,10 +130,16 @@ func (p project) bootstrapNewAccounts() string {
 
 // hadWorkflows reports whether earlier workflows may have deployed the app from a GitHub environment. The owner
 // may have deleted ours in order to generate them again.
-func (p project) hadWorkflows(ctx context.Context) bool {
-	commit, _ := exec.CommandContext(ctx, "git", "-C", p.Root, "rev-list", "-1", "HEAD", "--", p.file("deploy")).Output() // fails without commits
+func (p project) hadWorkflows() bool {
 	hasOthers := p.earlierEnvironments(targetsOf(p.stages)) != "" || len(p.otherWorkflows(runsDeploy)) > 0
-	return len(commit) > 0 || p.hasGenerated("deploy") || hasOthers
+	skipsOurs := p.hasGenerated("deploy") && !p.opt.Update
+	return p.isCommitted || skipsOurs || hasOthers
+}
+
+// hasHistory reports whether a commit of the checkout has changed a file.
+func (r repository) hasHistory(ctx context.Context, file string) bool {
+	commit, _ := exec.CommandContext(ctx, "git", "-C", r.Root, "rev-list", "-1", "HEAD", "--", file).Output() // fails without commits
+	return len(commit) > 0
 }
 
 // earlierFiles returns the existing workflows that call the app's synth workflow, and its role template.

@@ -18,7 +18,8 @@ func isSkipped(e environments.Environment) bool { return e.Deploy == environment
 
 // deployOf chooses when an entry deploys. It keeps any deploy that the repository already has from init.
 func (p project) deployOf(e environments.Environment, among []environments.Environment) environments.Trigger {
-	isHarmless := len(among) == 1 || slices.Contains(preproduction, strings.ToLower(e.Name))
+	isSoleOnMerge := len(among) == 1 && !p.avoidsMerges()
+	isHarmless := isSoleOnMerge || slices.Contains(preproduction, strings.ToLower(e.Name))
 	if isHarmless || p.deploysOnPush(e) {
 		return environments.OnPush
 	}
@@ -109,6 +110,22 @@ func leftOutStages(app *assembly.Assembly, entries []environments.Environment) (
 		})
 		if isStage && !isUsed && stageName.MatchString(name) {
 			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// unselectedStacks names the stacks that no entry selects, except those of CDK Pipelines and of the Stages in leftOut.
+func unselectedStacks(app *assembly.Assembly, entries []environments.Environment, leftOut []string) (names []string) {
+	if app == nil {
+		return nil
+	}
+	pipelines := pipelineStacks(app)
+	for _, s := range app.Stacks {
+		isSelected := slices.ContainsFunc(entries, func(e environments.Environment) bool { return environments.Job{Patterns: e.Stacks}.Selects(s) })
+		scope, _, _ := strings.Cut(s.DisplayName, "/")
+		if !isSelected && !slices.Contains(pipelines, s) && !slices.Contains(leftOut, scope) {
+			names = append(names, s.DisplayName)
 		}
 	}
 	return names

@@ -245,3 +245,17 @@ func TestInitNamesTheGitHubEnvironmentsWhoseReviewersAreLeftBehind(t *testing.T)
 	writeFiles(t, opt.Dir, ".github/workflows/release.yml", "jobs:\n  a:\n"+fmt.Sprintf(job, "dev")+"  b:\n"+fmt.Sprintf(job, "\n      name: production"))
 	wantText(t, initPipeline(t, opt), "protection rules of production to", true)
 }
+
+func TestInitWarnsIfJobsGetTheRolesOfOtherAccounts(t *testing.T) {
+	const warning = "get the deploy role of each of the accounts"
+	opt := environmentsApp(t, "dev", "prod")
+	opt.Accounts = []string{devAccount, prodAccount}
+	wantText(t, initPipeline(t, opt), warning, true)
+	editFile(t, opt, "cdkd-environments.json", `"name": "dev"`, `"name": "dev", "account": "`+devAccount+`"`, `"name": "prod"`, `"name": "prod", "account": "`+prodAccount+`"`)
+	wantText(t, initUpdate(t, opt), warning, false)
+	wantText(t, readWorkflow(t, opt.Dir, "deploy"), prodAccount+":role", false)
+
+	opt = stagesApp(t)
+	opt.Accounts = nil
+	wantText(t, initPipeline(t, opt), "Run init --update --account "+devAccount+" --account "+prodAccount, true)
+}

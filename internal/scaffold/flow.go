@@ -55,7 +55,8 @@ func (p project) fillFlow(text string) string {
 	}
 	return strings.NewReplacer(
 		"[[Targets]]", strings.Join(targetsOf(p.stages), ", "), "[[TargetList]]", quotedList(targetsOf(p.stages)),
-		"[[PushedEnvironments]]", strings.Join(targetsOf(p.pushed()), ", "), "[[PushedBranches]]", quotedList(branches),
+		"[[PushedEnvironments]]", describe(p.pushed()), "[[PushedBranches]]", quotedList(branches),
+		"[[MergesByBranch]]", p.mergesByBranch(), "[[SoleEntryNote]]", p.soleEntryNote,
 		"[[PlanRolesByTarget]]", roles("plan"), "[[DeployRolesByTarget]]", roles("deploy"),
 		"[[ChosenEnvironment]]", p.chosenEnvironment(), "[[ReleaseCommands]]", p.releaseCommands(),
 		"[[TagURL]]", guide.Environments.URL(p.opt.Version)+"#from-a-tag", "[[OfBranch]]", p.ofBranch, "[[ChecksByBranch]]", p.checksByBranch(),
@@ -63,7 +64,27 @@ func (p project) fillFlow(text string) string {
 	).Replace(text)
 }
 
-func quotedList(items []string) string { return `["` + strings.Join(items, `", "`) + `"]` }
+// describe names environments in a sentence. The default name, aws, would read as the provider's.
+func describe(stages []stage) string {
+	switch {
+	case len(stages) == 0:
+		return "nothing"
+	case len(stages) > 1:
+		return "the environments " + strings.Join(targetsOf(stages), ", ")
+	case slices.Equal(stages[0].patterns, []string{"**"}):
+		return "the app"
+	}
+	return "the environment " + stages[0].target
+}
+
+// mergesByBranch says what a merge into each branch deploys.
+func (p project) mergesByBranch() string {
+	var lines []string
+	for _, branch := range branchesOf(p.stages) {
+		lines = append(lines, "   A merge into "+branch+" deploys "+describe(p.onBranch(branch).pushed())+".")
+	}
+	return strings.Join(lines, "\n")
+}
 
 // byTarget returns a JSON object with a member for each environment. It has no space after a colon, which
 // would end a plain YAML value.
@@ -86,20 +107,29 @@ func (p project) chosenEnvironment() string {
 func (p project) releaseCommands() string {
 	var commands []string
 	for _, s := range p.stages {
-		ref := ""
-		if s.branch != p.Branch {
-			ref = " --ref " + s.branch
-		}
 		if s.isManual {
-			commands = append(commands, "     gh workflow run "+path.Base(p.file("manual"))+ref+" -f environment="+s.target+" -f command=deploy")
+			commands = append(commands, "     "+p.manualCommand(s)+" -f command=deploy")
 		}
 	}
 	return strings.Join(commands, "\n")
 }
 
+// manualCommand returns the command that starts the manual workflow for an environment, without its request.
+func (p project) manualCommand(s stage) string {
+	ref := ""
+	if s.branch != p.Branch {
+		ref = " --ref " + s.branch
+	}
+	return "gh workflow run " + path.Base(p.file("manual")) + ref + " -f environment=" + s.target
+}
+
 // flowNotes says what the workflows leave out, and what stops working with them.
 func (p project) flowNotes() string {
-	return cmp.Or(p.soleEntryNote, p.stageNote()) + p.severalStagesWarning() + p.skippedNote() + p.pipelineNote() + p.driftNote() + p.partialJobsWarning() + p.ownDeploysWarning() + p.describeStacksWarning()
+	if !p.opt.deploys() {
+		return ""
+	}
+	return cmp.Or(p.soleEntryNote, p.stageNote()) + p.triggerNotes() + p.severalStagesWarning() + p.accountsWarning() + p.skippedNote() +
+		p.pipelineNote() + p.driftNote() + p.partialJobsWarning() + p.ownDeploysWarning() + p.describeStacksWarning()
 }
 
 // stageNote says how to get a job for each Stage, if init could not see them.
@@ -127,6 +157,10 @@ func (p project) skippedNote() (text string) {
 	}
 	for _, name := range p.leftOut {
 		text += "\nNo environment selects the Stage " + name + ". To deploy it, add an entry to " + p.environmentsFile() + ", and run init --update.\n"
+	}
+	if p.unselected != nil {
+		text += "\nNo environment selects these stacks: " + printable(strings.Join(p.unselected, ", ")) + ".\n" +
+			`To give one an environment, add it to the "stacks" of an entry in ` + p.environmentsFile() + ", and run init --update.\n"
 	}
 	return text
 }

@@ -22,9 +22,13 @@ var (
 	}
 )
 
+func wordsOf(name string) []string {
+	return strings.Split(slug(wordStart.ReplaceAllString(name, "$1-$2")), "-")
+}
+
 // cutEnvironment returns the environment that a name mentions, or "", and the name's other words.
 func cutEnvironment(name string) (environment, rest string) {
-	words := strings.Split(slug(wordStart.ReplaceAllString(name, "$1-$2")), "-")
+	words := wordsOf(name)
 	for i, word := range slices.Backward(words) {
 		if environment = environmentWords[word]; environment != "" {
 			return environment, strings.Join(slices.Delete(words, i, i+1), "-")
@@ -58,7 +62,7 @@ func (p project) doubtAbout(e environments.Environment, app *assembly.Assembly) 
 	again := "delete " + p.environmentsFile() + ", and run init --update"
 	if names := ofTwoEnvironments(stackNames(app)); names != "" && mayDeployProduction(e, app) {
 		return "the stacks " + names + " seem to be of different environments.\n" +
-			"To separate them, " + again + " with --stacks for each environment,\nsuch as --stacks '*-prod' for production."
+			"To separate them, " + again + " with --stacks for each environment:\n\n     " + stacksFlags(app) + "\n"
 	}
 	coversAll := slices.Contains(e.Stacks, "**")
 	if coversAll && p.selectorHint() != "" {
@@ -110,9 +114,10 @@ func (p *project) holdBackSoleEntry(app *assembly.Assembly) {
 		return
 	}
 	if doubt := p.doubtAbout(p.entries[0], app); doubt != "" {
+		sole := describe([]stage{p.newStage(p.entries[0], p.entries[0].Stacks)})
 		p.entries[0].Deploy = environments.Manual
-		p.soleEntryNote = "\nNo merge deploys " + p.entries[0].Name + ", because " + doubt + "\n" +
-			`If the app has only one environment, set its "deploy" to "push" instead, and run init --update.` + "\n"
+		p.soleEntryNote = "\nNo merge deploys " + sole + ", because " + doubt + "\n" +
+			`If the app has only one environment, keep the file and run init --update. To deploy each merge, first set "deploy": "push".` + "\n"
 	}
 }
 
@@ -131,7 +136,7 @@ func (p project) severalStagesWarning() (text string) {
 			}
 		}
 		if len(names) > 1 {
-			text += "\nWarning: " + s.target + " deploys the Stages " + printable(strings.Join(names, ", ")) + " on each push.\n" +
+			text += "\nWarning: the environment " + s.target + " deploys the Stages " + printable(strings.Join(names, ", ")) + " on each push.\n" +
 				"To release one by hand, give each its own entry in " + p.environmentsFile() + ", and run init --update.\n"
 		}
 	}

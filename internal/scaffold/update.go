@@ -14,26 +14,39 @@ import (
 func (p project) update(root *os.Root, files []generatedFile, out io.Writer) error {
 	newEnvironments, obsolete, versions := p.newEnvironments(), p.obsoleteFiles(files), p.stampedTexts()
 	bootstrap := p.bootstrapNewAccounts()
+	// A new file of environments needs the whole setup, as do workflows that no commit has yet.
+	isSetup := p.unstampedDeploy() == "" && (!p.hasFile || !p.isCommitted)
+	nextSteps := "update.txt"
+	if isSetup {
+		nextSteps = p.setupTemplate()
+	}
+	if isSetup && !p.isCommitted {
+		newEnvironments = nil // all are new, and the steps name them
+	}
 	p.facts = maps.Clone(p.facts)
 	p.facts["new-accounts"] = bootstrap != ""
 	p.facts["new-environments"], p.facts["obsolete"] = newEnvironments != nil, obsolete != nil
 	for _, f := range files {
 		existing := p.textOf(f.name)
+		_, earlierBody, _ := cutStamp(existing)
 		if f.name == p.file("roles") {
-			_, earlierBody, _ := cutStamp(existing)
 			_, body, _ := cutStamp(f.text)
 			p.facts["new-roles"] = earlierBody != body || bootstrap != "" // a new account has none yet
 		}
 		target, text := f.name, withVersions(f.text, versions[f.name]+versions[""])
 		report := "Updated " + f.name
+		isSynth := f.name == p.file("synth")
+		// The check treats any change to the synth workflow as one to the app, so a new stamp is no reason for it.
+		_, newBody, _ := cutStamp(text)
+		isCurrent := existing == text || (isSynth && earlierBody == newBody)
 		switch {
 		case !exists(root.FS(), ".", f.name):
 			report = "Created " + f.name
-		case f.name == p.file("synth"):
-			fmt.Fprintf(out, "Skipped %s (it has your build steps)\n", f.name)
-			continue
-		case existing == text:
+		case isCurrent:
 			fmt.Fprintf(out, "Skipped %s (up to date)\n", f.name)
+			continue
+		case isSynth && !isUnedited(existing):
+			fmt.Fprintf(out, "Skipped %s (it is edited, or from an earlier release)\n", f.name)
 			continue
 		case !isUnedited(existing):
 			target, p.facts["unmerged"] = f.name+".new", true
@@ -48,7 +61,7 @@ func (p project) update(root *os.Root, files []generatedFile, out io.Writer) err
 		}
 		fmt.Fprintln(out, report)
 	}
-	next, err := p.render("update.txt")
+	next, err := p.render(nextSteps)
 	fmt.Fprint(out, strings.NewReplacer(
 		"[[NewEnvironments]]", strings.Join(newEnvironments, ", "), "[[ObsoleteFiles]]", printable(strings.Join(obsolete, " and ")),
 		"[[SynthWarning]]", p.synthWarning()+p.pinWarning(), "[[BootstrapNewAccounts]]", bootstrap,
@@ -72,7 +85,7 @@ func replace(root *os.Root, name, text string) error {
 // A file without a stamp may name a release that lacks the inputs of the new workflows.
 func (p project) stampedTexts() map[string]string {
 	texts := map[string]string{}
-	for _, file := range p.earlierFiles() {
+	for _, file := range append(p.earlierFiles(), p.file("synth")) {
 		if _, body, isStamped := cutStamp(p.textOf(file)); isStamped {
 			texts[file] = body
 			texts[""] += body
@@ -112,7 +125,7 @@ func (p project) synthWarning() string {
 	if missing == nil {
 		return ""
 	}
-	return "\nWarning: init does not change " + p.file("synth") + ". Set these under its env:\n\n" + indent(strings.Join(missing, "\n"), 5) + "\n"
+	return "\nWarning: init did not change " + p.file("synth") + ". Set these under its env:\n\n" + indent(strings.Join(missing, "\n"), 5) + "\n"
 }
 
 // pinWarning returns a warning if the synth workflow may name a release from before stamps, or else "".

@@ -3,6 +3,8 @@ package scaffold
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/internal/environments"
@@ -29,7 +31,7 @@ func TestSoleEntryIsManualIfItMayHoldSeveralEnvironments(t *testing.T) {
 		opt := appOf(t, tt.stacks)
 		writeFiles(t, opt.Dir, "app.js", "require('aws-cdk-lib'); "+tt.code)
 		printed := initPipeline(t, opt)
-		wantText(t, printed, "No merge deploys aws", tt.advice != "")
+		wantText(t, printed, "No merge deploys the app", tt.advice != "")
 		wantText(t, printed, "Merging it deploys", tt.advice == "")
 		wantText(t, printed, tt.advice, true)
 		wantText(t, readWorkflow(t, opt.Dir, "deploy"), "command: deploy", tt.advice == "")
@@ -41,17 +43,26 @@ func TestSoleEntryOfAnUnsynthesizedAppIsManualBesideWorkflowsOfTwoEnvironments(t
 		opt := appOf(t, "site-prod site-beta")
 		check(t, os.RemoveAll(filepath.Join(opt.Dir, "cdk.out")))
 		writeFiles(t, opt.Dir, ".github/workflows/deploy-prod.yml", "run: npx cdk deploy", ".github/workflows/"+other, "run: npx cdk deploy")
-		wantText(t, initPipeline(t, opt), "No merge deploys aws", isManual)
+		wantText(t, initPipeline(t, opt), "No merge deploys the app", isManual)
 	}
 }
 
 func TestAdviceForASoleEntrySeparatesTheEnvironments(t *testing.T) {
-	opt := appOf(t, "site-prod site-dev")
-	initPipeline(t, opt)
-	check(t, os.Remove(filepath.Join(opt.Dir, environments.File)))
-	opt.Update, opt.Stacks = true, []string{"*-dev", "*-prod"}
-	initPipeline(t, opt)
-	wantEntries(t, opt, "dev [*-dev] push, prod [*-prod] manual")
+	for stacks, want := range map[string]string{
+		"site-prod site-dev":                    "dev [*-dev] push, prod [*-prod] manual",
+		"api site-prod api-beta site-beta oidc": "beta [*-beta] push, prod [*-prod api] manual",
+		"ProdApi StagingApi Products":           "staging [Staging*] push, prodapi [ProdApi] manual",
+		"Api Api-dev":                           "dev [*-dev] push, api [Api] manual",
+		"DevApi DevPortal-prod":                 "devapi [DevApi] manual, prod [*-prod] manual",
+	} {
+		opt := appOf(t, stacks)
+		opt.Stacks = submatches(regexp.MustCompile(`--stacks '(.*?)'`), initPipeline(t, opt))
+		check(t, os.Remove(filepath.Join(opt.Dir, environments.File)))
+		opt.Update = true
+		printed := initPipeline(t, opt)
+		wantEntries(t, opt, want)
+		wantText(t, printed, "No environment selects these stacks: oidc.", strings.Contains(stacks, "oidc"))
+	}
 }
 
 func TestSoleEntryKeepsItsDeploy(t *testing.T) {
@@ -66,21 +77,21 @@ func TestUpdateWarnsOfAnEntryThatPushesSeveralStages(t *testing.T) {
 		opt := appOf(t, "Tools Dev/Api Dev/Db Prod/Api")
 		declare(t, opt, `{"name": "aws", "stacks": ["**"], "deploy": "`+deploy+`"}`)
 		initPipeline(t, opt)
-		wantText(t, initUpdate(t, opt), "Warning: aws deploys the Stages Dev, Prod on each push", warns)
+		wantText(t, initUpdate(t, opt), "Warning: the environment aws deploys the Stages Dev, Prod on each push", warns)
 	}
 }
 
 func TestUpdateCreatesTheRolesInANewAccount(t *testing.T) {
 	opt := appOf(t, "Api")
 	opt.Accounts = []string{devAccount}
-	initPipeline(t, opt)
+	initAndCommit(t, opt)
 	opt.Update, opt.Accounts = true, []string{thirdAccount}
 	wantText(t, initPipeline(t, opt), "Update the roles", true)
 }
 
 func TestUpdateBootstrapsANewAccount(t *testing.T) {
 	opt := environmentsApp(t, "dev="+devAccount, "prod="+prodAccount)
-	initPipeline(t, opt)
+	initAndCommit(t, opt)
 	editFile(t, opt, environments.File, prodAccount, thirdAccount)
 	wantText(t, initUpdate(t, opt), ":\n\n     cdkd-action bootstrap aws://"+thirdAccount+"/eu-west-1\n\n", true)
 	wantText(t, initUpdate(t, opt), "bootstrap", false)

@@ -20,6 +20,14 @@ func initUpdate(t *testing.T, opt Options) string {
 	return initPipeline(t, Options{Dir: opt.Dir, App: opt.App, DefaultRegion: "ap-south-1", Update: true})
 }
 
+// initAndCommit runs init, and commits its files.
+func initAndCommit(t *testing.T, opt Options) {
+	t.Helper()
+	initPipeline(t, opt)
+	run(t, opt.Dir, "git", "add", ".")
+	run(t, opt.Dir, "git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false", "commit", "-m", "Add the workflows")
+}
+
 func editFile(t *testing.T, opt Options, file string, pairs ...string) string {
 	text := strings.NewReplacer(pairs...).Replace(readText(t, opt.Dir, file))
 	writeFiles(t, opt.Dir, file, text)
@@ -39,8 +47,8 @@ func addReleasedFiles(t *testing.T, opt Options, name string) *txtar.Archive {
 func TestUpdateReusesTheFlagsAndKeepsTheVersionsOfActions(t *testing.T) {
 	for _, opt := range []Options{stagesApp(t), environmentsApp(t, "test="+devAccount, "prod="+prodAccount)} {
 		opt.DefaultBranch = "trunk"
-		initPipeline(t, opt)
-		if printed := initUpdate(t, opt); strings.Count(printed, "(up to date)") != 5 || strings.Contains(printed, "Warning") || !strings.Contains(printed, "1. Commit") {
+		initAndCommit(t, opt)
+		if printed := initUpdate(t, opt); strings.Count(printed, "(up to date)") != 6 || strings.Contains(printed, "Warning") || !strings.Contains(printed, "1. Commit") {
 			t.Errorf("want an update without changes:\n%s", printed)
 		}
 		editFile(t, opt, deployFile, "checkout@v5", "checkout@abc # v5.1.0", "@v1", "@def # v1.2.3", "\n", "\r\n")
@@ -61,9 +69,9 @@ func TestUpdateReusesTheFlagsAndKeepsTheVersionsOfActions(t *testing.T) {
 func TestUpdateNeverOverwritesAnEdit(t *testing.T) {
 	const synthFile = ".github/workflows/cdkd-synth.yml"
 	opt := stagesApp(t)
-	initPipeline(t, opt)
+	initAndCommit(t, opt)
 	edited := map[string]string{
-		deployFile: editFile(t, opt, deployFile, "plan: false", "plan: true"), synthFile: readText(t, opt.Dir, synthFile),
+		deployFile: editFile(t, opt, deployFile, "plan: false", "plan: true"), synthFile: editFile(t, opt, synthFile, "# build: COMMAND", "build: make"),
 	}
 	printed := initPipeline(t, Options{Dir: opt.Dir, App: opt.App, Region: "us-west-2", Update: true})
 	wantText(t, printed, "Wrote "+deployFile+".new", true)
@@ -82,7 +90,7 @@ func TestUpdateNeverOverwritesAnEdit(t *testing.T) {
 
 func TestUpdateNamesNewGitHubEnvironments(t *testing.T) {
 	for _, opt := range []Options{stagesApp(t), environmentsApp(t, "test", "prod")} {
-		initPipeline(t, opt)
+		initAndCommit(t, opt)
 		editFile(t, opt, "cdkd-environments.json", `"name": "prod"`, `"name": "production"`)
 		printed := initUpdate(t, opt)
 		wantText(t, printed, "These GitHub environments are new: production.\n   GitHub creates them without required reviewers", true)
@@ -214,4 +222,53 @@ func TestUpdateKeepsTheTrustedBranchInACheckoutThatDoesNotKnowIt(t *testing.T) {
 	initPipeline(t, opt)
 	run(t, opt.Dir, "git", "symbolic-ref", "--delete", "refs/remotes/origin/HEAD")
 	wantText(t, initUpdate(t, opt), "Updated", false)
+}
+
+func TestUpdateRewritesAnUneditedSynthWorkflowOnlyIfItsSettingsChange(t *testing.T) {
+	const synthFile = ".github/workflows/cdkd-synth.yml"
+	opt := appOf(t, "Api")
+	initAndCommit(t, opt)
+	editFile(t, opt, synthFile, "setup-node@v5", "setup-node@abc # v5.1.0")
+	opt.Update, opt.Accounts = true, []string{devAccount, prodAccount}
+	wantText(t, initPipeline(t, opt), "Skipped "+synthFile+" (up to date)", true)
+	opt.Accounts = []string{prodAccount}
+	wantText(t, initPipeline(t, opt), "Warning", false)
+	wantText(t, readText(t, opt.Dir, synthFile), `CDK_DEFAULT_ACCOUNT: "`+prodAccount, true)
+	wantText(t, readText(t, opt.Dir, synthFile), "setup-node@abc # v5.1.0", true)
+}
+
+func TestUpdateForANewFileGivesTheStepsOfTheSetup(t *testing.T) {
+	for _, isCommitted := range []bool{false, true} {
+		opt := appOf(t, "site-prod site-dev")
+		writeFiles(t, opt.Dir, "app.js", "require('aws-cdk-lib'); use(app.node.tryGetContext('domain'))")
+		wantText(t, initPipeline(t, opt), "Next steps", false)
+		if isCommitted {
+			initAndCommit(t, opt)
+		}
+		check(t, os.Remove(filepath.Join(opt.Dir, "cdkd-environments.json")))
+		opt.Update, opt.Stacks = true, []string{"*-dev", "*-prod"}
+		printed := initPipeline(t, opt)
+		for _, want := range []string{
+			"create the roles", "cdkd-action bootstrap", "import '*-dev' --migrate", "import '*-prod' --migrate", "Context: domain",
+			"Merging it deploys the environment dev.", "gh workflow run cdkd-manual.yml -f environment=prod -f command=deploy",
+		} {
+			wantText(t, printed, want, true)
+		}
+		wantText(t, printed, "These GitHub environments are new: dev, prod.", isCommitted)
+	}
+}
+
+func TestUpdateKeepsOnlyADeployThatWasCommitted(t *testing.T) {
+	for want, isCommitted := range map[string]bool{"aws [**] push": true, "aws [**] manual": false} {
+		opt := appOf(t, "site-prod site-dev")
+		check(t, os.Rename(filepath.Join(opt.Dir, "cdk.out"), filepath.Join(opt.Dir, "later")))
+		initPipeline(t, opt)
+		if isCommitted {
+			initAndCommit(t, opt)
+		}
+		check(t, os.Rename(filepath.Join(opt.Dir, "later"), filepath.Join(opt.Dir, "cdk.out")))
+		check(t, os.Remove(filepath.Join(opt.Dir, "cdkd-environments.json")))
+		initUpdate(t, opt)
+		wantEntries(t, opt, want)
+	}
 }

@@ -46,7 +46,7 @@ var commandSection = []Input{
 	{Name: "update", Field: func(in *Inputs) any { return &in.Update }, Default: "false", Commands: []Name{Init},
 		Description: "Rewrite the generated workflows and roles that you have not edited.",
 		See:         guide.Environments,
-		Details:     "The earlier flags apply unless you pass others, and the versions of actions are kept. Beside an edited or older file, `init` writes `NAME.yml.new`. It never changes `cdkd-synth.yml`."},
+		Details:     "The earlier flags apply unless you pass others, and the versions of actions are kept. Beside an edited or older file, `init` writes `NAME.yml.new`. It skips an edited or older `cdkd-synth.yml`."},
 	{Name: "default-branch", Field: func(in *Inputs) any { return &in.DefaultBranch }, Commands: []Name{Init},
 		Description: "Allow this branch to deploy.",
 		Details:     "The default is the branch that `origin/HEAD` points to, or else `main` or `master`."},

@@ -49,10 +49,9 @@ func inEnvironment(name, headline string) string {
 
 // laterCommitDeployed reports whether a run was refused only because a later commit was deployed first.
 func laterCommitDeployed(run *result.Run) bool {
-	older := func(page string) bool { return strings.HasSuffix(page, "/"+string(guide.OlderCommit)+".md") }
-	refused := older(run.Page)
+	refused := run.Kind == guide.OlderCommit
 	for _, s := range run.Stacks {
-		if older(s.Page) {
+		if s.Kind == guide.OlderCommit {
 			refused = true
 		} else if !s.NotStarted && s.Outcome != result.NoChange {
 			return false

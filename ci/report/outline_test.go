@@ -353,7 +353,7 @@ func TestFailedDeployNamesWhatStaysDeployedAndWhatWasSent(t *testing.T) {
 	jobs := run.Stacks[2]
 	jobs.Outcome, jobs.RolledBack, jobs.Counts = result.Failed, true, result.Counts{Updated: 2, Failed: 1}
 	jobs.Failures = []result.Failure{{LogicalID: "Refunds5E6F7A8B", Path: "Jobs/Refunds/Resource", Type: "AWS::SQS::Queue", Action: plan.Update,
-		Message: "update Refunds5E6F7A8B (AWS::SQS::Queue): no such value", Remedy: "check the properties", Page: guideTo("aws-refused")}}
+		Message: "update Refunds5E6F7A8B (AWS::SQS::Queue): no such value", Remedy: "check the properties", Page: guideTo("aws-refused"), Kind: "aws-refused"}}
 	want := `
 Jobs in eu-west-1: update of Jobs/Refunds (AWS::SQS::Queue) failed
   no such value

@@ -296,7 +296,7 @@ func (o *outline) failure(in *scope, source *plan.Plan, f result.Failure) failur
 	case c == nil:
 	case f.Refused && owner.name(logicalID) != logicalID:
 		out.subject = o.withLocation(owner, c)
-	case !f.Refused && strings.HasSuffix(f.Page, "/"+string(guide.AWSRefused)+".md"):
+	case !f.Refused && f.Kind == guide.AWSRefused:
 		for p := range plan.All(source) {
 			if p.Stack == owner.plan.Stack {
 				out.settings = o.settings(owner, c, p.Change(logicalID))

@@ -138,7 +138,7 @@ func failedRun() *result.Run {
 		Plan: shop(), Counts: result.Counts{Failed: 1, Unchanged: 5}, After: shopOrder(), Timeline: shopTimeline(),
 		Failures: []result.Failure{{LogicalID: "Topic", Type: "AWS::SNS::Topic", Path: "Shop/Topic/Resource", Action: plan.Create,
 			Message: "InvalidParameter: Invalid parameter: Topic Name\nRequest id: 1234 (token=abcdef123456)",
-			Remedy:  "choose a name of at most 256 characters; ask @platform about #42", Page: guideTo("aws-refused")}},
+			Remedy:  "choose a name of at most 256 characters; ask @platform about #42", Page: guideTo("aws-refused"), Kind: "aws-refused"}},
 		Warnings: []string{"the record was written by an older version"}})
 	return r
 }

@@ -334,9 +334,9 @@ func (t *layout) next() string {
 		return "follow the advice for each error above"
 	case run.Outcome == result.Cancelled:
 		return "run the same command again"
-	case len(run.Stacks) == 0 && strings.HasSuffix(run.Page, "/"+string(guide.StackSelection)+".md"):
+	case len(run.Stacks) == 0 && run.Kind == guide.StackSelection:
 		return "repeat the command with the stacks that you mean"
-	case len(run.Stacks) == 1 && strings.HasSuffix(run.Stacks[0].Page, "/"+string(guide.NothingToRollBack)+".md"):
+	case len(run.Stacks) == 1 && run.Stacks[0].Kind == guide.NothingToRollBack:
 		return "to undo a successful deploy, deploy a revert or the earlier commit"
 	case failed(run):
 		return "fix the error above, then run the same command again"

@@ -181,6 +181,7 @@ func (s *step) checkReviewed(ctx context.Context) error {
 		if err := s.reviewed(ctx, run); err != nil {
 			run.Outcome, run.Reason = engine.Classify(err)
 			run.Message, run.Remedy, run.Page = s.secrets.Mask(err.Error()), engine.Remedy(err), page(err)
+			run.Kind = engine.Page(err)
 		}
 	}
 	return s.finish(run)

@@ -39,7 +39,8 @@ func (s *step) checkedPullRequest(ctx context.Context) (*result.Run, error) {
 	}
 	run = &result.Run{Command: "diff", Check: &result.Check{}, Message: s.secrets.Mask(withoutAppOutput(err)), Remedy: s.remedy(err), Page: page(err)}
 	run.Outcome, run.Reason = engine.Classify(err)
-	if engine.Page(err) == guide.NoApp && s.surface.InStep() {
+	run.Kind = engine.Page(err)
+	if run.Kind == guide.NoApp && s.surface.InStep() {
 		run.Remedy = "if the job that synthesizes the app failed, its log says why. Otherwise, " + run.Remedy
 	}
 	return run, nil
@@ -104,7 +105,7 @@ func (s *step) planPullRequest(ctx context.Context) (*result.Run, error) {
 	if s.stacks.WarnOfNewJobs(run, baseEnvironments(opt.Base)) {
 		s.changesJob.Store(true)
 	}
-	if run.Remedy == "" && run.Page == guide.StackSelection.URL(version) {
+	if run.Remedy == "" && run.Kind == guide.StackSelection {
 		run.Remedy = s.stacks.UndeclaredRemedy()
 	}
 	if run.Inconclusive != "" {

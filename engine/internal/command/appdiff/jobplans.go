@@ -106,7 +106,8 @@ func (k *check) addJob(p *jobPlan) {
 			return
 		}
 		if res.Message == "" {
-			res.Outcome, res.Reason, res.Message, res.Remedy, res.Page = head.Outcome, head.Reason, head.Message, head.Remedy, head.Page
+			res.Outcome, res.Reason, res.Kind = head.Outcome, head.Reason, head.Kind
+			res.Message, res.Remedy, res.Page = head.Message, head.Remedy, head.Page
 		}
 	}
 	for _, s := range head.Stacks {

@@ -50,7 +50,7 @@ func sameResource(a, b result.Risk) bool { return a.Stack == b.Stack && a.Logica
 // setPlanned gives a part of a stack's result the outcome of a plan without errors.
 func setPlanned(s *result.Stack) {
 	s.Changed, s.Outcome = s.Plan.Changed() || s.Plan.Undecided != nil, result.NoChange
-	s.Stop, s.Reason, s.Message, s.Remedy, s.Page, s.Failures = "", "", "", "", "", nil
+	s.Stop, s.Reason, s.Message, s.Remedy, s.Page, s.Kind, s.Failures = "", "", "", "", "", "", nil
 	if s.Changed {
 		s.Outcome = result.Success
 	}

@@ -32,13 +32,13 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	failure := result.Failure{
 		LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: c.Action, PhysicalID: physicalID, Refused: refused,
 		Message: r.env.Mask(err.Error()), Remedy: cmp.Or(Remedy(err), r.rejectionRemedy(c, err)),
-		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version),
+		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version), Kind: r.env.Page(err),
 	}
 	if wait := cooldownRemedy(err); wait != "" {
 		failure.Remedy = advice.Then(wait, "deploy again")
 	}
 	if Stopped(err) {
-		failure.Stopped, failure.Remedy, failure.Page = true, "", ""
+		failure.Stopped, failure.Remedy, failure.Page, failure.Kind = true, "", "", ""
 	}
 	if e, ok := errors.AsType[*RemedyError](err); ok && e.Next == failure.Remedy && e.Orphans == c.LogicalID {
 		r.orphanAdvised.Add(failure)

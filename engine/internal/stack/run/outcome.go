@@ -32,7 +32,7 @@ func (e *Env) FailStack(s *result.Stack, err error) {
 		s.Message = "" // the failures are listed individually
 	}
 	if len(s.Failures) == 0 {
-		s.Remedy, s.Page = Remedy(err), e.PageURL(err)
+		s.Remedy, s.Page, s.Kind = Remedy(err), e.PageURL(err), e.Page(err)
 	}
 	if held, ok := errors.AsType[*state.HeldError](err); ok {
 		s.Lock = &result.Lock{
@@ -78,6 +78,7 @@ func (e *Env) EndRun(res *result.Run, err error) error {
 	}
 	res.Outcome, res.Reason = e.Classify(err)
 	res.Message, res.Remedy, res.Page = e.Mask(err.Error()), e.RunRemedy(err), e.PageURL(err)
+	res.Kind = e.Page(err)
 	res.Outage = res.Outcome == result.Failed && isOutage(err)
 	return err
 }

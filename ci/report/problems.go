@@ -80,8 +80,8 @@ func (o *outline) refusal(in *scope, c *plan.Change) refusal {
 			r.subject, r.message = r.subject+o.sourceLine(risk), in.message(risk.Message)
 		}
 	}
-	if advisesManualRun(o.run) {
-		r.remedy, _, _ = strings.Cut(r.remedy, advice.ToReplace)
+	if facts.WithoutDeploy != "" && advisesManualRun(o.run) { // the command would deploy the unmerged branch
+		r.remedy = facts.WithoutDeploy
 	}
 	for _, name := range facts.Omitted {
 		r.omitted = append(r.omitted, in.stack.Name+":"+name)

@@ -15,6 +15,10 @@ const (
 type Refusal struct {
 	plan.Location
 	Remedy string
+	// WithoutDeploy is Remedy without the deploy command that ends it. It is "" if Remedy has none.
+	WithoutDeploy string
+	// Orphan is the command in Remedy that leaves a removed data store in AWS, in backticks, or "".
+	Orphan string
 	// Omitted lists the NoEcho parameters that the change needs. Such a refusal does not fail a diff,
 	// because the deploy may be given them.
 	Omitted []string
@@ -43,7 +47,7 @@ func (s *Stack) Remedies() []*string {
 		all = append(all, &s.Unaddressed[i].Remedy)
 	}
 	for i := range s.Refusals {
-		all = append(all, &s.Refusals[i].Remedy)
+		all = append(all, &s.Refusals[i].Remedy, &s.Refusals[i].WithoutDeploy)
 	}
 	for i := range s.Risks {
 		all = append(all, &s.Risks[i].Remedy)

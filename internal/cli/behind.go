@@ -46,7 +46,7 @@ func withdrawAdvice(run *result.Run, st *result.Stack) {
 		if r.Override == nil {
 			continue
 		}
-		st.Refusals[i].Remedy, st.Refusals[i].Override, st.Refusals[i].Outdated = advice.UpdateBranch, nil, true
+		st.Refusals[i] = result.Refusal{Location: r.Location, Remedy: advice.UpdateBranch, Omitted: r.Omitted, Warning: r.Warning, Outdated: true}
 		if st.Stop == result.StopRefusals {
 			st.Remedy = advice.UpdateBranch
 		}

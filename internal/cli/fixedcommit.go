@@ -57,26 +57,21 @@ func (s refusedStore) advise(consent string) {
 		i, s.stack.Refusals = len(s.stack.Refusals), append(s.stack.Refusals, result.Refusal{Location: at})
 	}
 	s.stack.Refusals[i].Outdated = true
-	earlier := []string{s.stack.Refusals[i].Remedy}
+	orphans := map[string]string{s.stack.Refusals[i].Remedy: s.stack.Refusals[i].Orphan} // by the remedy to replace
 	for _, f := range s.stack.Failures {
 		if f.Refused && f.PhysicalID == s.change.PhysicalID && strings.HasSuffix(f.LogicalID, at.LogicalID) {
-			earlier = append(earlier, f.Remedy)
+			orphans[f.Remedy] = f.Orphan
 		}
 	}
 	for _, remedy := range s.stack.Remedies() {
-		if *remedy != "" && slices.Contains(earlier, *remedy) {
-			*remedy = "to keep it, merge a revert that leaves it in the app, and deploy that instead; " +
-				"to go on without its data, repeat this run as " + advice.Code(consent) + orphanAdvice(*remedy)
+		orphan, isOwn := orphans[*remedy]
+		if *remedy == "" || !isOwn {
+			continue
+		}
+		*remedy = "to keep it, merge a revert that leaves it in the app, and deploy that instead; " +
+			"to go on without its data, repeat this run as " + advice.Code(consent)
+		if orphan != "" {
+			*remedy += "; to leave it in AWS, run " + orphan
 		}
 	}
-}
-
-// orphanAdvice repeats the command of a remedy that removes a resource from state, or returns "".
-func orphanAdvice(remedy string) string {
-	for _, part := range advice.Split(remedy) {
-		if part.Kind == advice.Span && strings.Contains(part.Text, " state orphan ") {
-			return "; to leave it in AWS, run " + part.String()
-		}
-	}
-	return ""
 }

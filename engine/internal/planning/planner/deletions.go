@@ -59,6 +59,15 @@ func (e *DeletionError) Remedy() string {
 		"to leave it in AWS, run `%s`", e.Location, e.Orphan)
 }
 
+// OrphanCommand returns Orphan if the remedy advises it, or "". It does not for a resource whose logical ID
+// changes with each revision.
+func (e *DeletionError) OrphanCommand() string {
+	if !e.Reused && move.WithoutHash(e.Location.LogicalID) != e.Location.LogicalID {
+		return ""
+	}
+	return advice.Code(e.Orphan)
+}
+
 // planDeletions decides whether to delete, retain or refuse to delete each resource that was
 // removed from the app. It does the same for the resources that earlier runs left awaiting
 // deletion, such as replaced ones.

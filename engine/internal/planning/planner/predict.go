@@ -80,7 +80,10 @@ func (p *Plan) reportRefusals() {
 			r := result.Refusal{
 				Location: plan.Location{Stack: owner.target.Name, LogicalID: c.LogicalID},
 				Remedy:   printable(run.Remedy(err)), Warning: printable(owner.refusalWarning(c)),
-				Override: owner.override(c, err),
+				Override: owner.override(c, err), Orphan: printable(run.OrphanCommand(err)),
+			}
+			if replacement, ok := errors.AsType[*ReplacementError](err); ok && replacement.command != "" {
+				r.WithoutDeploy = printable(replacement.Next)
 			}
 			if omitted, ok := errors.AsType[*NotGivenError](err); ok {
 				r.Omitted = omitted.Parameters

@@ -31,7 +31,7 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	}
 	failure := result.Failure{
 		LogicalID: c.LogicalID, Type: c.Type, Path: c.Path, Action: c.Action, PhysicalID: physicalID, Refused: refused,
-		Message: r.env.Mask(err.Error()), Remedy: cmp.Or(Remedy(err), r.rejectionRemedy(c, err)),
+		Message: r.env.Mask(err.Error()), Remedy: cmp.Or(Remedy(err), r.rejectionRemedy(c, err)), Orphan: OrphanCommand(err),
 		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version), Kind: r.env.Page(err),
 	}
 	if wait := cooldownRemedy(err); wait != "" {
@@ -62,6 +62,15 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 		r.onFailure()
 	}
 	return err
+}
+
+// OrphanCommand returns the command that a refused deletion advises for leaving its resource in AWS, or "".
+func OrphanCommand(err error) string {
+	var deletion interface{ OrphanCommand() string }
+	if errors.As(err, &deletion) {
+		return deletion.OrphanCommand()
+	}
+	return ""
 }
 
 // AdvisesOrphan reports whether the remedy of one of this stack's own failures advises removing the

@@ -119,6 +119,7 @@ func (e *Env) AimAll(s *result.Stack) {
 	aim(&s.NextStep)
 	for i := range s.Failures {
 		aim(&s.Failures[i].Remedy)
+		aim(&s.Failures[i].Orphan)
 	}
 	for i := range s.Unaddressed {
 		aim(&s.Unaddressed[i].Reason)

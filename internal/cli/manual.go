@@ -146,16 +146,14 @@ func (m manualStep) verifyCommit(ctx context.Context, owner string) error {
 func (m manualStep) deploysInAllAccounts(ctx context.Context, owner string) (all []state.Deployment, unread error) {
 	roles := m.in.RoleARNs
 	if len(roles) < 2 {
-		return m.deploys(ctx)
+		return m.deploys(ctx, m.engine)
 	}
 	for _, role := range roles { // an engine lists only the stacks of its first account
-		m.in.RoleARNs = []string{role}
-		inAccount, err := m.newEngine(ctx, owner)
+		inAccount, err := m.newEngine(ctx, owner, m.in.StateBucket, []string{role})
 		if err != nil {
 			return all, err
 		}
-		m.engine = inAccount
-		deploys, err := m.deploys(ctx)
+		deploys, err := m.deploys(ctx, inAccount)
 		all, unread = append(all, deploys...), cmp.Or(unread, err)
 	}
 	return all, unread
@@ -163,14 +161,15 @@ func (m manualStep) deploysInAllAccounts(ctx context.Context, owner string) (all
 
 // deploys returns the recorded deploys of the environment's stacks. A guess at a stack's owner does not
 // count, and neither does a preview, whose commit nobody has merged.
-func (m manualStep) deploys(ctx context.Context) (all []state.Deployment, unread error) {
-	refs, err := m.engine.StateList(ctx)
+func (m manualStep) deploys(ctx context.Context, e *engine.Engine) (all []state.Deployment, unread error) {
+	refs, err := e.StateList(ctx)
 	if err != nil {
 		return nil, err
 	}
 	refs = slices.DeleteFunc(refs, func(ref state.Ref) bool { return stackname.Nested(ref.Stack) })
 	guard := m.guard()
-	for _, status := range m.engine.Statuses(ctx, refs) {
+	guard.Place = placeOf(e)
+	for _, status := range e.Statuses(ctx, refs) {
 		unread = cmp.Or(unread, status.Unread)
 		if guard.Owner(status) != m.environmentName() {
 			continue

@@ -87,13 +87,11 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 			"rerun the command; any remaining lock expires within 30 minutes", nil)
 		return errors.Join(err, told)
 	}
-	wanted := in.StateBucket
-	if kept.bucket != "" {
-		// Use the bucket that the main step used, because the configuration may have changed since.
-		in.StateBucket = kept.bucket
+	if err := s.applyProject(); err != nil {
+		return reportUnknownLocks(err)
 	}
-	s.engine, err = s.newEngine(ctx, kept.owner)
-	in.StateBucket = wanted
+	// Use the bucket that the main step used, because the configuration may have changed since.
+	s.engine, err = s.newEngine(ctx, kept.owner, cmp.Or(kept.bucket, in.StateBucket), in.RoleARNs)
 	if err != nil {
 		return reportUnknownLocks(err)
 	}

@@ -86,7 +86,7 @@ func (s *step) missesApproval(mode ci.ApprovalMode) bool {
 }
 
 func (s *step) missesBucket(ctx context.Context, bucket string) bool {
-	wanted, _ := s.stateBucket() // newEngine has checked it
+	wanted, _ := s.stateBucket(s.in.StateBucket) // newEngine has checked it
 	overridden := cmp.Or(wanted.Input, wanted.Environment) != ""
 	if bucket == "" || overridden || bucket == wanted.CDKJSON || s.againstCloudFormation() {
 		return false

@@ -27,22 +27,21 @@ func (s *step) resolveCDKSettings() error {
 		}
 		in.RequireApproval = mode
 	}
-	if !s.switchesProfile(project) {
-		return nil
-	}
-	if s.checksAssemblyOnly() && lacksProfile(project.Profile) {
-		s.withBase = new(s.runs(ci.Diff)) // the runner's own role is no substitute for the profile
+	if !s.switchesProfile(project) || s.skipsProfile() {
 		return nil
 	}
 	return s.useProfile(project.Profile)
 }
 
-// checksAssemblyOnly reports whether a step without credentials lists an assembly or compares it with
-// base-app, as the generated check does. Neither needs AWS.
-func (s *step) checksAssemblyOnly() bool {
+// skipsProfile reports whether a step without credentials goes on although the runner lacks the profile of
+// cdk.json. It does if it lists an assembly or compares it with base-app, because neither needs AWS.
+func (s *step) skipsProfile() bool {
+	if !s.switchesProfile(s.project) || !s.surface.InStep() || s.givenCredentials() {
+		return false
+	}
 	app, _ := s.resolveApp() // the command reports this error later
 	readsOnlyFiles := s.runs(ci.List) || (s.runs(ci.Diff) && s.in.BaseApp != "")
-	return readsOnlyFiles && app.Assembly != "" && s.surface.InStep() && !s.givenCredentials()
+	return readsOnlyFiles && app.Assembly != "" && lacksProfile(s.project.Profile)
 }
 
 func lacksProfile(name string) bool {

@@ -27,15 +27,15 @@ const (
 // describedProperties are those that an update compares with the response of DescribeTable.
 var describedProperties = slices.Concat(throughputs, []string{"BillingMode", "DeletionProtectionEnabled", "SSESpecification", "TableClass", tableStream, indexList})
 
-// A tableComparison reduces the old and new properties of an update to what the table lacks.
-type tableComparison struct {
+// A tableReconciler reduces the old and new properties of an update to what the table lacks.
+type tableReconciler struct {
 	r *provider.Request
 	provider.LiveUpdate
 }
 
 // inspectTable implements [provider.Resource.Inspect].
 func inspectTable(ctx context.Context, r *provider.Request) (provider.LiveUpdate, error) {
-	c := &tableComparison{r, provider.LiveUpdate{
+	c := &tableReconciler{r, provider.LiveUpdate{
 		Previous: cmp.Or(r.Previous.Clone(), value.NewObject()), Properties: cmp.Or(r.Properties.Clone(), value.NewObject()), Restore: value.NewObject(),
 	}}
 	if provider.Compare(r.Previous, r.Properties).Changed(describedProperties...) {
@@ -43,11 +43,11 @@ func inspectTable(ctx context.Context, r *provider.Request) (provider.LiveUpdate
 		if err != nil {
 			return provider.LiveUpdate{}, err
 		}
-		if err := c.compareDescription(t); err != nil {
+		if err := c.reconcileDescription(t); err != nil {
 			return provider.LiveUpdate{}, err
 		}
 	}
-	err := c.compareTimeToLive(ctx)
+	err := c.reconcileTimeToLive(ctx)
 	return c.LiveUpdate, err
 }
 
@@ -69,19 +69,21 @@ func describeIdleTable(ctx context.Context, r *provider.Request) (t *types.Table
 	return t, err
 }
 
-func (c *tableComparison) compareDescription(t *types.TableDescription) error {
+func (c *tableReconciler) reconcileDescription(t *types.TableDescription) error {
 	onDemand := t.BillingModeSummary != nil && t.BillingModeSummary.BillingMode == types.BillingModePayPerRequest
 	const infrequent = types.TableClassStandardInfrequentAccess
-	c.compareSwitch("BillingMode", onDemand, billsOnDemand)
-	c.compareSwitch("DeletionProtectionEnabled", aws.ToBool(t.DeletionProtectionEnabled), func(p *value.Object) bool { return isTrue(p, "DeletionProtectionEnabled") })
-	c.compareKeptProtection(aws.ToBool(t.DeletionProtectionEnabled))
-	c.compareSwitch("TableClass", t.TableClassSummary != nil && t.TableClassSummary.TableClass == infrequent,
+	c.reconcileSwitch("BillingMode", onDemand, billsOnDemand)
+	c.reconcileSwitch("DeletionProtectionEnabled", aws.ToBool(t.DeletionProtectionEnabled), func(p *value.Object) bool { return isTrue(p, "DeletionProtectionEnabled") })
+	c.reconcileKeptProtection(aws.ToBool(t.DeletionProtectionEnabled))
+	c.reconcileSwitch("TableClass", t.TableClassSummary != nil && t.TableClassSummary.TableClass == infrequent,
 		func(p *value.Object) bool { return text(p, "TableClass") == string(infrequent) })
-	c.compareKey(t)
-	for name, v := range compareThroughput(c.Previous, c.Properties, tableThroughput(t, onDemand)).All() {
+	c.reconcileKey(t)
+	live := tableThroughput(t, onDemand)
+	for name, v := range throughputsToRestore(c.Previous, c.Properties, live).All() {
 		c.Restore.Set(name, v)
 	}
-	if err := cmp.Or(c.compareStream(t), c.compareIndexes(t, onDemand)); err != nil {
+	reconcileThroughputs(c.Previous, c.Properties, live)
+	if err := cmp.Or(c.reconcileStream(t), c.reconcileIndexes(t, onDemand)); err != nil {
 		return err
 	}
 	switchesBilling := billsOnDemand(c.Previous) != billsOnDemand(c.Properties)
@@ -96,7 +98,7 @@ func billsOnDemand(props *value.Object) bool {
 }
 
 // alreadyHas takes a change out of the update, and out of its rollback.
-func (c *tableComparison) alreadyHas(property string) {
+func (c *tableReconciler) alreadyHas(property string) {
 	copyMember(c.Previous, c.Properties, property)
 	c.Restore.Set(property, c.Properties.Value(property))
 }
@@ -111,7 +113,7 @@ func copyMember(to, from *value.Object, name string) {
 
 // conflict handles a declaration that the table has in another form, which someone else created. A deploy
 // fails. A rollback leaves it, and reverts the rest.
-func (c *tableComparison) conflict(existing string) error {
+func (c *tableReconciler) conflict(existing string) error {
 	if c.r.Rollback {
 		reportIrreversible(c.r, "the table keeps %s, which the app did not create", existing)
 		return nil
@@ -122,16 +124,16 @@ func (c *tableComparison) conflict(existing string) error {
 	}
 }
 
-// compareSwitch compares a property that has two effective values.
-func (c *tableComparison) compareSwitch(property string, live bool, isOn func(*value.Object) bool) {
+// reconcileSwitch handles a property that has two effective values.
+func (c *tableReconciler) reconcileSwitch(property string, live bool, isOn func(*value.Object) bool) {
 	if wanted := isOn(c.Properties); isOn(c.Previous) != wanted && live == wanted {
 		c.alreadyHas(property)
 	}
 }
 
-// compareKeptProtection makes a newly declared false a change, if a global table kept its protection when
+// reconcileKeptProtection makes a newly declared false a change, if a global table kept its protection when
 // the app dropped the setting.
-func (c *tableComparison) compareKeptProtection(protected bool) {
+func (c *tableReconciler) reconcileKeptProtection(protected bool) {
 	const property = "DeletionProtectionEnabled"
 	turnsOff := c.Properties.Has(property) && !isTrue(c.Properties, property)
 	if protected && turnsOff && !c.Previous.Has(property) && c.Properties.Has(replicaRegion) {
@@ -139,9 +141,9 @@ func (c *tableComparison) compareKeptProtection(protected bool) {
 	}
 }
 
-// compareKey compares the KMS key. A description has only the key's ARN, so an alias is always sent, which
+// reconcileKey handles the KMS key. A description has only the key's ARN, so an alias is always sent, which
 // DynamoDB accepts.
-func (c *tableComparison) compareKey(t *types.TableDescription) {
+func (c *tableReconciler) reconcileKey(t *types.TableDescription) {
 	const property = "SSESpecification"
 	was, wanted, has := encryptionKey(c.Previous), encryptionKey(c.Properties), ""
 	if sse := t.SSEDescription; sse != nil && sse.Status != types.SSEStatusDisabled {
@@ -156,7 +158,7 @@ func (c *tableComparison) compareKey(t *types.TableDescription) {
 	}
 }
 
-func (c *tableComparison) compareStream(t *types.TableDescription) error {
+func (c *tableReconciler) reconcileStream(t *types.TableDescription) error {
 	viewType := func(props *value.Object) string { return text(props.Object(tableStream), "StreamViewType") }
 	was, wanted, has := viewType(c.Previous), viewType(c.Properties), ""
 	if s := t.StreamSpecification; s != nil && aws.ToBool(s.StreamEnabled) {
@@ -189,7 +191,7 @@ func expiryAttribute(props *value.Object) string {
 	return ""
 }
 
-func (c *tableComparison) compareTimeToLive(ctx context.Context) error {
+func (c *tableReconciler) reconcileTimeToLive(ctx context.Context) error {
 	was, wanted, has := expiryAttribute(c.Previous), expiryAttribute(c.Properties), ""
 	if was == wanted {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// compareIndexes compares the global indexes that the update adds, changes or removes with the table's.
-func (c *tableComparison) compareIndexes(t *types.TableDescription, onDemand bool) error {
+// reconcileIndexes reduces the global indexes that the update adds, changes or removes to what the table lacks.
+func (c *tableReconciler) reconcileIndexes(t *types.TableDescription, onDemand bool) error {
 	was, wanted := previousIndexes(c.Previous), indexes(c.Properties)
 	var from, to []any
 	for _, name := range was.Keys() {
@@ -41,7 +41,7 @@ func (c *tableComparison) compareIndexes(t *types.TableDescription, onDemand boo
 			if isBackfilling(*live) && c.mayHaveBeenAdded(old, new) {
 				added = append(added, name)
 			}
-			c.compareDeclaredIndex(old, new, indexThroughput(live, onDemand))
+			c.reconcileDeclaredIndex(old, new, indexThroughput(live, onDemand))
 		case needsRebuild(shapeOf(live), new) || c.changesKeyType(t, live):
 			if err := c.conflict("an index " + name + " with other keys or another projection"); err != nil {
 				return err
@@ -49,9 +49,9 @@ func (c *tableComparison) compareIndexes(t *types.TableDescription, onDemand boo
 			continue
 		case completed.Has(name):
 			old, added = completed.Object(name), append(added, name) // it may have been deleted and created again
-			c.restoreIndex(old.Clone(), compareThroughput(old, new, indexThroughput(live, onDemand)))
+			c.reconcileAddedIndex(old, new, indexThroughput(live, onDemand))
 		default:
-			old, added = c.compareExistingIndex(new, indexThroughput(live, onDemand)), append(added, name)
+			old, added = c.reconcileExistingIndex(new, indexThroughput(live, onDemand)), append(added, name)
 		}
 		from, to = append(from, old), append(to, new)
 	}
@@ -65,7 +65,7 @@ func (c *tableComparison) compareIndexes(t *types.TableDescription, onDemand boo
 
 // completedIndexes returns the indexes that the app had before an unfinished update, which may have deleted
 // them. One that still exists is not newly declared, so its capacity may belong to autoscaling.
-func (c *tableComparison) completedIndexes() *value.Object {
+func (c *tableReconciler) completedIndexes() *value.Object {
 	if c.r.Rollback && c.r.Unsure {
 		return indexes(c.Properties.Clone())
 	}
@@ -74,7 +74,7 @@ func (c *tableComparison) completedIndexes() *value.Object {
 
 // mayHaveBeenAdded reports whether an unfinished update may have added an index, in another version than
 // the one that is now wanted.
-func (c *tableComparison) mayHaveBeenAdded(old, new *value.Object) bool {
+func (c *tableReconciler) mayHaveBeenAdded(old, new *value.Object) bool {
 	return c.r.Unsure && !c.r.Rollback && !value.Equal(old, new)
 }
 
@@ -86,33 +86,38 @@ func setIndexes(props *value.Object, list []any) {
 }
 
 // recreates reports whether an update creates a declared index that someone deleted.
-func (c *tableComparison) recreates(old, new *value.Object) bool {
+func (c *tableReconciler) recreates(old, new *value.Object) bool {
 	return !c.r.Rollback && !value.Equal(old, new)
 }
 
-func (c *tableComparison) compareDeclaredIndex(old, new, live *value.Object) {
-	declared := old.Clone()
-	if former := compareThroughput(old, new, live); former.Len() > 0 {
-		c.restoreIndex(declared, former)
+func (c *tableReconciler) reconcileDeclaredIndex(old, new, live *value.Object) {
+	if former := throughputsToRestore(old, new, live); former.Len() > 0 {
+		c.restoreIndex(old.Clone(), former)
 	}
+	reconcileThroughputs(old, new, live)
 }
 
-// compareExistingIndex compares a newly declared index that the table already has, and returns it as the
+// reconcileAddedIndex handles an index that the update adds, although the table has it. A rollback keeps it.
+func (c *tableReconciler) reconcileAddedIndex(old, new, live *value.Object) {
+	c.restoreIndex(old.Clone(), throughputsToRestore(old, new, live))
+	reconcileThroughputs(old, new, live)
+}
+
+// reconcileExistingIndex handles a newly declared index that the table already has, and returns it as the
 // update's previous value. A rollback returns it to that value.
-func (c *tableComparison) compareExistingIndex(new, live *value.Object) (old *value.Object) {
+func (c *tableReconciler) reconcileExistingIndex(new, live *value.Object) (old *value.Object) {
 	old = pickKeys(new, "IndexName", "KeySchema", "Projection")
 	for name, v := range live.All() {
 		if name == provisionedThroughput || new.Has(name) {
 			old.Set(name, v)
 		}
 	}
-	existing := old.Clone()
-	c.restoreIndex(existing, compareThroughput(old, new, live))
+	c.reconcileAddedIndex(old, new, live)
 	return old
 }
 
 // restoreIndex records that a rollback restores index, with the given members changed.
-func (c *tableComparison) restoreIndex(index, members *value.Object) {
+func (c *tableReconciler) restoreIndex(index, members *value.Object) {
 	for name, v := range members.All() {
 		index.Set(name, v)
 		if v == nil {
@@ -160,7 +165,7 @@ func shapeOf(index *types.GlobalSecondaryIndexDescription) *value.Object {
 }
 
 // changesKeyType reports whether the app gives one of a live index's keys another type than the table does.
-func (c *tableComparison) changesKeyType(t *types.TableDescription, index *types.GlobalSecondaryIndexDescription) bool {
+func (c *tableReconciler) changesKeyType(t *types.TableDescription, index *types.GlobalSecondaryIndexDescription) bool {
 	declared := map[string]string{}
 	for _, v := range c.Properties.List("AttributeDefinitions") {
 		attribute, _ := v.(*value.Object)

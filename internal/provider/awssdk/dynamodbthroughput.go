@@ -59,17 +59,22 @@ func indexThroughput(index *types.GlobalSecondaryIndexDescription, onDemand bool
 	return live
 }
 
-// compareThroughput edits the old and new properties of a table or index, so that they differ only in the
-// throughputs that live lacks. It returns those that a rollback must restore to another value than old had.
-func compareThroughput(old, new, live *value.Object) (restore *value.Object) {
-	restore = value.NewObject()
-	for _, name := range throughputs {
+// changedThroughputs names the throughputs that differ between the old and new properties of a table or index,
+// apart from one whose live value is unknown.
+func changedThroughputs(old, new, live *value.Object) []string {
+	return slices.DeleteFunc(slices.Clone(throughputs), func(name string) bool {
 		isUnknown := name == warmThroughput && !live.Has(name)
-		if isUnknown || value.Equal(old.Value(name), new.Value(name)) {
-			continue
-		}
+		return isUnknown || value.Equal(old.Value(name), new.Value(name))
+	})
+}
+
+// throughputsToRestore returns the throughputs that a rollback must restore to another value than old has.
+// It needs the properties as they are before [reconcileThroughputs].
+func throughputsToRestore(old, new, live *value.Object) *value.Object {
+	restore := value.NewObject()
+	for _, name := range changedThroughputs(old, new, live) {
 		was := cmp.Or(old.Object(name), value.NewObject())
-		former, lacks := compareUnits(was, new.Object(name), live.Object(name))
+		former, _ := compareUnits(was, new.Object(name), live.Object(name))
 		switch {
 		case value.Equal(former, was):
 		case former.Len() == 0:
@@ -77,6 +82,15 @@ func compareThroughput(old, new, live *value.Object) (restore *value.Object) {
 		default:
 			restore.Set(name, former)
 		}
+	}
+	return restore
+}
+
+// reconcileThroughputs edits old and new, so that they differ only in the throughputs that live lacks.
+func reconcileThroughputs(old, new, live *value.Object) {
+	for _, name := range changedThroughputs(old, new, live) {
+		was := cmp.Or(old.Object(name), value.NewObject())
+		_, lacks := compareUnits(was, new.Object(name), live.Object(name))
 		if name == provisionedThroughput {
 			keepUnchangedCapacity(was, new.Object(name), live.Object(name))
 		}
@@ -84,7 +98,6 @@ func compareThroughput(old, new, live *value.Object) (restore *value.Object) {
 			copyMember(old, new, name)
 		}
 	}
-	return restore
 }
 
 // units returns a member of a throughput, or 0 for none. The limit -1 also means none.
@@ -124,7 +137,7 @@ func keepUnchangedCapacity(was, wanted, has *value.Object) {
 
 // dropCapacity removes provisioned capacity from an update that leaves the table on demand. State can have a
 // capacity of 0, which DynamoDB reports for the indexes of such a table.
-func (c *tableComparison) dropCapacity() error {
+func (c *tableReconciler) dropCapacity() error {
 	sets := func(old, new *value.Object) bool {
 		return new.Has(provisionedThroughput) && !value.Equal(old.Value(provisionedThroughput), new.Value(provisionedThroughput))
 	}

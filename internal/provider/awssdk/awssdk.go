@@ -203,8 +203,11 @@ func scalars(list []any) []string {
 
 // document returns a JSON document property as a string. The template may give an object or a
 // string.
-func document(o *value.Object, property string) string {
-	switch v := o.Value(property).(type) {
+func document(o *value.Object, property string) string { return documentText(o.Value(property)) }
+
+// documentText is like [document], for the property's value.
+func documentText(v any) string {
+	switch v := v.(type) {
 	case nil:
 		return ""
 	case string:

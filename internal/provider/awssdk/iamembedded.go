@@ -59,7 +59,7 @@ func (p principal) inlinePolicies() provider.Satellite {
 			}
 			return swapWithinQuota(ctx, names, gone,
 				func(ctx context.Context, name string) error {
-					return p.put(ctx, c, r.PhysicalID, name, document(value.NewObject("d", want[name]), "d"))
+					return p.put(ctx, c, r.PhysicalID, name, documentText(want[name]))
 				},
 				func(ctx context.Context, name string) error { return p.remove(ctx, c, r.PhysicalID, name) })
 		},

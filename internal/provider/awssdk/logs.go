@@ -168,7 +168,7 @@ func putIndexPolicy(ctx context.Context, r *provider.Request) error {
 		return err
 	case 1:
 		_, err := c.PutIndexPolicy(ctx, &logs.PutIndexPolicyInput{
-			LogGroupIdentifier: &r.PhysicalID, PolicyDocument: aws.String(document(value.NewObject("d", policies[0]), "d")),
+			LogGroupIdentifier: &r.PhysicalID, PolicyDocument: aws.String(documentText(policies[0])),
 		})
 		return err
 	default:

@@ -49,9 +49,9 @@ func withoutNestedStackSpans(spans []result.Span) []result.Span {
 	return slices.DeleteFunc(slices.Clone(spans), func(span result.Span) bool { return parents[span.LogicalID] })
 }
 
-// busyTime returns how long at least one of the spans was in progress. It sorts them.
+// busyTime returns how long at least one of the spans was in progress.
 func busyTime(spans []result.Span) (total time.Duration) {
-	slices.SortFunc(spans, func(a, b result.Span) int { return a.Start.Compare(b.Start) })
+	spans = slices.SortedFunc(slices.Values(spans), func(a, b result.Span) int { return a.Start.Compare(b.Start) })
 	var reached time.Time
 	for _, span := range spans {
 		if span.Start.After(reached) {

@@ -134,8 +134,8 @@ func baseEnvironments(dir string) []environments.Environment {
 	return all
 }
 
-// readLabel looks for the label of accept-label, if that could let the diff pass.
-func (s *step) readLabel(ctx context.Context, run *result.Run) {
+// addLabel gives a run the state of the label of accept-label, if that could let the diff pass.
+func (s *step) addLabel(ctx context.Context, run *result.Run) {
 	manual := run.ManualRuns()
 	rejected := run.Outcome.ExitCode() == 0 && s.in.FailOn.Rejects(run)
 	if s.in.AcceptLabel == "" || (!rejected && manual == nil) {

@@ -116,8 +116,8 @@ func (m manualWorkflow) adviseOnDrift(run *result.DriftRun, app *engine.Selectio
 // listingLimit is how long the list of pull requests may delay the report of a release.
 const listingLimit = 10 * time.Second
 
-// listPullRequests tells a release's plan or result which pull requests it ships.
-func (m manualWorkflow) listPullRequests(ctx context.Context, run *result.Run) {
+// addPullRequests tells a release's plan or result which pull requests it ships.
+func (m manualWorkflow) addPullRequests(ctx context.Context, run *result.Run) {
 	if !m.releases() || m.window.Interrupted() {
 		return
 	}

@@ -51,7 +51,7 @@ type run struct {
 // remaining checks, but not the cleanup.
 func Run(ctx context.Context, opt Options) (err error) {
 	s := &run{Options: opt, name: "smoke" + strings.ToLower(rand.Text()[:8])}
-	if err := s.checkTarget(ctx); err != nil {
+	if s.caller, err = s.checkTarget(ctx); err != nil {
 		return err
 	}
 	if s.dir, err = os.MkdirTemp("", "cdkd-smoke-"); err != nil {
@@ -88,19 +88,19 @@ func Run(ctx context.Context, opt Options) (err error) {
 	return s.report()
 }
 
-func (s *run) checkTarget(ctx context.Context) error {
+// checkTarget returns the ARN of the caller, if its credentials are for the account to test in.
+func (s *run) checkTarget(ctx context.Context) (string, error) {
 	if s.AWS.Region == "" {
-		return errors.New("no region is configured; pass --region")
+		return "", errors.New("no region is configured; pass --region")
 	}
 	caller, err := sts.NewFromConfig(s.AWS).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
-		return fmt.Errorf("check the credentials: %w", err)
+		return "", fmt.Errorf("check the credentials: %w", err)
 	}
 	if actual := aws.ToString(caller.Account); actual != s.Account {
-		return fmt.Errorf("the credentials are for account %s, not %s", actual, s.Account)
+		return "", fmt.Errorf("the credentials are for account %s, not %s", actual, s.Account)
 	}
-	s.caller = aws.ToString(caller.Arn)
-	return nil
+	return aws.ToString(caller.Arn), nil
 }
 
 func (s *run) announce(types map[string]int) {

@@ -19,8 +19,8 @@ type edit struct {
 	differences []*difference
 }
 
-// compareProperties gives row and want the values from which package plan derives the right action.
-func (c *Comparison) compareProperties(old, new *resource, row *state.Resource, want *plan.Resource) {
+// setProperties gives row and want the values from which package plan derives the right action.
+func (c *Comparison) setProperties(old, new *resource, row *state.Resource, want *plan.Resource) {
 	if c.steady && value.Equal(old.Properties, new.Properties) {
 		row.Properties = want.Properties
 		return

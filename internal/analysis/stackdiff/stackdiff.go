@@ -141,7 +141,7 @@ func (c *Comparison) input() plan.Input {
 			UpdatePolicy: object(c.head.expected().fold(r.UpdatePolicy)),
 		}
 		if old := c.base.byID[r.LogicalID]; old != nil && old.Type == r.Type {
-			c.compareProperties(old, r, in.Current.Row(r.LogicalID), &want)
+			c.setProperties(old, r, in.Current.Row(r.LogicalID), &want)
 		}
 		in.Desired = append(in.Desired, want)
 	}

@@ -185,7 +185,7 @@ func (p *Provider) poll(ctx context.Context, r *provider.Request, event *types.P
 			return nil, p.openError(r, event, clientToken, err)
 		case provider.HasCode(err, "RequestTokenNotFoundException"):
 			return p.byIdentifier(ctx, r, event, err)
-		case !out.shouldRetry(err):
+		case !out.absorb(err):
 			// The operation continues even if polling fails, for example because the credentials
 			// expired.
 			return nil, p.openError(r, event, clientToken, fmt.Errorf("poll the request: %w", err))
@@ -261,8 +261,8 @@ type outage struct {
 	failures int
 }
 
-// shouldRetry records a failed read and reports whether to retry.
-func (o *outage) shouldRetry(err error) bool {
+// absorb records a failed read and reports whether to retry.
+func (o *outage) absorb(err error) bool {
 	if !provider.Outage(err) && !errors.Is(err, context.DeadlineExceeded) {
 		return false
 	}

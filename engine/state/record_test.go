@@ -195,7 +195,7 @@ func TestChangingClonedStateLeavesTheOriginalUnchanged(t *testing.T) {
 	c.Row("Queue").Dependencies[0] = "changed"
 	c.Orphans[0].State.PhysicalID = "changed"
 	c.Imports[0].ExportName = "changed"
-	c.Drop("skippedOutputs")
+	c.DropSkippedOutputs()
 	c.Set("New", &Resource{})
 	c.Remove("Role")
 	if after, _ := r.Marshal(); !bytes.Equal(before, after) {

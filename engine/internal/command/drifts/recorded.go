@@ -76,7 +76,7 @@ func (s Recorded) amend(ctx context.Context, operation string, edit func(record 
 		Edit: func(record *state.Record) (bool, error) {
 			changed, err := edit(record, locked.Stack.Pending.OpenIDs())
 			if changed {
-				record.Drop("skippedOutputs")
+				record.DropSkippedOutputs()
 			}
 			return changed, err
 		},

@@ -126,7 +126,7 @@ func OrphanPaths(ctx context.Context, env *run.Env, opt OrphanPathOptions) (*Orp
 		for _, id := range done.Resources {
 			record.Remove(id)
 		}
-		record.Drop("skippedOutputs")
+		record.DropSkippedOutputs()
 		if !opt.DryRun && opt.Consent != nil && !opt.Consent(done) {
 			done.Declined = true
 			return false, nil

@@ -79,6 +79,6 @@ func dropRows(place *state.Stack, etag state.ETag, before, record *state.Record,
 	for _, id := range ids {
 		record.Remove(id)
 	}
-	record.Drop("skippedOutputs")
+	record.DropSkippedOutputs()
 	return nil
 }

@@ -193,7 +193,7 @@ func (e *Edit) flush() {
 func (e *Edit) takeChanges() (rounds [][]Write) {
 	byLevel := map[int][]Write{}
 	for _, name := range slices.Sorted(maps.Keys(e.dirty)) {
-		e.After[name].Drop("skippedOutputs")
+		e.After[name].DropSkippedOutputs()
 		level := len(stackname.Split(name))
 		byLevel[level] = append(byLevel[level], Write{name, e.After[name].Clone()})
 	}

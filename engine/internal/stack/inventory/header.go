@@ -59,11 +59,10 @@ type OutputsRestored struct{ Segment *state.Segment }
 
 func (t OutputsRestored) apply(v *Inventory) { t.Segment.Restore(v.current.record) }
 
-// SkippedOutputsDropped removes the cdkd CLI's list of unresolved outputs, which
-// is out of date once state changes outside a deploy.
+// SkippedOutputsDropped applies [state.Record.DropSkippedOutputs].
 type SkippedOutputsDropped struct{}
 
-func (SkippedOutputsDropped) apply(v *Inventory) { v.current.record.Drop("skippedOutputs") }
+func (SkippedOutputsDropped) apply(v *Inventory) { v.current.record.DropSkippedOutputs() }
 
 // ReferencesSet replaces the references to other stacks.
 type ReferencesSet struct {

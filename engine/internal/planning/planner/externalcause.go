@@ -2,7 +2,6 @@ package planner
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,20 +11,23 @@ import (
 	"github.com/org/cdkd-action/internal/graph"
 )
 
-// externalCause explains a replacement that can happen without any change to the app, because a
-// property takes its value from an SSM parameter, such as the latest AMI ID. For the error message,
-// source names the parameter and pin suggests pinning the value. Both are empty if there is no such
-// property.
-func (p *Plan) externalCause(c *plan.Change) (source, pin string) {
+// An externalCause is a property that can replace its resource without any change to the app, because
+// it takes its value from an SSM parameter, such as the latest AMI ID.
+type externalCause struct {
+	property  plan.PropertyChange
+	parameter string
+}
+
+// externalCauseOf returns the first such property of a replacement, or nil.
+func (p *Plan) externalCauseOf(c *plan.Change) *externalCause {
 	for _, property := range c.Properties {
 		name := p.ssmParameterIn(p.Scope.Resource(c.LogicalID).Properties.Value(property.Path))
 		if name == "" || !property.Replaces || !property.HasOld || property.Secret {
 			continue
 		}
-		return fmt.Sprintf(" (%s follows the SSM parameter %s)", property.Path, name),
-			fmt.Sprintf("pin %s to its deployed value, %s", property.Path, plan.Readable(property.Old))
+		return &externalCause{property, name}
 	}
-	return "", ""
+	return nil
 }
 
 // ssmParameterIn returns the name of an SSM parameter whose latest value an expression reads, or "".

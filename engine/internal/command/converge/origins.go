@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/model/staterow"
 	"github.com/org/cdkd-action/engine/internal/operation/step"
 	"github.com/org/cdkd-action/engine/internal/stack/inventory"
+	"github.com/org/cdkd-action/engine/internal/stack/origins"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/analysis/refmatch"
@@ -23,16 +24,16 @@ import (
 // removals that are connected to it and the permissions of its function wait too, because the origin may
 // need them to answer. tasks[i] removes instances[i]. It returns the tasks that do the waiting.
 func (l *Loop) holdOrigins(instances []inventory.Instance, tasks []graph.Task, after graph.Edges) (waits []graph.Task) {
-	origins := map[*run.OriginSwitch][]string{}
+	removals := map[*origins.Switch][]string{}
 	for i, in := range instances {
 		if retained := in.Row.DeletionPolicy == "Retain" && in.Row.UpdateReplacePolicy == "Retain"; retained {
 			continue
 		}
-		for _, s := range l.stack.Run.SwitchesFrom(in.Row) {
-			origins[s] = append(origins[s], tasks[i].ID)
+		for _, s := range l.stack.Run.OriginSwitches.From(in.Row) {
+			removals[s] = append(removals[s], tasks[i].ID)
 		}
 	}
-	for s, ids := range origins {
+	for s, ids := range removals {
 		var unfinished error
 		wait := graph.Task{ID: "distribution:" + strconv.Itoa(len(waits)), Run: func(ctx context.Context) error {
 			unfinished = s.Await(func() error { return l.awaitDistribution(ctx, s) })
@@ -78,7 +79,7 @@ func permitsFunctionOf(row *state.Resource, parts []*state.Resource) bool {
 }
 
 // awaitDistribution returns an error that wraps [step.ErrLingering] if the former origins must stay.
-func (l *Loop) awaitDistribution(ctx context.Context, s *run.OriginSwitch) error {
+func (l *Loop) awaitDistribution(ctx context.Context, s *origins.Switch) error {
 	l.report.Notice("waiting for distribution %s to be deployed before deleting its previous origin", s.LogicalID)
 	switch err := l.executor.AwaitRollout(ctx, s.LogicalID, s.Distribution, provider.RevertMode{}); {
 	case err == nil, errors.Is(err, provider.ErrNotFound):

@@ -13,9 +13,12 @@ import (
 // dropOrigins records the origins that distributions stop using in the rollback. It includes the
 // reverts of an earlier rollback, which may not have reached every edge location yet.
 func (g *goal) dropOrigins() {
+	if !g.stack.Run.WaitsForRollouts() {
+		return
+	}
 	for _, op := range slices.Concat(g.operations, g.failedUpdates) {
 		if op.ChangeType == state.OpUpdate && op.Previous != nil && !g.scope.excludes(op.LogicalID) {
-			g.stack.Run.DropOrigins(op.LogicalID, op.Previous, op.Properties, op.Previous.Properties)
+			g.stack.Run.OriginSwitches.Record(op.LogicalID, op.Previous, op.Properties, op.Previous.Properties)
 		}
 	}
 }
@@ -23,7 +26,7 @@ func (g *goal) dropOrigins() {
 // mayStillServe reports whether a replacement may be in use until all updates are undone, although
 // the resources that depend on it are restored.
 func (g *goal) mayStillServe(replacement *state.Resource) bool {
-	isOrigin := func(row *state.Resource) bool { return row != nil && g.stack.Run.SwitchesFrom(row) != nil }
+	isOrigin := func(row *state.Resource) bool { return row != nil && g.stack.Run.OriginSwitches.From(row) != nil }
 	if g.rolloutFailed.Load() || replacement.ResourceType == restype.LambdaPermission || isOrigin(replacement) {
 		return true
 	}

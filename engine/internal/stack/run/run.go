@@ -3,6 +3,7 @@ package run
 import (
 	"time"
 
+	"github.com/org/cdkd-action/engine/internal/stack/origins"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/graph"
 	"github.com/org/cdkd-action/internal/provider"
@@ -49,14 +50,15 @@ type Run struct {
 	Options Options
 	// CleanupOf is the ID of the deploy whose postponed deletes this run performs, if any.
 	CleanupOf string
+	// OriginSwitches stays empty unless the run waits for rollouts.
+	OriginSwitches *origins.Switches
 
-	sent     *SentSecrets
-	switches *originSwitches
+	sent *SentSecrets
 }
 
 // New returns a Run.
 func New(env *Env, store *state.Store, id string, options Options) *Run {
-	return &Run{ID: id, Env: env, Store: store, Options: options, sent: &SentSecrets{}, switches: &originSwitches{}}
+	return &Run{ID: id, Env: env, Store: store, Options: options, OriginSwitches: &origins.Switches{}, sent: &SentSecrets{}}
 }
 
 // With returns a view of the same run with edited options.

@@ -73,7 +73,7 @@ func create(ctx context.Context, stack *state.Stack) (err error) {
 		if record == nil {
 			nameErr = name.Claim(ctx)
 		} else {
-			nameErr = name.Check(ctx)
+			nameErr = name.CheckOrClaim(ctx)
 		}
 	})
 	ledger := stack.OpenLedger(ctx, there.Ledger, record)

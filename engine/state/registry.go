@@ -85,14 +85,14 @@ func (g *Registry) Claim(ctx context.Context) error {
 	return g.wrapCheckError(g.decide(ctx, true, true))
 }
 
-// Check verifies that an existing stack belongs to this prefix, so that its resources may be
+// CheckOrClaim verifies that an existing stack belongs to this prefix, so that its resources may be
 // deleted. It registers the stack if no prefix has its name.
-func (g *Registry) Check(ctx context.Context) error {
+func (g *Registry) CheckOrClaim(ctx context.Context) error {
 	return g.wrapCheckError(g.decide(ctx, false, true))
 }
 
-// Look verifies that the stack belongs to this state prefix, like [Registry.Check], but writes
-// nothing. It is for dry runs.
+// Look verifies that the stack belongs to this state prefix, like [Registry.CheckOrClaim], but
+// writes nothing. It is for dry runs.
 func (g *Registry) Look(ctx context.Context) error {
 	return g.wrapCheckError(g.decide(ctx, false, false))
 }

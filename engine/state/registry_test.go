@@ -138,7 +138,7 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 			case tt.look:
 				err = g.Look(t.Context())
 			default:
-				err = g.Check(t.Context())
+				err = g.CheckOrClaim(t.Context())
 			}
 			log := c.requests()
 			switch {
@@ -186,14 +186,14 @@ func TestDuplicateStackUnderAnotherStatePrefixIsDetected(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if e := as[*RegisteredError](t, g.Check(t.Context())); e.Prefix != "x" {
+		if e := as[*RegisteredError](t, g.CheckOrClaim(t.Context())); e.Prefix != "x" {
 			t.Errorf("got %v; want a conflict with prefix x", e)
 		}
 	}
 	k.store.remove(t.Context(), "x/Shop/eu-west-1/state.json")
 	for range 2 {
 		c.requests()
-		if err := g.Check(t.Context()); err != nil {
+		if err := g.CheckOrClaim(t.Context()); err != nil {
 			t.Error(err)
 		}
 	}
@@ -256,7 +256,7 @@ func TestConcurrentListingsOfTheStateBucketAreLimited(t *testing.T) {
 	var wg sync.WaitGroup
 	for _, name := range []string{"Shop", "Bank"} {
 		wg.Go(func() {
-			if err := k.store.Stack(name, "eu-west-1").Registry().Check(t.Context()); err != nil {
+			if err := k.store.Stack(name, "eu-west-1").Registry().CheckOrClaim(t.Context()); err != nil {
 				t.Error(err)
 			}
 		})
@@ -294,7 +294,7 @@ func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 	}
 	t.Run("a destroy: one read and one delete", func(t *testing.T) {
 		c, g := setup(t, "cdkd")
-		if err := g.Check(t.Context()); err != nil {
+		if err := g.CheckOrClaim(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		check(t, c, g, false, get, del)
@@ -320,7 +320,7 @@ func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 	})
 	t.Run("a reclaimed marker is kept", func(t *testing.T) {
 		c, g := setup(t, "cdkd")
-		if err := g.Check(t.Context()); err != nil {
+		if err := g.CheckOrClaim(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		c.PutObject(bucket, markerKey, marker("x"))
@@ -328,7 +328,7 @@ func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 	})
 	t.Run("without conditional deletes: read again, then deleted", func(t *testing.T) {
 		c, g := setup(t, "cdkd")
-		if err := g.Check(t.Context()); err != nil {
+		if err := g.CheckOrClaim(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		c.on("DeleteObject", markerKey, 0, 1, failWith(http.StatusNotImplemented, "NotImplemented"))
@@ -336,7 +336,7 @@ func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 	})
 	t.Run("without conditional deletes another's stays", func(t *testing.T) {
 		c, g := setup(t, "cdkd")
-		if err := g.Check(t.Context()); err != nil {
+		if err := g.CheckOrClaim(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		c.on("DeleteObject", markerKey, 0, 1, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
@@ -375,7 +375,7 @@ func TestDestroyFreesTheStackNameForReuse(t *testing.T) {
 	c.PutObject(bucket, markerKey, marker("cdkd"))
 	c.PutObject(bucket, recordKey, []byte(ownRecord))
 	g := k.Registry()
-	if err := g.Check(t.Context()); err != nil {
+	if err := g.CheckOrClaim(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	c.requests()

@@ -132,7 +132,7 @@ func TestBookkeepingAfterDestroyTakesAtMostFourS3Requests(t *testing.T) {
 				c.PutObject(bucket, recordKey, []byte(ownRecord))
 				c.PutObject(bucket, markerKey, marker("cdkd"))
 				name := k.Registry()
-				if err := name.Check(t.Context()); err != nil {
+				if err := name.CheckOrClaim(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				_, etag, err := k.Read(t.Context())

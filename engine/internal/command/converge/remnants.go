@@ -162,7 +162,7 @@ func (r *Remnants) deleteOnce(ctx context.Context, segment *state.Segment, op *s
 }
 
 func (r *Remnants) deleteIfOwned(ctx context.Context, op *state.Operation, runStart time.Time) error {
-	if err := r.stack.Registry.CheckAgain(ctx); err != nil {
+	if err := r.stack.Registry.CheckOrClaimUncached(ctx); err != nil {
 		return err
 	}
 	if owner, err := r.prover.Claims.AdoptedBy(ctx, op); err != nil {

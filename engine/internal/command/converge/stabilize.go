@@ -58,7 +58,7 @@ func (g *Template) deleteFailed(ctx context.Context, c *plan.Change, row *state.
 	case inventory.Refuse:
 		return refuse("its data would be lost (to allow this, " + l.stack.Target.ConsentAdvice(c.LogicalID) + ")")
 	}
-	if err := l.stack.Registry.Check(ctx); err != nil {
+	if err := l.stack.Registry.CheckOrClaim(ctx); err != nil {
 		return err
 	}
 	l.notice(inventory.CurrentOf(c.LogicalID, row), fmt.Sprintf("recreating: an earlier run created it, and it has since failed (%v)", failure))

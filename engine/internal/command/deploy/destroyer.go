@@ -81,7 +81,7 @@ func (d *destroyer) destroy(ctx context.Context) error {
 func (d *destroyer) confirm(ctx context.Context, r checkpoint.Reading) (checkpoint.Reading, error) {
 	s, cp := d.stack, d.stack.checkpoint
 	cp.Registry.Reset()
-	checkRegistry := iosync.OnceValue(func() error { return cp.Registry.Check(ctx) })
+	checkRegistry := iosync.OnceValue(func() error { return cp.Registry.CheckOrClaim(ctx) })
 	checkImporters := iosync.OnceValue(func() error { return d.checkImporters(ctx, r.Record, nil) })
 	var wg routine.Group
 	if r.Record != nil {

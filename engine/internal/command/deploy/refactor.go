@@ -230,7 +230,7 @@ func (s *stack) lockForMove(ctx context.Context, opt DeployOptions, failFast boo
 	if err != nil {
 		return err
 	}
-	return s.checkpoint.Registry.Check(ctx)
+	return s.checkpoint.Registry.CheckOrClaim(ctx)
 }
 
 // checkRevision refuses to deploy a commit if a newer one was deployed while this run waited for

@@ -20,7 +20,7 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 	completed, failed := s.inv.Completed(), s.inv.Failed()
 	in := scope{runID: s.stack.Run.ID}
 	if !s.stack.Journal.Initial() && (slices.ContainsFunc(completed, undoMayDelete) || slices.ContainsFunc(failed, staterow.IsPartialCreate)) {
-		in.deleteErr = s.stack.Registry.Check(ctx)
+		in.deleteErr = s.stack.Registry.CheckOrClaim(ctx)
 	}
 	g := s.newGoal(in, nil)
 	g.progress.stuck, g.failed = s.stuckNested, failed

@@ -153,7 +153,7 @@ func (s *Stack) lockAndRead(ctx context.Context, wait time.Duration) (checkpoint
 	if err != nil {
 		return reading, nil, err
 	}
-	if err := s.stack.Registry.Check(ctx); err != nil {
+	if err := s.stack.Registry.CheckOrClaim(ctx); err != nil {
 		return reading, nil, err
 	}
 	if reading, err = s.stack.Confirm(ctx, reading); err != nil {

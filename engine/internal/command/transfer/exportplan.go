@@ -35,7 +35,7 @@ func (x *exporter) plan(ctx context.Context) (err error) {
 	if x.before.Record == nil {
 		return x.checkAlreadyExported()
 	}
-	if err := x.stack.Registry.Check(ctx); err != nil {
+	if err := x.stack.Registry.TopLevel().CheckOrClaim(ctx); err != nil {
 		return err
 	}
 	if err := x.checkNoEcho(); err != nil {

@@ -79,7 +79,6 @@ type components struct {
 
 func newComponents(r *run.Run, t *app.Target, parent components) components {
 	stack := checkpoint.New(r, t, parent.stack)
-	stack.Registry.UseTopLevel()
 	client := cloud.New(stack)
 	prover := ownership.New(client, nil, parent.prover)
 	executor := step.New(prover, nil)

@@ -125,7 +125,7 @@ func (s *Settler) confirm(ctx context.Context, r checkpoint.Reading, mode Mode) 
 	registry := s.stack.Registry
 	if mode == Inspect { // commands that use Inspect read state after taking the lock, so r is current
 		s.stack.SetReading(r)
-		return r, registry.CheckAgain(ctx)
+		return r, registry.CheckOrClaimUncached(ctx)
 	}
 	r, err := s.stack.Confirm(ctx, r)
 	if err != nil {
@@ -135,7 +135,7 @@ func (s *Settler) confirm(ctx context.Context, r checkpoint.Reading, mode Mode) 
 	if r.Record == nil && mode == Resume {
 		return r, registry.Claim(ctx)
 	}
-	return r, registry.Check(ctx)
+	return r, registry.CheckOrClaim(ctx)
 }
 
 // settleAll determines and saves the outcomes of all pending operations. If it fails for some

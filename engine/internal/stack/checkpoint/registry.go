@@ -6,6 +6,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/stackname"
 )
 
 // Registry is the stack's entry in the stack registry, which ties its name to one state prefix. The
@@ -19,23 +20,31 @@ type Registry struct {
 // Reset discards the cached registry lookups. No other call may be in progress.
 func (r *Registry) Reset() { r.marker = r.objects.Registry() }
 
-// UseTopLevel makes r refer to the registry entry of the top-level stack, because nested stacks are
-// not registered. Like Reset, it discards cached lookups.
-func (r *Registry) UseTopLevel() {
-	r.marker = r.store.Stack(r.objects.Top(), r.objects.Region).Registry()
+// TopLevel returns the entry of a nested stack's top-level stack, and otherwise r. A nested stack is
+// not registered, so its own entry passes every check.
+func (r *Registry) TopLevel() *Registry {
+	if !stackname.Nested(r.objects.Name) {
+		return r
+	}
+	top := *r
+	top.objects = r.store.Stack(r.objects.Top(), r.objects.Region)
+	top.Reset()
+	return &top
 }
 
 // Claim registers the name of a new stack.
 func (r *Registry) Claim(ctx context.Context) error { return r.marker.Claim(ctx) }
 
-// Check returns an error if the stack's name is registered to another state prefix, or if that
-// cannot be determined.
-func (r *Registry) Check(ctx context.Context) error { return r.marker.Check(ctx) }
+// CheckOrClaim returns an error if the stack's name is registered to another state prefix, or if that
+// cannot be determined. It registers the name if no prefix uses it.
+func (r *Registry) CheckOrClaim(ctx context.Context) error { return r.marker.CheckOrClaim(ctx) }
 
-// CheckAgain is Check without the cache.
-func (r *Registry) CheckAgain(ctx context.Context) error { return r.objects.Registry().Check(ctx) }
+// CheckOrClaimUncached is like CheckOrClaim, but neither uses nor changes the cache.
+func (r *Registry) CheckOrClaimUncached(ctx context.Context) error {
+	return r.objects.Registry().CheckOrClaim(ctx)
+}
 
-// Look is like Check, but never writes to the stack registry.
+// Look is like CheckOrClaim, but never writes to the stack registry.
 func (r *Registry) Look(ctx context.Context) error { return r.marker.Look(ctx) }
 
 // ReleaseIfUnused removes the registry entry that this run added, if the run failed before it

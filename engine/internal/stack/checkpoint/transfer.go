@@ -36,7 +36,7 @@ func (s *Stack) SaveImport(before Reading, next *state.Record, ids []string) err
 // imported state. Failures are only warnings, because the import itself is already saved.
 func (s *Stack) afterImport(ctx context.Context, next *state.Record, ids []string) {
 	if s.Target.Parent == nil {
-		s.site.warnIf(s.Registry.Check(ctx))
+		s.site.warnIf(s.Registry.CheckOrClaim(ctx))
 	}
 	presence, err := s.Objects.Presence(ctx)
 	s.site.warnIf(err)

@@ -25,7 +25,7 @@ const (
 	ResourceSkipped   = run.ResourceSkipped
 	ResourceWaiting   = run.ResourceWaiting
 	ResourceLog       = run.ResourceLog
-	ResourceAwaits    = run.ResourceAwaits
+	ResourceStatus    = run.ResourceStatus
 	ResourceOver      = run.ResourceOver
 	RollbackStarted   = run.RollbackStarted
 	RollbackFinished  = run.RollbackFinished

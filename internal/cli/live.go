@@ -33,7 +33,7 @@ func (s *step) follow(ev engine.Event) {
 		t.Expect(stack, s.notePlanned(ev))
 	case engine.ResourceStarted:
 		t.Begin(k, ev.Type, verb(ev), ev.Time)
-	case engine.ResourceAwaits:
+	case engine.ResourceStatus:
 		if ev.Action != "" {
 			t.Begin(k, ev.Type, verb(ev), ev.Time)
 		}

@@ -71,8 +71,8 @@ func (s *step) observe(ev engine.Event) {
 		s.outputs(ev)
 	case engine.RunStarted:
 		log = s.log.Debug()
-		line = "run " + ev.Text
-		s.set("run-id", ev.Text) // set early, in case the process is killed
+		line = "run " + ev.RunID
+		s.set("run-id", ev.RunID) // set early, in case the process is killed
 	case engine.LockRequested:
 		log = s.log.Debug()
 		line = "acquiring the lock"
@@ -90,11 +90,11 @@ func (s *step) observe(ev engine.Event) {
 			line = fmt.Sprintf("%s in progress, %s elapsed", verb(ev), format.Round(ev.Elapsed))
 		}
 	case engine.ResourceLog:
-		for text := range strings.SplitSeq(ev.Text, "\n") {
+		for text := range strings.SplitSeq(ev.Log, "\n") {
 			s.log.Info().Msg(report.Line(s.stackLabel(ev) + s.stackQualifier(ev) + ": " + ev.LogicalID + " | " + text))
 		}
 		return
-	case engine.ResourceAwaits, engine.ResourceOver:
+	case engine.ResourceStatus, engine.ResourceOver:
 		return
 	case engine.ResourceSucceeded:
 		log.Msg(s.doneLine(ev))

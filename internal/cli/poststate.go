@@ -76,7 +76,7 @@ func (m *postStateWriter) interrupted(at time.Time) {
 func (m *postStateWriter) observe(ev engine.Event, e *engine.Engine) {
 	switch ev.Kind {
 	case engine.RunStarted:
-		m.keep(keptRun, ev.Text)
+		m.keep(keptRun, ev.RunID)
 	case engine.StackFinished:
 		if res := ev.Result; res.Outcome != result.Cancelled {
 			m.mu.Lock()

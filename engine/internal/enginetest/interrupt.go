@@ -67,7 +67,7 @@ func (s *Stack) CancelWhileWaiting(what string) *result.Stack {
 	r := s.ProcessWithoutDeadline()
 	cancel := sync.OnceFunc(r.Interrupt)
 	s.OnEvent = func(ev engine.Event) {
-		if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, what) {
+		if ev.Kind == engine.ResourceStatus && strings.Contains(ev.Text, what) {
 			cancel()
 		}
 	}

@@ -65,7 +65,7 @@ func (a *app) engine() *engine.Engine {
 		AWS: a.aws.Config(), Bucket: state.Wanted{Input: "state"}, Prefix: state.DefaultPrefix,
 		Owner: "test", Version: "test", Window: window, Secrets: secret.NewSet(nil),
 		Observe: func(e engine.Event) {
-			if cancelAt != "" && e.Kind == engine.ResourceAwaits && strings.Contains(e.Text, cancelAt) {
+			if cancelAt != "" && e.Kind == engine.ResourceStatus && strings.Contains(e.Text, cancelAt) {
 				interrupt <- os.Interrupt
 				<-window.Draining()
 			}

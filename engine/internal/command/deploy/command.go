@@ -16,7 +16,7 @@ import (
 func execute(ctx context.Context, env *run.Env, command string, dryRun bool, do func(context.Context, *result.Run) error) (*result.Run, error) {
 	start := time.Now()
 	res := &result.Run{Command: command, DryRun: dryRun, RunID: state.NewRunID(start), Version: env.Config.Version}
-	env.Observe(run.Event{Kind: run.RunStarted, Text: res.RunID})
+	env.Observe(run.Event{Kind: run.RunStarted, RunID: res.RunID})
 	ctx, cancel := env.Config.Window.Context(ctx)
 	defer cancel()
 	err := env.EndRun(res, do(ctx, res))

@@ -190,7 +190,7 @@ func TestDeployThatIsCancelledWhileFunctionStartsWaitsAgain(t *testing.T) {
 	s := startFunction(t, "Pending", "Pending", "Pending", "Pending", "Active")
 	first, observe := s.Process(), s.OnEvent
 	s.OnEvent = func(ev engine.Event) {
-		if ev.Kind == engine.ResourceAwaits && ev.LogicalID == "C" && ev.Text != "" {
+		if ev.Kind == engine.ResourceStatus && ev.LogicalID == "C" && ev.Text != "" {
 			first.Interrupt()
 			s.OnEvent = observe
 		}

@@ -116,7 +116,7 @@ func TestECSFailureReportsExitCodeAndLogOfCrashingContainer(t *testing.T) {
 					s.t.Errorf("after %s, want the container's line %d times:\n%s", s.elapsed(), c.lines, log)
 				}
 				for _, ev := range s.events {
-					if ev.Kind != engine.ResourceLog && strings.Contains(fmt.Sprint(ev.Text, ev.Result), containerLine) {
+					if ev.Kind != engine.ResourceLog && strings.Contains(fmt.Sprint(ev.Text, ev.Log, ev.Result), containerLine) {
 						s.t.Errorf("the container's log reached %s", ev.Kind)
 					}
 				}

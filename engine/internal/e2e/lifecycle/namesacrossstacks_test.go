@@ -266,7 +266,7 @@ func TestCreateWaitsWhileAnotherStackDeletesResourceOfTheSameName(t *testing.T) 
 	tr := enginetest.Trace{T: t, Requests: v.AWS.Log()}
 	tr.InOrder(tr.First("DeleteTopic", ""), tr.First("CreateTopic", ""))
 	reported := slices.ContainsFunc(v.Events, func(ev engine.Event) bool {
-		return ev.Kind == engine.ResourceAwaits && ev.Stack == "WB" && ev.LogicalID == "T" && ev.Action == plan.Create && strings.HasPrefix(ev.Text, "waiting for stack WA")
+		return ev.Kind == engine.ResourceStatus && ev.Stack == "WB" && ev.LogicalID == "T" && ev.Action == plan.Create && strings.HasPrefix(ev.Text, "waiting for stack WA")
 	})
 	if !reported {
 		t.Error("no event reports the wait for stack WA")

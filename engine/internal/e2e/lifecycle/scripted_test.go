@@ -120,8 +120,8 @@ func (s *scriptedAccount) deploy(want result.Outcome, resources ...string) *resu
 // log returns what the last command printed within period of its start.
 func (s *scriptedAccount) log(period time.Duration) (text string) {
 	for _, ev := range s.events {
-		if ev.Kind != engine.ResourceAwaits && ev.Kind != engine.Detail && ev.Time.Sub(s.started) <= period {
-			text += fmt.Sprintln(ev.Kind, ev.LogicalID, ev.Text)
+		if ev.Kind != engine.ResourceStatus && ev.Kind != engine.Detail && ev.Time.Sub(s.started) <= period {
+			text += fmt.Sprintln(ev.Kind, ev.LogicalID, ev.Text+ev.Log)
 		}
 	}
 	return text

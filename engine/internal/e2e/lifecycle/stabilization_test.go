@@ -119,7 +119,7 @@ func TestUpdateWaitsForBusyDatabase(t *testing.T) {
 			busy := s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">" + state + "<"}})
 			refused := s.AddFault(sandbox.Fault{Action: "ModifyDBInstance", Code: "InvalidDBInstanceState"})
 			s.OnEvent = func(ev engine.Event) {
-				if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, state) {
+				if ev.Kind == engine.ResourceStatus && strings.Contains(ev.Text, state) {
 					s.RemoveFault(busy)
 					s.RemoveFault(refused)
 				}
@@ -152,7 +152,7 @@ func TestNextRunWaitsForDatabaseChangeThatACancelledDeployStarted(t *testing.T) 
 			atTheWait := func(do func()) {
 				once := sync.OnceFunc(do)
 				s.OnEvent = func(ev engine.Event) {
-					if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, tt.state) {
+					if ev.Kind == engine.ResourceStatus && strings.Contains(ev.Text, tt.state) {
 						once()
 					}
 				}

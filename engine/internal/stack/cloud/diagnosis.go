@@ -48,7 +48,7 @@ func (c *Client) lineViewer(logicalID, typ string) func(source, lines string) {
 	}
 	return func(source, lines string) {
 		c.report.Observe(run.Event{Kind: run.Notice, LogicalID: logicalID, Type: typ, Text: "last lines of " + source + ":"})
-		c.report.Observe(run.Event{Kind: run.ResourceLog, LogicalID: logicalID, Type: typ, Text: lines})
+		c.report.Observe(run.Event{Kind: run.ResourceLog, LogicalID: logicalID, Type: typ, Log: lines})
 	}
 }
 

@@ -36,7 +36,7 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 		Warn: func(text string) { c.report.Warn("%s (%s): %s", logicalID, typ, text) },
 		Waiting: func(what, line string) {
 			c.statuses.set(logicalID, what)
-			c.report.Observe(run.Event{Kind: run.ResourceAwaits, LogicalID: logicalID, Type: typ, Text: what})
+			c.report.Observe(run.Event{Kind: run.ResourceStatus, LogicalID: logicalID, Type: typ, Text: what})
 			if line != "" {
 				c.report.Observe(run.Event{Kind: run.ResourceWaiting, LogicalID: logicalID, Type: typ, Text: withoutName(line)})
 			}

@@ -16,33 +16,27 @@ type EventKind string
 
 // The kinds of events.
 const (
-	RunStarted     EventKind = "run-started" // Text is the run id
+	RunStarted     EventKind = "run-started" // RunID is set
 	StackStarted   EventKind = "stack-started"
-	StackPlanned   EventKind = "stack-planned"  // Plan is set; Text, if set, replaces the default message
+	StackPlanned   EventKind = "stack-planned"  // Plan is set
 	StackFinished  EventKind = "stack-finished" // Result is set
 	LockRequested  EventKind = "lock-requested" // the run is about to lock a stack
-	LockWaiting    EventKind = "lock-waiting"   // Text says who holds the lock
+	LockWaiting    EventKind = "lock-waiting"   // another run holds the lock
 	AssetPublished EventKind = "asset-published"
 
 	ResourceStarted   EventKind = "resource-started"
 	ResourceSucceeded EventKind = "resource-succeeded"
 	ResourceFailed    EventKind = "resource-failed"
-	// ResourceLetGo means that the run is ending and has stopped waiting for the operation that
-	// Text describes.
-	ResourceLetGo    EventKind = "resource-let-go"
-	ResourceRetained EventKind = "resource-retained"
-	ResourceSkipped  EventKind = "resource-skipped" // Text is the reason
-	// ResourceWaiting is emitted periodically during a long operation. Text, if set, replaces the
-	// default message.
-	ResourceWaiting EventKind = "resource-waiting"
-	// ResourceLog has lines of a container's or handler's log in Text. They may contain secrets that
-	// the run does not know. It requires Config.ContainerLogs.
-	ResourceLog EventKind = "resource-log"
+	ResourceLetGo     EventKind = "resource-let-go" // the run is ending, and has stopped waiting for the operation
+	ResourceRetained  EventKind = "resource-retained"
+	ResourceSkipped   EventKind = "resource-skipped"
+	ResourceWaiting   EventKind = "resource-waiting" // emitted periodically during a long operation
+	ResourceLog       EventKind = "resource-log"     // Log is set; requires Config.ContainerLogs
 
-	// ResourceAwaits and ResourceOver track progress and are too frequent to log. ResourceAwaits
-	// says in Text what a resource is waiting for, and sets Action if its operation has not started
-	// yet. ResourceOver means that all planned operations on the resource are finished.
-	ResourceAwaits EventKind = "resource-awaits"
+	// ResourceStatus and ResourceOver are for a live display, and too frequent to log. ResourceStatus
+	// replaces a resource's previous status, and sets Action if its operation has not started yet.
+	// ResourceOver means that all planned operations on the resource are finished.
+	ResourceStatus EventKind = "resource-status"
 	ResourceOver   EventKind = "resource-over"
 
 	RollbackStarted  EventKind = "rollback-started"
@@ -76,7 +70,13 @@ type Event struct {
 	File string // source file of the construct; "" if unknown
 	Line int
 
-	Text   string
+	// Text is a message for people, such as a warning, an error or what the run is waiting for. It is ""
+	// if the other fields say everything. Its wording may change, so do not parse it.
+	Text string
+	// Log has lines of a container's or handler's log. They may contain secrets that the run does not know.
+	Log string
+
+	RunID  string
 	Plan   *plan.Plan
 	Result *result.Stack
 	// Among lists all stacks that the run deploys. It is set only on a deploy's events that have a
@@ -99,11 +99,7 @@ func (e *Env) Observe(ev Event) {
 
 func (e *Env) emit(ev Event) {
 	ev.Account = e.label
-	if ev.Kind == ResourceLog { // not our advice
-		ev.Text = e.Mask(ev.Text)
-	} else {
-		ev.Text = e.Printable(ev.Region, ev.Text)
-	}
+	ev.Text, ev.Log = e.Printable(ev.Region, ev.Text), e.Mask(ev.Log)
 	e.Config.Observe(ev)
 }
 

@@ -125,7 +125,7 @@ func (b *Bootstrapped) make(ctx context.Context, cfg aws.Config, opt BootstrapOp
 			return err
 		}
 		if !opt.Force {
-			return b.verify(ctx, client, opt.Assets)
+			return b.noteMissingSettings(ctx, client, opt.Assets)
 		}
 	}
 	// S3 may still return 404 for a new bucket after a HeadBucket has succeeded, so retry that
@@ -166,8 +166,8 @@ func (b *Bootstrapped) create(ctx context.Context, cfg aws.Config, account strin
 	return nil
 }
 
-// verify sets Notice to the settings that an existing bucket is missing.
-func (b *Bootstrapped) verify(ctx context.Context, client *s3.Client, assets bool) error {
+// noteMissingSettings sets Notice to the settings that an existing bucket is missing.
+func (b *Bootstrapped) noteMissingSettings(ctx context.Context, client *s3.Client, assets bool) error {
 	check, subject := missingSettings, ""
 	if assets {
 		check, subject = missingPolicy, "asset bucket "+b.Bucket+": "

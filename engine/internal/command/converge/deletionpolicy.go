@@ -57,7 +57,7 @@ func (p currentPolicy) Decide(ctx context.Context, in inventory.Instance) (Decis
 	// someone else's. Ownership must be verified unless a deploy that contains the resource has
 	// succeeded.
 	if create, unverified := l.prover.UnverifiedCreate(ctx, id, row); unverified && !l.inv.WasRecovered(id) {
-		doubt, err := l.prover.Verify(ctx, id, row, create)
+		doubt, err := l.prover.SettleCreate(ctx, id, row, create)
 		if err != nil {
 			return Decision{}, p.fail(in, err)
 		}

@@ -90,15 +90,15 @@ func (g *Template) verifications() (tasks []graph.Task) {
 	for _, u := range g.report.ResultSoFar().Unawaited {
 		driver, c := l.cloud.Router().Driver(u.Type), g.plan.Plan.Change(u.LogicalID)
 		if u.Stack == l.stack.Target.Name && c != nil && driver != nil && driver.Resource().Verify != nil {
-			tasks = append(tasks, l.task(u.LogicalID, u.Type, 0, func(ctx context.Context) error { return g.verify(ctx, c, driver) }))
+			tasks = append(tasks, l.task(u.LogicalID, u.Type, 0, func(ctx context.Context) error { return g.recordReadiness(ctx, c, driver) }))
 		}
 	}
 	return tasks
 }
 
-// verify fails the deploy if AWS reports that a resource has failed. A resource that is neither
+// recordReadiness fails the deploy if AWS reports that a resource has failed. A resource that is neither
 // ready nor failed stays in the result's list of resources that were not waited for.
-func (g *Template) verify(ctx context.Context, c *plan.Change, driver *provider.Driver) error {
+func (g *Template) recordReadiness(ctx context.Context, c *plan.Change, driver *provider.Driver) error {
 	ctx, cancel := context.WithTimeout(ctx, g.loop.cloud.Timeout(c.Type))
 	defer cancel()
 	row, req := g.inv.Row(c.LogicalID), g.loop.cloud.Request(c.LogicalID, c.Type)

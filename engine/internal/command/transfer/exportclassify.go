@@ -63,10 +63,10 @@ func (x *exporter) classify(ctx context.Context) error {
 			x.identify(ctx, found, keys[r.Type])
 		}
 	}
-	x.checkPolicyQuotas(ctx)
+	x.markPoliciesOverQuota(ctx)
 	for n, r := range x.out.Resources {
 		if r.Outcome == ExportCreated {
-			x.checkRecreation(&x.out.Resources[n])
+			x.planRecreation(&x.out.Resources[n])
 		}
 	}
 	return nil
@@ -156,10 +156,10 @@ func (x *exporter) exported(logicalID string) bool {
 	return x.existing != nil && x.existing.Resource(logicalID) != nil
 }
 
-// checkPolicyQuotas finds the inline policies for which IAM quotas leave no room for a temporary
+// markPoliciesOverQuota finds the inline policies for which IAM quotas leave no room for a temporary
 // copy. They are marked for deletion without a copy, so their permissions lapse until
 // CloudFormation recreates them.
-func (x *exporter) checkPolicyQuotas(ctx context.Context) {
+func (x *exporter) markPoliciesOverQuota(ctx context.Context) {
 	var policies awssdk.InlinePolicies
 	for _, id := range run.SortedKeys(x.pending(catalog.CopyFirst)) {
 		policies = append(policies, x.request(id))
@@ -174,9 +174,9 @@ func (x *exporter) checkPolicyQuotas(ctx context.Context) {
 	}
 }
 
-// checkRecreation sets r.Reason to the effect of recreating a resource that CloudFormation cannot
+// planRecreation sets r.Reason to the effect of recreating a resource that CloudFormation cannot
 // import. It rejects the resource if recreating it is unsafe or the options do not allow it.
-func (x *exporter) checkRecreation(r *ExportedResource) {
+func (x *exporter) planRecreation(r *ExportedResource) {
 	row, handover := x.before.Record.Row(r.LogicalID), x.handovers[r.LogicalID]
 	var obstacle string
 	switch {

@@ -29,7 +29,7 @@ func (x *exporter) plan(ctx context.Context) (err error) {
 	if x.existing, err = x.cfn.Settled(ctx, x.out.StackName); err != nil {
 		return err
 	}
-	if err := x.read(ctx); err != nil {
+	if err := x.open(ctx); err != nil {
 		return err
 	}
 	if x.before.Record == nil {
@@ -137,7 +137,8 @@ func (x *exporter) checkAlreadyExported() error {
 	return nil
 }
 
-func (x *exporter) read(ctx context.Context) (err error) {
+// open reads the stack's state. Unless this is a dry run, it locks the stack and settles earlier runs.
+func (x *exporter) open(ctx context.Context) (err error) {
 	if x.opt.DryRun {
 		x.noteLock(ctx)
 		if x.before.Presence, err = x.stack.Objects.Presence(ctx); err != nil {

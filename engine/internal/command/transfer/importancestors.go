@@ -27,7 +27,7 @@ func (a ancestor) lockIfUnlinked(ctx context.Context) error {
 	if a.linked() {
 		return nil
 	}
-	return a.read(ctx)
+	return a.open(ctx)
 }
 
 // link adds an entry for the nested stack, without properties, to the ancestor's state. The next

@@ -55,8 +55,9 @@ func (i *importer) hasPublicPolicy(ctx context.Context, logicalID string, row *s
 	return slices.ContainsFunc(exposure.Of(&plan.Plan{Changes: found}), exposure.Rule.Public)
 }
 
-// describe notes how an imported resource differs from the template.
-func (i *importer) describe(ctx context.Context, found *ImportedResource) {
+// recordDifferences notes how an imported resource differs from the template, in found and in the
+// resource's drift baseline.
+func (i *importer) recordDifferences(ctx context.Context, found *ImportedResource) {
 	row := i.next.Row(found.LogicalID)
 	if row == nil || row.Observed == nil {
 		return

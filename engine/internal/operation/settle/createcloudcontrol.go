@@ -25,7 +25,7 @@ const clientTokenLifetime = 36 * time.Hour
 // methods until one gives an answer: asking for the request's status, resending the request with
 // its client token, and searching for its ownership tag.
 func (r *resolver) cloudControlResult(ctx context.Context, op state.OpenOperation, req *provider.Request) (res createResult, err error) {
-	step.DecideRemnant(r.stack, req, op.DeletionPolicy)
+	req.KeepRemnant = step.KeepsRemnant(r.stack, req, op.DeletionPolicy)
 	if op.RequestToken != "" {
 		if res, err := r.followRequest(ctx, op, req); err != nil || !res.expired {
 			return res, err

@@ -38,7 +38,7 @@ func (x *Executor) PrepareCreate(ctx context.Context, d Definition, replaces *st
 	req := x.cloud.Request(d.Change.LogicalID, d.Change.Type)
 	req.Properties, req.Masked, req.Fresh, req.Foreign = d.plaintext(), d.Resolved.Masked, x.stack.Fresh, d.Foreign
 	x.prover.Names.Set(req)
-	DecideRemnant(x.stack, req, d.DeletionPolicy)
+	req.KeepRemnant = KeepsRemnant(x.stack, req, d.DeletionPolicy)
 	s = Create{Definition: d, Request: req, Replaces: replaces}
 	if release, err = x.prover.Claims.TakeName(ctx, d.Change, req.Properties); err != nil {
 		return s, nil, err

@@ -50,7 +50,7 @@ func (d Definition) pendingEntry(changeType string, previous *state.Resource) st
 	}
 }
 
-func (d Definition) describe(row *state.Resource) {
+func (d Definition) applyTo(row *state.Resource) {
 	row.ResourceType, row.Properties, row.Dependencies = d.Change.Type, d.stored(), d.Dependencies
 	row.ProvisionedBy, row.DeletionPolicy, row.UpdateReplacePolicy = d.ProvisionedBy(), d.DeletionPolicy, d.UpdateReplacePolicy
 	row.Preexisting = row.Preexisting || d.Preexisting

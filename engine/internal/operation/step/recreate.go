@@ -38,7 +38,7 @@ func (x *Executor) PrepareRecreate(ctx context.Context, op *state.Operation) (Re
 	if !restype.IsCustom(req.Type) {
 		req.Attributes = nil
 	}
-	DecideRemnant(x.stack, req, op.Previous.DeletionPolicy)
+	req.KeepRemnant = KeepsRemnant(x.stack, req, op.Previous.DeletionPolicy)
 	return Recreate{Operation: op, Request: req, Decision: decision}, nil
 }
 

@@ -20,7 +20,7 @@ import (
 // finished.
 func (x *Executor) IncompleteRow(d Definition, created provider.Created) *state.Resource {
 	row := &state.Resource{PhysicalID: created.PhysicalID, OwnerTag: created.OwnerTag}
-	d.describe(row)
+	d.applyTo(row)
 	row.Attributes = x.cloud.RedactAttributes(row, created.Attributes)
 	x.MarkIncomplete(row)
 	staterow.MaskAttributes(row, created.NoEcho)
@@ -46,7 +46,7 @@ func (x *Executor) finalRow(d Definition, previous *state.Resource, created prov
 	if previous != nil {
 		row = previous.Next()
 	}
-	d.describe(row)
+	d.applyTo(row)
 	row.PhysicalID, row.Sources = created.PhysicalID, d.Resolved.Sources
 	masked := d.Resolved.Masked
 	if created.Effective != nil {

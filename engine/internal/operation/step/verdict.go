@@ -85,9 +85,8 @@ func DecideDeposed(s *checkpoint.Stack, p *plan.Plan, in inventory.Instance) inv
 	return Decide(s, in, inventory.OnCleanup)
 }
 
-// DecideRemnant sets req.KeepRemnant, which tells the provider whether to keep or delete a resource
-// that a failed create leaves behind.
-func DecideRemnant(s *checkpoint.Stack, req *provider.Request, deletionPolicy string) {
+// KeepsRemnant reports whether the provider must keep a resource that a failed create leaves behind.
+func KeepsRemnant(s *checkpoint.Stack, req *provider.Request, deletionPolicy string) bool {
 	row := &state.Resource{ResourceType: req.Type, Properties: req.Properties, DeletionPolicy: deletionPolicy}
-	req.KeepRemnant = !Decide(s, inventory.CurrentOf(req.LogicalID, row), inventory.OnFailedCreate).Deletes()
+	return !Decide(s, inventory.CurrentOf(req.LogicalID, row), inventory.OnFailedCreate).Deletes()
 }

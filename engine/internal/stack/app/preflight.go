@@ -108,9 +108,9 @@ func (a *AccountStacks) DescribeTypes(ctx context.Context, router *provider.Rout
 	return described
 }
 
-// DescribeStored adds to router the types whose deployed properties only the registry knows. The
+// AddStoredTypes adds to router the types whose deployed properties only the registry knows. The
 // template may no longer have such a property, and its removal may replace the resource.
-func DescribeStored(ctx context.Context, env *run.Env, router *provider.Router, record *state.Record) {
+func AddStoredTypes(ctx context.Context, env *run.Env, router *provider.Router, record *state.Record) {
 	for _, id := range record.LogicalIDs() {
 		row := record.Row(id)
 		_, asked := router.Described[row.ResourceType]

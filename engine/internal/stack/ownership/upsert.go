@@ -86,11 +86,11 @@ func (p *Prover) Doubt(ctx context.Context, logicalID string, row *state.Resourc
 	return p.DoubtOf(ctx, logicalID, row, p.CreateOf(ctx, logicalID, row, began))
 }
 
-// Verify checks the ownership of a resource that is about to leave state. It returns the reason why
-// the resource may belong to someone else, or "". A denied lookup counts as such a reason instead
-// of an error, because no later run can repeat the check. On success the create is removed from the
-// create-token ledger.
-func (p *Prover) Verify(ctx context.Context, logicalID string, row *state.Resource, create provider.SentCreate) (string, error) {
+// SettleCreate checks the ownership of a resource that is about to leave state, and on success removes
+// its create from the create-token ledger. It returns the reason why the resource may belong to someone
+// else, or "". A denied lookup counts as such a reason instead of an error, because no later run can
+// repeat the check.
+func (p *Prover) SettleCreate(ctx context.Context, logicalID string, row *state.Resource, create provider.SentCreate) (string, error) {
 	doubt, err := p.DoubtOf(ctx, logicalID, row, create)
 	if unseen, ok := errors.AsType[*UnseenError](err); ok {
 		return unseen.Error(), nil

@@ -77,7 +77,7 @@ func (d *destroyer) destroy(ctx context.Context) error {
 
 // confirm returns the stack's current state and checks that the stack may be destroyed. r was read
 // while the lock was still being acquired, so confirm verifies it, concurrently with the other
-// checks, and reads the state again if it has changed.
+// checks, and reads the state again if it has changed. It may claim the stack's name in the registry.
 func (d *destroyer) confirm(ctx context.Context, r checkpoint.Reading) (checkpoint.Reading, error) {
 	s, cp := d.stack, d.stack.checkpoint
 	cp.Registry.Reset()

@@ -108,7 +108,7 @@ func (s *Stack) Preview(ctx context.Context, opt Options, unfinished bool) error
 	if err := s.stack.Registry.Look(ctx); err != nil {
 		return err
 	}
-	record, err := s.readUnlocked(ctx)
+	record, err := s.loadUnlocked(ctx)
 	if err != nil {
 		return err
 	}

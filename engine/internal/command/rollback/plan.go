@@ -107,7 +107,7 @@ func (s *Stack) planNested(ctx context.Context, runIDs []string, in scope, outsi
 	if err != nil || selected.Segments == nil {
 		return nil, err
 	}
-	record, err := s.readUnlocked(ctx)
+	record, err := s.loadUnlocked(ctx)
 	if record == nil || err != nil {
 		return nil, err
 	}
@@ -136,10 +136,10 @@ func (s *Stack) readSegments(ctx context.Context, runIDs []string) (*state.Journ
 	return selected, nil
 }
 
-// readUnlocked reads a stack's state without locking it, and returns nil if there is none.
+// loadUnlocked reads a stack's state without locking it, and returns nil if there is none.
 // It also loads the stack's pending updates and replaced resources into the inventory, without
 // checking them in AWS.
-func (s *Stack) readUnlocked(ctx context.Context) (*state.Record, error) {
+func (s *Stack) loadUnlocked(ctx context.Context) (*state.Record, error) {
 	record, _, err := s.stack.Objects.Read(ctx)
 	if record == nil || err != nil {
 		return nil, err

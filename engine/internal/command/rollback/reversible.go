@@ -187,7 +187,7 @@ func (s *Stack) unjournaledUpdates(ctx context.Context, record *state.Record, jo
 // readUnjournaledUpdates reads a nested stack without locking it, and returns the result of
 // unjournaledUpdates for it and all the stacks nested in it.
 func (s *Stack) readUnjournaledUpdates(ctx context.Context, parent *state.Journal, in scope) ([]user, error) {
-	record, err := s.readUnlocked(ctx)
+	record, err := s.loadUnlocked(ctx)
 	if record == nil || err != nil {
 		return nil, err
 	}

@@ -120,7 +120,7 @@ func (s *Settler) Settle(ctx context.Context, r checkpoint.Reading, mode Mode) (
 }
 
 // confirm checks that the state in r is still current, and that the stack registry does not assign
-// the stack's name to another state prefix.
+// the stack's name to another state prefix. It claims the name if no prefix uses it.
 func (s *Settler) confirm(ctx context.Context, r checkpoint.Reading, mode Mode) (checkpoint.Reading, error) {
 	registry := s.stack.Registry
 	if mode == Inspect { // commands that use Inspect read state after taking the lock, so r is current

@@ -101,7 +101,7 @@ func (k *check) addJob(p *jobPlan) {
 	res, head := k.res, p.head
 	if head.Message != "" {
 		gap := result.Gap{Stacks: displayNames(p.stacks), Reason: head.Reason, Message: head.Message, Remedy: head.Remedy, Page: head.Page}
-		if head.Outcome != result.Cancelled && k.isGap(gap, p.merged.Message) {
+		if head.Outcome != result.Cancelled && isGap(gap, head.Kind, p.merged.Message) {
 			k.addGap(gap)
 			return
 		}
@@ -130,7 +130,7 @@ func (k *check) addStack(s, merged *result.Stack) {
 	}
 	gap := result.Gap{Stacks: []string{s.DisplayName}, Reason: s.Reason, Message: s.Message, Remedy: s.Remedy, Page: s.Page}
 	unplanned := s.Plan == nil && s.Outcome.ExitCode() == 1
-	if unplanned && k.isGap(gap, merged.Message) {
+	if unplanned && isGap(gap, s.Kind, merged.Message) {
 		k.addGap(gap)
 		return
 	}
@@ -146,10 +146,10 @@ func (k *check) addStack(s, merged *result.Stack) {
 
 // isGap reports whether an error that left no plan has a cause outside the pull request. merged is the
 // base branch's error.
-func (k *check) isGap(gap result.Gap, merged string) bool {
+func isGap(gap result.Gap, kind guide.Page, merged string) bool {
 	inApp := gap.Reason == result.ReasonTemplate || gap.Reason == result.ReasonSynth
-	inMapping := gap.Page == guide.MoveRejected.URL(k.env.Config.Version)
-	inEnvironments := gap.Page == guide.StackSelection.URL(k.env.Config.Version) // another one owns the stack
+	inMapping := kind == guide.MoveRejected
+	inEnvironments := kind == guide.StackSelection // another one owns the stack
 	inPullRequest := inApp || inMapping || inEnvironments
 	alsoInBase := merged != "" && merged == gap.Message
 	return !inPullRequest || alsoInBase

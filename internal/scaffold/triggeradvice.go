@@ -64,7 +64,11 @@ func (p project) deployedFrom(w cdkWorkflow, branch string, branches []string) [
 	}
 	switch branch {
 	case "main", "master":
-		if w.releases() {
+		takesProduction := func(other cdkWorkflow) bool {
+			environment, _ := cutEnvironment(other.title)
+			return other.releases() || (other.file != w.file && environment == "prod")
+		}
+		if slices.ContainsFunc(p.cdkTriggers(), takesProduction) {
 			return nil
 		}
 		return p.mentionedIn("prod")

@@ -28,6 +28,8 @@ func TestInitNamesTheEditsForTheBranchesOfEarlierWorkflows(t *testing.T) {
 		{"a workflow for each branch", []string{"dev", onDevelop, "live", onMain}, []string{moveDev, pushProd}},
 		{"one workflow for both", []string{"ship", "{push: {branches: [develop, main]}}"}, []string{moveDev, pushProd}},
 		{"production by hand", []string{"dev", onDevelop, "prod", "workflow_dispatch"}, []string{moveDev}},
+		{"production by hand beside both", []string{"ship", "{push: {branches: [develop, main]}}", "prod", "workflow_dispatch"}, []string{moveDev}},
+		{"a release beside both", []string{"ship", "{push: {branches: [develop, main]}}", "publish", "release"}, []string{moveDev}},
 		{"production has its own branch", []string{"dev", onMain, "production", "{push: {branches: [live]}}"},
 			[]string{`the environment prod, set "branch": "live" and "deploy": "push" in its entry`}},
 		{"an unknown branch", []string{"ship", "{push: {branches: [next]}}"}, []string{`"branch": "next" and "deploy": "push" in the entry that it deploys`}},

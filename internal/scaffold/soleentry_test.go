@@ -65,6 +65,11 @@ func TestAdviceForASoleEntrySeparatesTheEnvironments(t *testing.T) {
 	}
 }
 
+func TestAdviceForASoleEntryKeepsProductionTogether(t *testing.T) {
+	printed := initPipeline(t, appOf(t, "Dev-Api Prod-Api Shop-Prod-SmokeTest"))
+	wantText(t, printed, "     --stacks 'Dev-*' --stacks 'Prod-*,Shop-Prod-SmokeTest'\n", true)
+}
+
 func TestSoleEntryKeepsItsDeploy(t *testing.T) {
 	opt := appOf(t, "site-prod site-dev")
 	addReleasedFiles(t, opt, "workflows.txtar")

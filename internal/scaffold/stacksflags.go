@@ -45,7 +45,9 @@ func environmentOf(s *assembly.Stack, app *assembly.Assembly) string {
 		otherEnvironment, otherRest := cutEnvironment(other.DisplayName)
 		return otherEnvironment != "" && otherRest == rest
 	})
-	if environment == "" && hasCopy {
+	// The last word of Prod-SmokeTest does not make it a test environment.
+	mentionsProduction := slices.ContainsFunc(wordsOf(s.DisplayName), func(word string) bool { return environmentWords[word] == "prod" })
+	if mentionsProduction || (environment == "" && hasCopy) {
 		return "prod"
 	}
 	return environment
@@ -55,10 +57,11 @@ func environmentOf(s *assembly.Stack, app *assembly.Assembly) string {
 // none, it returns the path of s.
 func patternWithin(group []*assembly.Stack, s *assembly.Stack, app *assembly.Assembly) string {
 	name := unsafeInPattern.ReplaceAllString(s.DisplayName, "?")
+	environment := environmentOf(s, app) // the pattern may name the entry, so it must not mention another
 	for i := 1; i < len(name); i++ {
 		for _, pattern := range []string{"*" + name[i:], name[:len(name)-i] + "*"} {
 			selectsOthers := func(other *assembly.Stack) bool { return other.Matches(pattern) && !slices.Contains(group, other) }
-			if environmentWords[slug(pattern)] != "" && s.Matches(pattern) && !slices.ContainsFunc(app.Stacks, selectsOthers) {
+			if environmentWords[slug(pattern)] == environment && s.Matches(pattern) && !slices.ContainsFunc(app.Stacks, selectsOthers) {
 				return pattern
 			}
 		}

@@ -111,6 +111,9 @@ func (p project) branchNote(workflows []cdkWorkflow) string {
 // editsFor returns a line for each of the environments that does not deploy on each push to a branch.
 func (p project) editsFor(stages []stage, branch string) (lines string) {
 	if len(stages) == 0 && branch != p.Branch && !slices.Contains(branchesOf(p.stages), branch) {
+		if len(p.stages) == 1 { // another branch needs the sole entry
+			return fmt.Sprintf("  To keep that, add an entry for what it deploys, with \"branch\": %q.\n", branch)
+		}
 		return fmt.Sprintf("  To keep that, set \"branch\": %q and \"deploy\": \"push\" in the entry that it deploys.\n", branch)
 	}
 	for _, s := range stages {

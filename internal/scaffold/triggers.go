@@ -80,8 +80,12 @@ func readTriggers(file, text, defaultBranch string) (cdkWorkflow, error) {
 		switch event {
 		case "push":
 			w.tags, w.branches = filter.Tags, slices.DeleteFunc(slices.Clone(filter.Branches), isBranchPattern)
+			// A template for workflows lists both names, of which a repository has one.
+			if twin := twinBranches[defaultBranch]; slices.Contains(w.branches, defaultBranch) {
+				w.branches = slices.DeleteFunc(w.branches, func(name string) bool { return name == twin })
+			}
 			isUnfiltered := filter.Branches == nil && filter.Tags == nil
-			hasPatterns := len(w.branches) < len(filter.Branches)
+			hasPatterns := slices.ContainsFunc(filter.Branches, isBranchPattern)
 			w.runsOnMerge = w.runsOnMerge || isUnfiltered || hasPatterns || slices.Contains(w.branches, defaultBranch)
 		case "release":
 			w.releaseTypes = filter.Types
@@ -97,6 +101,8 @@ func readTriggers(file, text, defaultBranch string) (cdkWorkflow, error) {
 }
 
 var deploysWithCDKLine = regexp.MustCompile(deploysWithCDK.String() + ".*")
+
+var twinBranches = map[string]string{"main": "master", "master": "main"}
 
 func isBranchPattern(name string) bool { return !plainName.MatchString(name) }
 

@@ -34,6 +34,7 @@ func TestInitNamesTheEditsForTheBranchesOfEarlierWorkflows(t *testing.T) {
 			[]string{`the environment prod, set "branch": "live" and "deploy": "push" in its entry`}},
 		{"an unknown branch", []string{"ship", "{push: {branches: [next]}}"}, []string{`"branch": "next" and "deploy": "push" in the entry that it deploys`}},
 		{"only the default branch", []string{"dev", onMain, "prod", onMain}, nil},
+		{"both names of the default branch", []string{"ship", "{push: {branches: [main, master]}}"}, nil},
 		{"wildcards", []string{"dev", "{push: {branches: ['feature/**']}}"}, nil},
 		{"invalid YAML", []string{"dev", "{"}, nil},
 	} {
@@ -50,6 +51,12 @@ func TestInitNamesTheEditsForTheBranchesOfEarlierWorkflows(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestInitDoesNotAdviseMovingASoleEntryFromItsBranch(t *testing.T) {
+	opt := appOf(t, "Api")
+	addCDKWorkflows(t, opt, "ship", "{push: {branches: [main, develop]}}")
+	wantText(t, initPipeline(t, opt), `add an entry for what it deploys, with "branch": "develop"`, true)
 }
 
 func TestTheEditsForBranchesEndTheAdvice(t *testing.T) {

@@ -36,14 +36,18 @@ func (l *yamlList) UnmarshalYAML(node *yaml.Node) error {
 }
 
 // cdkTriggers returns the workflows that deploy with the cdk CLI, and their callers.
-func (p project) cdkTriggers() (all []cdkWorkflow) {
-	deploying := slices.DeleteFunc(p.otherWorkflows(deploysWithCDK), p.isGenerated)
-	files := slices.Clone(deploying)
-	for _, file := range deploying {
-		files = append(files, p.otherWorkflows(regexp.MustCompile(`(?m)^[^#\n]*uses: *["']?\./`+regexp.QuoteMeta(printable(file))))...)
+func (p project) cdkTriggers() []cdkWorkflow {
+	return p.withCallers(slices.DeleteFunc(p.otherWorkflows(deploysWithCDK), p.isGenerated))
+}
+
+// withCallers reads the triggers of workflows, and of all that call them.
+func (p project) withCallers(files []string) (all []cdkWorkflow) {
+	for i := 0; i < len(files); i++ {
+		callers := p.otherWorkflows(regexp.MustCompile(`(?m)^[^#\n]*uses: *\S*/` + regexp.QuoteMeta(printable(files[i]))))
+		files = append(files, slices.DeleteFunc(callers, func(file string) bool { return slices.Contains(files, file) })...)
 	}
 	slices.Sort(files)
-	for _, file := range slices.Compact(files) {
+	for _, file := range files {
 		w, err := readTriggers(file, p.textOf(file), p.Branch)
 		if err != nil {
 			w = cdkWorkflow{file: file, runsOnMerge: true}
@@ -85,14 +89,14 @@ func readTriggers(file, text, defaultBranch string) (cdkWorkflow, error) {
 				w.branches = slices.DeleteFunc(w.branches, func(name string) bool { return name == twin })
 			}
 			isUnfiltered := filter.Branches == nil && filter.Tags == nil
-			hasPatterns := slices.ContainsFunc(filter.Branches, isBranchPattern)
-			w.runsOnMerge = w.runsOnMerge || isUnfiltered || hasPatterns || slices.Contains(w.branches, defaultBranch)
+			listsDefault := slices.ContainsFunc(filter.Branches, func(pattern string) bool { return mayMatchBranch(pattern, defaultBranch) })
+			w.runsOnMerge = w.runsOnMerge || isUnfiltered || listsDefault
 		case "release":
 			w.releaseTypes = filter.Types
 			if len(filter.Types) == 0 { // every type would include the deletion of a release
 				w.releaseTypes = []string{"published"}
 			}
-		case "workflow_dispatch":
+		case "workflow_dispatch", "workflow_call": // a caller has its own triggers
 		default:
 			w.runsOnMerge = true
 		}
@@ -105,6 +109,14 @@ var deploysWithCDKLine = regexp.MustCompile(deploysWithCDK.String() + ".*")
 var twinBranches = map[string]string{"main": "master", "master": "main"}
 
 func isBranchPattern(name string) bool { return !plainName.MatchString(name) }
+
+// mayMatchBranch compares a branch with a pattern, up to its first special character.
+func mayMatchBranch(pattern, branch string) bool {
+	if i := strings.IndexAny(pattern, "*?+["); i >= 0 {
+		return strings.HasPrefix(branch, pattern[:i])
+	}
+	return pattern == branch
+}
 
 // eventsOf returns the settings of each event in any of the three forms of the key "on".
 func eventsOf(on yaml.Node) (map[string]yaml.Node, error) {

@@ -97,6 +97,7 @@ func TestInitPrintsTheWorkflowForATagOrARelease(t *testing.T) {
 func TestSoleEnvironmentDoesNotBeginToDeployOnEachMerge(t *testing.T) {
 	for triggers, want := range map[string]string{
 		"release": "manual", "workflow_dispatch": "manual", "{push: {tags: [v*]}}": "manual", "{push: {branches: [live]}}": "manual",
+		"{push: {branches: ['release/**']}}": "manual", "{push: {branches: ['!*'], tags: [v*]}}": "manual",
 		"push": "push", "{push: {branches: [main], tags: [v*]}}": "push", "{push: {branches: ['m*']}}": "push", "workflow_run": "push",
 	} {
 		opt := appOf(t, "Api")
@@ -105,5 +106,17 @@ func TestSoleEnvironmentDoesNotBeginToDeployOnEachMerge(t *testing.T) {
 		wantEntries(t, opt, "aws [**] "+want)
 		wantText(t, printed, "No merge deploys the app, because no workflow", want == "manual")
 		wantText(t, printed, "Merging it deploys the app.", want == "push")
+	}
+}
+
+func TestSoleEnvironmentFollowsTheCallerOfAReusableWorkflow(t *testing.T) {
+	for trigger, want := range map[string]string{"release": "manual", "push": "push"} {
+		opt := appOf(t, "Api")
+		addCDKWorkflows(t, opt, "inner", "workflow_call")
+		writeFiles(t, opt.Dir,
+			".github/workflows/outer.yml", "on: workflow_call\njobs:\n  a:\n    uses: ./.github/workflows/inner.yml\n",
+			".github/workflows/ship.yml", "on: "+trigger+"\njobs:\n  a:\n    uses: ./.github/workflows/outer.yml\n")
+		initPipeline(t, opt)
+		wantEntries(t, opt, "aws [**] "+want)
 	}
 }

@@ -83,11 +83,16 @@ func (p project) earlierEnvironments(kept []string) string {
 
 var runsDeploy = regexp.MustCompile(`(?m)^[^#\n]*(\bcommand: *["']?|\bcdkd-action )deploy\b`)
 
-// ownDeploysWarning names the handwritten workflows that a manual environment would refuse, or returns "".
-func (p project) ownDeploysWarning() string {
-	files := slices.DeleteFunc(p.otherWorkflows(runsDeploy), func(file string) bool {
+// ownDeploys returns the handwritten workflows that deploy with cdkd-action.
+func (p project) ownDeploys() []string {
+	return slices.DeleteFunc(p.otherWorkflows(runsDeploy), func(file string) bool {
 		return p.isGenerated(file) || !strings.Contains(p.textOf(file), "cdkd-action")
 	})
+}
+
+// ownDeploysWarning names the handwritten workflows that a manual environment would refuse, or returns "".
+func (p project) ownDeploysWarning() string {
+	files := p.ownDeploys()
 	if len(files) == 0 || !p.facts["releases"] {
 		return ""
 	}

@@ -133,10 +133,11 @@ func eventsOf(on yaml.Node) (map[string]yaml.Node, error) {
 	return events, err
 }
 
-// avoidsMerges reports whether workflows deploy with the cdk CLI, but none on a merge into the default branch.
+// avoidsMerges reports whether workflows deploy with the cdk CLI, but none on a merge into the default branch,
+// and neither does a handwritten one with cdkd-action.
 func (p project) avoidsMerges() bool {
-	all := p.cdkTriggers()
-	return all != nil && !slices.ContainsFunc(all, func(w cdkWorkflow) bool { return w.runsOnMerge })
+	withCDK, own := p.cdkTriggers(), p.withCallers(p.ownDeploys())
+	return withCDK != nil && !slices.ContainsFunc(slices.Concat(withCDK, own), func(w cdkWorkflow) bool { return w.runsOnMerge })
 }
 
 func (w cdkWorkflow) releases() bool { return len(w.tags) > 0 || len(w.releaseTypes) > 0 }

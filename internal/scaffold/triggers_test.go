@@ -120,3 +120,11 @@ func TestSoleEnvironmentFollowsTheCallerOfAReusableWorkflow(t *testing.T) {
 		wantEntries(t, opt, "aws [**] "+want)
 	}
 }
+
+func TestSoleEnvironmentKeepsAHandwrittenDeployOnEachMerge(t *testing.T) {
+	opt := appOf(t, "Api")
+	addCDKWorkflows(t, opt, "retired", "workflow_dispatch")
+	writeFiles(t, opt.Dir, ".github/workflows/ship.yml", "on: push\njobs:\n  a:\n    steps:\n      - uses: org/cdkd-action@v1\n        with: {command: deploy}\n")
+	initPipeline(t, opt)
+	wantEntries(t, opt, "aws [**] push")
+}

@@ -28,7 +28,10 @@ func (p *Prover) unfinishedRelease(ctx context.Context, bucket string) period {
 	}
 	served := func(g *state.Segment) bool { return g.Live }
 	for s := p.Stack; s != nil; s = s.Parent {
-		journal, _ := s.Objects.ReadJournal(ctx)
+		var journal *state.Journal
+		if present := s.Presence(); present.Journal || !present.Listed {
+			journal, _ = s.Objects.ReadJournal(ctx)
+		}
 		if journal != nil && slices.ContainsFunc(staterow.Undoable(journal.Segments), creates) {
 			if slices.ContainsFunc(journal.Segments, served) {
 				return period{}

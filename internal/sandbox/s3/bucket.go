@@ -23,6 +23,8 @@ type bucket struct {
 	// settings with IDs, the key ends in "/ID".
 	documents map[string][]byte
 	objects   map[string]*history // by object key; each has at least one version
+	// sortedKeys caches the keys of objects, so that a page of a large bucket is cheap. A change sets it to nil.
+	sortedKeys []string
 }
 
 // operations maps the supported operations to their handlers. A handler runs with the server's

@@ -100,6 +100,15 @@ type objectRow struct {
 	Owner        *owner `xml:",omitempty"`
 }
 
+// keysFrom returns the sorted keys that do not precede first.
+func (b *bucket) keysFrom(first string) []string {
+	if b.sortedKeys == nil {
+		b.sortedKeys = slices.Sorted(maps.Keys(b.objects))
+	}
+	i, _ := slices.BinarySearch(b.sortedKeys, first)
+	return b.sortedKeys[i:]
+}
+
 // listObjects serves ListObjects and ListObjectsV2.
 func (s *Server) listObjects(c *call, b *bucket) error {
 	q := c.r.URL.Query()
@@ -137,7 +146,7 @@ func (s *Server) listObjects(c *call, b *bucket) error {
 		}
 	}
 	last := ""
-	for _, key := range slices.Sorted(maps.Keys(b.objects)) {
+	for _, key := range b.keysFrom(after) {
 		v := b.current(key)
 		if v == nil || !strings.HasPrefix(key, p.prefix) || key <= after {
 			continue
@@ -223,7 +232,7 @@ func (s *Server) listVersions(c *call, b *bucket) error {
 	}
 	lastKey, lastVersion := "", ""
 keys:
-	for _, key := range slices.Sorted(maps.Keys(b.objects)) {
+	for _, key := range b.keysFrom(afterKey) {
 		if !strings.HasPrefix(key, p.prefix) || key < afterKey || (key == afterKey && afterVersion == "") {
 			continue
 		}

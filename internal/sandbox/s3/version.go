@@ -72,7 +72,7 @@ func (b *bucket) add(key string, v *version) {
 	h := b.objects[key]
 	if h == nil {
 		h = &history{}
-		b.objects[key] = h
+		b.objects[key], b.sortedKeys = h, nil
 	}
 	h.versions = append(h.versions, v)
 }
@@ -91,6 +91,7 @@ func (b *bucket) remove(key, id string) {
 	}
 	if len(h.versions) == 0 {
 		delete(b.objects, key)
+		b.sortedKeys = nil
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	"github.com/google/go-github/v60/github"
 )
@@ -26,7 +27,9 @@ type client struct {
 	graphql string // the URL of the GraphQL API
 	// installation is set for a GitHub App's token, which has no user.
 	installation bool
-	login        *string // cached login of the token's user
+	login        atomic.Pointer[string] // cached login of the token's user
+	// posting is full while a report is written. GitHub asks clients not to send writes concurrently.
+	posting chan struct{}
 }
 
 // ErrNoToken means that no GitHub token is configured.
@@ -53,7 +56,7 @@ func newClient(getenv func(string) string, opt ClientOptions) (*client, error) {
 		},
 	}).WithAuthToken(opt.Token)
 	rest.BaseURL = base
-	c := &client{rest: rest, installation: strings.HasPrefix(opt.Token, "ghs_")}
+	c := &client{rest: rest, installation: strings.HasPrefix(opt.Token, "ghs_"), posting: make(chan struct{}, 1)}
 	if g, err := url.Parse(getenv("GITHUB_GRAPHQL_URL")); err == nil && g.Host == base.Host && g.Scheme == base.Scheme {
 		c.graphql = g.String()
 	}
@@ -65,15 +68,14 @@ func (c *client) self(ctx context.Context) string {
 	if c.installation {
 		return ""
 	}
-	if c.login == nil {
+	if c.login.Load() == nil {
 		me, _, err := c.rest.Users.Get(ctx, "")
 		if err != nil {
 			return ""
 		}
-		login := me.GetLogin()
-		c.login = &login
+		c.login.Store(new(me.GetLogin()))
 	}
-	return *c.login
+	return *c.login.Load()
 }
 
 const minimize = `mutation($id:ID!){minimizeComment(input:{subjectId:$id,classifier:OUTDATED}){minimizedComment{isMinimized}}}`

@@ -44,21 +44,19 @@ func (h *History) Shipped(ctx context.Context, run *result.Run) *result.Release 
 	if !isKnown {
 		return nil
 	}
+	slices.Reverse(commits)
 	h.addPullRequests(ctx, release, commits)
 	return release
 }
 
-// addPullRequests adds the pull requests of commits, which are ordered from the oldest.
+// addPullRequests adds the pull requests of commits, which are ordered from the newest.
 func (h *History) addPullRequests(ctx context.Context, release *result.Release, commits []string) {
 	if len(commits) > maxShippedCommits {
-		commits, release.Incomplete = commits[len(commits)-maxShippedCommits:], true
+		commits, release.Incomplete = commits[:maxShippedCommits], true
 	}
-	for _, commit := range slices.Backward(commits) {
-		pull, err := h.mergeOf(ctx, commit)
-		if err != nil {
-			release.Incomplete = true
-			return
-		}
+	pulls, err := readEach(ctx, commits, h.mergeOf)
+	release.Incomplete = release.Incomplete || err != nil
+	for _, pull := range pulls {
 		shipped := result.PullRequest{Number: pull.GetNumber(), Title: pull.GetTitle(), URL: pull.GetHTMLURL()}
 		if pull != nil && !slices.Contains(release.PullRequests, shipped) {
 			release.PullRequests = append(release.PullRequests, shipped)

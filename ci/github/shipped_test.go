@@ -3,8 +3,14 @@ package github
 import (
 	"context"
 	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -82,4 +88,93 @@ func TestAListThatIsCutShortFailsNoLaterRequest(t *testing.T) {
 	if first, second := shippedText(h.Shipped(ended, run)), shippedText(h.Shipped(t.Context(), run)); first != "[] or more" || second != "[12]" {
 		t.Errorf("got %s and then %s, want an incomplete list and then [12]", first, second)
 	}
+}
+
+const roundTrip = 100 * time.Millisecond
+
+// A countingNetwork takes one round trip of a virtual clock for each request.
+type countingNetwork struct {
+	refusedPath      string
+	requests, writes atomic.Int32 // writes counts those on their way
+	writesOverlapped atomic.Bool
+}
+
+func (n *countingNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
+	n.requests.Add(1)
+	if r.Method != http.MethodGet {
+		if n.writes.Add(1) > 1 {
+			n.writesOverlapped.Store(true)
+		}
+		defer n.writes.Add(-1)
+	}
+	time.Sleep(roundTrip)
+	if r.URL.Path == n.refusedPath {
+		return nil, http.ErrServerClosed
+	}
+	// A goroutine that reads an idle connection would stop the virtual clock.
+	return (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
+}
+
+// releaseOf merges the pull requests 1 to n after the last deploy of the run that it returns.
+func (l *fixture) releaseOf(t *testing.T, n int) *result.Run {
+	l.Push("main", "c0", "")
+	for i := 1; i <= n; i++ {
+		l.Push("main", fmt.Sprint("c", i), fmt.Sprint("c", i-1))
+		l.Merge(repo, fmt.Sprint("c", i), i)
+	}
+	l.env["GITHUB_EVENT_NAME"], l.env["GITHUB_REF"], l.env["GITHUB_SHA"] = "workflow_dispatch", "refs/heads/main", fmt.Sprint("c", n)
+	l.env["GITHUB_EVENT_PATH"] = event(t, `{}`)
+	deployed := state.Deployment{Origin: state.Origin{Commit: "c0"}, Outcome: state.DeploymentSucceeded}
+	return &result.Run{Stacks: []*result.Stack{{Deployments: state.Deployments{Entries: []state.Deployment{deployed}}}}}
+}
+
+func TestReleaseOfManyMergesKeepsItsBudgets(t *testing.T) {
+	const merges = 24
+	l := newFixture(t)
+	run := l.releaseOf(t, merges)
+	synctest.Test(t, func(t *testing.T) {
+		network := &countingNetwork{}
+		h := NewHistory(l.getenv, Options{App: "cdk.out", Client: ClientOptions{Token: "ghs_write", Transport: network}})
+		start := time.Now()
+		wantCost := func(step string, requests int32, trips time.Duration) {
+			if sent, took := network.requests.Swap(0), time.Since(start)/roundTrip; sent > requests || took > trips {
+				t.Errorf("%s took %d requests in %d round trips, want at most %d in %d", step, sent, took, requests, trips)
+			}
+			start = time.Now()
+		}
+		release := h.Shipped(t.Context(), run)
+		wantCost("the list", 1+merges, 4)
+		reviews, err := h.Reviews(t.Context(), run, run.Stacks[0])
+		wantCost("the reviews", merges, 3)
+		if err != nil || len(reviews) != merges || len(release.PullRequests) != merges {
+			t.Fatalf("got %s and %d reviews, %v", shippedText(release), len(reviews), err)
+		}
+		url, err := h.Announce(t.Context(), run, report.Section{Body: "deployed"})
+		wantCost("the comments", 2*merges, 1+merges)
+		if url == "" || err != nil || network.writesOverlapped.Load() {
+			t.Errorf("got %q, %v; writes overlapped: %t", url, err, network.writesOverlapped.Load())
+		}
+		for i := range merges {
+			listed, reviewed, comments := release.PullRequests[merges-1-i].Number, reviews[i].Scope, l.Comments(repo, i+1)
+			if listed != i+1 || reviewed != h.numbered(i+1).String() || len(comments) != 1 {
+				t.Errorf("pull request %d: listed as %d, reviewed as %s, with %d comments", i+1, listed, reviewed, len(comments))
+			}
+		}
+	})
+}
+
+func TestAFailedReadLeavesNoGapInTheList(t *testing.T) {
+	l := newFixture(t)
+	run := l.releaseOf(t, 12)
+	synctest.Test(t, func(t *testing.T) {
+		network := &countingNetwork{refusedPath: "/api/v3/repos/" + repo + "/commits/c10/pulls"}
+		h := NewHistory(l.getenv, Options{Client: ClientOptions{Token: "ghs_read", Transport: network}})
+		if got := shippedText(h.Shipped(t.Context(), run)); got != "[12 11] or more" {
+			t.Errorf("got %s, want the pull requests after the commit that failed", got)
+		}
+		reviews, err := h.Reviews(t.Context(), run, run.Stacks[0])
+		if reviews != nil || !strings.Contains(fmt.Sprint(err), "commit c10") {
+			t.Errorf("got %d reviews, %v; want the failure of c10", len(reviews), err)
+		}
+	})
 }

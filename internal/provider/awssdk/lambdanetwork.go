@@ -45,7 +45,7 @@ func DetachFunction(ctx context.Context, r *provider.Request) (*FunctionNetwork,
 	if err != nil && !provider.Ambiguous(err) {
 		return nil, nil
 	}
-	err = awaitFunction(ctx, r, functionUpdated)
+	err = awaitLastUpdate(ctx, r)
 	if errors.Is(err, provider.ErrDraining) || errors.Is(err, context.Canceled) {
 		return had, err
 	}

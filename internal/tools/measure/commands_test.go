@@ -16,8 +16,8 @@ import (
 )
 
 var (
-	benchedProgram = flag.String("program", "", "the absolute path of the binary that BenchmarkCommands runs (default: build it)")
-	benchedLatency = flag.Duration("latency", latency, "the latency of each request in BenchmarkCommands")
+	benchedProgram = flag.String("program", "", "the absolute path of the binary that the benchmarks of commands run (default: build it)")
+	benchedLatency = flag.Duration("latency", latency, "the latency of each request in those benchmarks")
 )
 
 // An invocation is a command with its inputs, which can run as a step or from a terminal.
@@ -25,7 +25,9 @@ type invocation struct {
 	command string
 	stacks  []string
 	inputs  []string // name=value
+	env     []string // further variables, which override the usual ones
 	fails   bool
+	says    string // a text that the output must have
 }
 
 // A workload prepares a sandbox for the invocation that it returns.
@@ -33,12 +35,7 @@ type workload func(*testing.B, *testbed) invocation
 
 // BenchmarkCommands times the whole process, as the Action and as the CLI. Each run has a new sandbox.
 func BenchmarkCommands(b *testing.B) {
-	program := *benchedProgram
-	if program == "" {
-		var err error
-		program, err = build(b.Context(), b.TempDir())
-		mustSucceed(b, err)
-	}
+	program := programToBench(b)
 	for _, w := range []struct {
 		name    string
 		prepare workload
@@ -54,6 +51,7 @@ func BenchmarkCommands(b *testing.B) {
 		{"prune/100000 objects", firstPruning(site{objects: 100_000})},
 		{"prune/100000 excluded objects", firstPruning(site{objects: 100_000, filters: `"Exclude": ["uploads/*"],`})},
 		{"prune/100000 objects excluded by suffix", firstPruning(site{objects: 100_000, filters: `"Exclude": ["*.jpg"],`})},
+		{"prune/100000 random names excluded by suffix", firstPruning(site{objects: 100_000, randomNames: true, filters: `"Exclude": ["*.jpg"],`})},
 		{"prune/10 objects beside 20 stacks", firstPruning(site{objects: 10, otherStacks: 20})},
 		{"rename/12 resources", stackRename("deploy", 12, true)},
 		{"rename/504 resources", stackRename("deploy", 504, true)},
@@ -63,19 +61,47 @@ func BenchmarkCommands(b *testing.B) {
 		{"state list/200 stacks", stateList(200)},
 		{"state list/200 stacks long", stateList(200, "long=true")},
 	} {
-		for _, surface := range []string{"Action", "CLI"} {
-			b.Run(w.name+"/"+surface, func(b *testing.B) { timeCommand(b, program, w.prepare, surface == "Action") })
-		}
+		benchmark{w.name, w.prepare, bothSurfaces, sandbox.Kumo}.run(b, program)
 	}
 }
 
-func timeCommand(b *testing.B, program string, w workload, asAction bool) {
+// A benchmark is a workload with the surfaces on which its command exists.
+type benchmark struct {
+	name     string
+	prepare  workload
+	surfaces []string
+	upstream sandbox.Upstream
+}
+
+var (
+	bothSurfaces = []string{"Action", "CLI"}
+	onlyAction   = []string{"Action"}
+	onlyCLI      = []string{"CLI"}
+)
+
+func (c benchmark) run(b *testing.B, program string) {
+	for _, surface := range c.surfaces {
+		b.Run(c.name+"/"+surface, func(b *testing.B) { c.time(b, program, surface == "Action") })
+	}
+}
+
+func programToBench(b *testing.B) string {
+	if *benchedProgram != "" {
+		return *benchedProgram
+	}
+	program, err := build(b.Context(), b.TempDir())
+	mustSucceed(b, err)
+	return program
+}
+
+func (c benchmark) time(b *testing.B, program string, asAction bool) {
 	var samples []sample
 	for b.Loop() {
-		g, err := prepare(b.Context(), program, b.TempDir(), 0, sandbox.Kumo)
+		g, err := prepare(b.Context(), program, b.TempDir(), 0, c.upstream)
 		mustSucceed(b, err)
-		in := w(b, g)
+		in := c.prepare(b, g)
 		g.aws.SetLatency("", "", *benchedLatency)
+		g.hub.latency.Store(int64(*benchedLatency))
 		samples = append(samples, g.invoke(b, in, asAction))
 		mustSucceed(b, g.close())
 	}
@@ -104,14 +130,17 @@ func (g *testbed) invoke(b *testing.B, in invocation, asAction bool) sample {
 	}
 	var out bytes.Buffer
 	cmd := exec.CommandContext(b.Context(), g.program, args...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = g.dir, env, &out, &out
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = g.dir, append(env, in.env...), &out, &out
 	g.aws.ClearLog()
 	start := time.Now()
 	err := cmd.Run()
 	if cmd.ProcessState == nil || (err != nil) != in.fails {
 		b.Fatalf("%s: %v, want a failure: %t\n%.4000s", in.command, err, in.fails, out.String())
 	}
-	s := sample{wall: time.Since(start), log: g.aws.Log(), cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
+	if !strings.Contains(out.String(), in.says) {
+		b.Fatalf("%s did not say %q:\n%.4000s", in.command, in.says, out.String())
+	}
+	s := sample{wall: time.Since(start), log: g.hub.mergeLog(g.aws.Log()), cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
 	if testing.Verbose() {
 		list(&out, s.log)
 		b.Log(out.String())

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -50,8 +51,9 @@ func commitOf(pushes int) string { return fmt.Sprintf("%040d", pushes+1) }
 
 // A hub serves GitHub's API and OIDC tokens with a latency, and logs the requests.
 type hub struct {
-	api   *githubtest.Server
-	front *httptest.Server
+	api     *githubtest.Server
+	front   *httptest.Server
+	latency atomic.Int64 // a time.Duration
 
 	mu  sync.Mutex
 	log []sandbox.Request
@@ -59,6 +61,7 @@ type hub struct {
 
 func startHub(latency time.Duration) *hub {
 	h := &hub{api: githubtest.New()}
+	h.latency.Store(int64(latency))
 	h.api.Token("ghs_measure", githubtest.Actions, true)
 	api, _ := url.Parse(h.api.URL)
 	mux := http.NewServeMux()
@@ -69,7 +72,7 @@ func startHub(latency time.Duration) *hub {
 		// The server closes the body when the response starts, while the proxy may still read it.
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		time.Sleep(latency)
+		time.Sleep(time.Duration(h.latency.Load()))
 		h.mu.Lock()
 		h.log = append(h.log, sandbox.Request{Service: "github", Action: r.Method, Resource: r.URL.Path, Start: start, End: time.Now()})
 		h.mu.Unlock()
@@ -81,6 +84,11 @@ func startHub(latency time.Duration) *hub {
 func (h *hub) close() {
 	h.front.Close()
 	h.api.Close()
+}
+
+// env returns the variables that make a step call the hub.
+func (h *hub) env() []string {
+	return []string{"GITHUB_API_URL=" + h.front.URL + "/api/v3", "GITHUB_GRAPHQL_URL=" + h.front.URL + "/api/graphql", "INPUT_GITHUB-TOKEN=ghs_measure"}
 }
 
 // mergeLog moves the requests that the hub has received into a log of AWS requests.
@@ -114,8 +122,7 @@ func (h *hub) previewJob(env []string, p pullRequest, command, dir string) ([]st
 	})
 	path := filepath.Join(dir, "event.json")
 	event := fmt.Appendf(nil, `{"number": 1, "pull_request": {"number": 1, "head": {"sha": %q, "repo": {"full_name": %q}}, "base": {"repo": {"full_name": %[2]q}}}}`, head, repository)
-	return slices.Concat(env, previewInputs[command], []string{
-		"GITHUB_API_URL=" + h.front.URL + "/api/v3", "GITHUB_GRAPHQL_URL=" + h.front.URL + "/api/graphql", "INPUT_GITHUB-TOKEN=ghs_measure",
+	return slices.Concat(env, previewInputs[command], h.env(), []string{
 		"GITHUB_EVENT_NAME=pull_request", "GITHUB_EVENT_PATH=" + path, "GITHUB_REF=refs/pull/1/merge", "GITHUB_SHA=" + head,
 		"ACTIONS_ID_TOKEN_REQUEST_URL=" + h.front.URL + "/token", "ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token",
 		"INPUT_ROLE-ARN=arn:aws:iam::123456789012:role/preview",

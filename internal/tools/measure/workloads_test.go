@@ -92,6 +92,7 @@ func (g *testbed) writePullRequest(tb testing.TB, environments, stacks, resource
 // A site is an app whose stack Site has a new BucketDeployment to a prefix with the objects of users.
 type site struct {
 	objects     int
+	randomNames bool   // instead of numbers
 	filters     string // the properties Exclude and Include, each with a comma after it
 	otherStacks int
 }
@@ -100,7 +101,11 @@ type site struct {
 func (s site) write(tb testing.TB, g *testbed) {
 	g.aws.S3.AddBucket("site", "us-east-1", "")
 	for i := range s.objects {
-		g.aws.S3.PutObject("site", fmt.Sprintf("www/uploads/%d/photo.jpg", i), []byte("photo"))
+		name := fmt.Sprint(i)
+		if s.randomNames {
+			name = hashOf([]byte(name))[:32]
+		}
+		g.aws.S3.PutObject("site", "www/uploads/"+name+"/photo.jpg", []byte("photo"))
 	}
 	handler, err := lambda.NewFromConfig(g.aws.Config()).CreateFunction(tb.Context(), &lambda.CreateFunctionInput{
 		FunctionName: new("handler"), Role: new("arn:aws:iam::123456789012:role/handler"), Runtime: "nodejs22.x", Handler: new("index.handler"),

@@ -12,13 +12,16 @@ import inspect
 import itertools
 import json
 import os
+import re
 import signal
 import sys
 import threading
 import time
+import types
 
 from moto.backends import get_backend
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
+from werkzeug.routing import Rule
 from werkzeug.serving import WSGIRequestHandler, make_server
 
 
@@ -317,6 +320,13 @@ def fast_ec2_ids():
     importlib.import_module("moto.ec2.utils").random_resource_id = lambda size=8: os.urandom(size).hex()[:size]
 
 
+def fast_symmetric_keys():
+    """moto generates an RSA key pair for each symmetric key, which cannot use it."""
+    models = importlib.import_module("moto.kms.models")
+    original = models.generate_private_key
+    models.generate_private_key = lambda key_spec: None if key_spec == "SYMMETRIC_DEFAULT" else original(key_spec)
+
+
 def backend_app(service):
     app = create_backend_app(service)
     for kind, *create in CREATES.get(service, ()):
@@ -336,6 +346,8 @@ def backend_app(service):
         one_route_table()
         free_addresses()
         fast_ec2_ids()
+    if service == "kms":
+        fast_symmetric_keys()
     if service == "logs":
         drop_log_group_tags()
     if service == "rds":
@@ -374,10 +386,30 @@ def less_work():
     iam.get_account_id_from = account_of
 
 
+def quick_first_requests():
+    """Avoids most of the work of a service's first request, which each fork would repeat."""
+    responses, utils = (importlib.import_module(f"moto.core.{m}") for m in ("responses", "utils"))
+    # Each loader and each session lists all API models on disk.
+    utils.create_loader, utils.Session = functools.cache(utils.create_loader), functools.cache(utils.Session)
+
+    # For a REST service's URLs, moto creates a client in each region, which also searches for credentials.
+    def client(service, region_name):
+        return types.SimpleNamespace(_service_model=utils.get_service_model(service))
+
+    responses.boto3 = types.SimpleNamespace(client=client)
+    method_urls = responses._get_method_urls
+    responses._get_method_urls = lambda service, region: method_urls(service, None)
+
+    # Each route compiles two functions that build its URL. moto calls neither.
+    compile_builder = Rule._compile_builder
+    Rule._compile_builder = lambda rule, append_unknown: lambda *args, **kwargs: compile_builder(rule, append_unknown)(*args, **kwargs)
+
+
 gc.set_threshold(100_000)  # most objects are API models, which are never freed
 one_lambda()  # before other modules import these names
 number_versions()
 less_work()
+quick_first_requests()
 moto = DomainDispatcherApplication(backend_app)
 moto.debug = True
 
@@ -439,10 +471,16 @@ def address_of(s):
 
 def load():
     """Does the slow first-request initialization once, before any fork."""
-    utils = importlib.import_module("moto.core.utils")
-    for service in "apigateway cloudformation cloudwatch dynamodb ec2 ecs events iam kms logs secretsmanager sns sqs ssm stepfunctions sts".split():
+    responses, utils = (importlib.import_module(f"moto.core.{m}") for m in ("responses", "utils"))
+    moto.app_instances["moto_api"] = backend_app("moto_api")
+    for service in """apigateway awslambda cloudformation cloudfront cloudwatch dynamodb ec2 ecs elb events iam kms logs rds route53 s3
+            secretsmanager sns sqs ssm stepfunctions sts""".split():
         moto.app_instances[service] = backend_app(service)
-        utils.get_service_model(utils.service_name_from_moto_package_name(service))
+        utils.get_service_model(responses.boto3_service_name.get(service, service))
+    utils.Session().get_available_services()  # for a service's first error
+    for service in "apigateway", "awslambda":
+        for pattern in itertools.chain(*responses._get_method_urls(service, None).values()):
+            re.compile(pattern)  # fills the module's cache
     get_backend("ec2")["123456789012"]["us-east-1"].describe_vpcs()
     get_backend("iam")["123456789012"]["global"].list_roles()
     gc.freeze()  # otherwise each fork's collector dirties every page

@@ -30,6 +30,8 @@ func startMoto(ctx context.Context, args ...string) (*upstream, error) {
 	cmd := exec.Command("python3", append([]string{"-c", motoProgram}, args...)...)
 	// AttachRolePolicy fails for AWS managed policies unless moto loads them.
 	cmd.Env = append(os.Environ(), "MOTO_IAM_LOAD_MANAGED_POLICIES=true", "PYTHONUNBUFFERED=1")
+	// A client that moto creates has no credentials, and must not look for the machine's.
+	cmd.Env = append(cmd.Env, "AWS_EC2_METADATA_DISABLED=true")
 	at, stop, err := launch(ctx, cmd, motoAddress)
 	if err != nil {
 		return nil, fmt.Errorf("start moto: %w", err)

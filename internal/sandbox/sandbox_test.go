@@ -30,8 +30,12 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
+// stock is the idle moto emulator from which moto sandboxes are forked. It exits with the test process.
+var stock sandbox.Stock
+
 func start(t *testing.T, o sandbox.Options) *sandbox.Sandbox {
 	t.Helper()
+	o.Stock = &stock
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	s, err := sandbox.Start(ctx, o)

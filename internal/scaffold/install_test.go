@@ -68,7 +68,7 @@ func newNPMApp(t *testing.T, manifest string) npmApp {
 	t.Parallel()
 	root := checkout(t, "infra/schema", "infra/cdk.json")
 	a := npmApp{
-		newRunner(t, root, "npm_config_registry="+serveRegistry(t), "npm_config_audit=false"),
+		newRunner(t, root, "npm_config_registry="+serveRegistry(t), "npm_config_audit=false", withoutCertificates),
 		Options{Dir: filepath.Join(root, "infra"), App: "node app.js", Region: "eu-west-1"},
 	}
 	a.Skip = []string{"Synthesize", "Pack the assembly", "Upload the assembly"}

@@ -22,6 +22,9 @@ type runner struct {
 	bin    string // first on the PATH
 }
 
+// withoutCertificates keeps Node.js from reading a machine's extra certificates, which takes most of its start.
+const withoutCertificates = "NODE_EXTRA_CA_CERTS="
+
 func newRunner(t testing.TB, source string, env ...string) *runner {
 	home, bin := filepath.Join(t.TempDir(), "home"), t.TempDir()
 	return &runner{t: t, source: source, bin: bin, Runner: jobrunner.Runner{

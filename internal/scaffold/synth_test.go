@@ -21,7 +21,7 @@ const fakeSynth = `printf '<%s>' "$@"; mkdir -p cdk.out && touch cdk.out/manifes
 // withStubs returns a runner whose package managers only print their commands.
 func withStubs(t *testing.T, root string) *runner {
 	tier.Require(t, tier.Integration) // needs Node.js
-	r := newRunner(t, root)
+	r := newRunner(t, root, withoutCertificates)
 	for _, program := range []string{"npm", "pnpm", "bun", "corepack", "pip", "poetry", "pipenv"} {
 		r.stub(program, "")
 	}

@@ -319,7 +319,7 @@ func readInScript(t *testing.T, text string, variables map[string]string) ([]byt
 	reader, err := filepath.Abs("../../synth/environments-file.cjs")
 	check(t, err)
 	cmd := exec.CommandContext(t.Context(), "node", "-e", script, reader)
-	cmd.Dir, cmd.Env = t.TempDir(), os.Environ()
+	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), withoutCertificates)
 	for name, value := range variables {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}

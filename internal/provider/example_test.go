@@ -22,7 +22,7 @@ func ExampleResource() {
 		Inputs: []provider.Input{create},
 		Tags:   provider.Tags{Property: "Tags", AtCreate: true},
 		// CreateQueue returns an existing queue that has the name, so the real definition also has a Lookup.
-		OnExisting: provider.Adopts,
+		Adopts: true,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, client, (*sqs.Client).CreateQueue, create)
 			if err != nil {

@@ -42,8 +42,10 @@ type Resource struct {
 	Satellites []Satellite
 	Tags       Tags
 
-	// OnExisting says what Create does if the resource's name is taken. Every type must set it.
-	OnExisting Collision
+	// Adopts means that Create can return or reconfigure the resource that has the name, as CreateQueue and
+	// PutRule do. The type needs a Lookup, with which the engine checks who owns the name before a create,
+	// and before a rollback deletes the result.
+	Adopts bool
 	// Create creates the resource and returns as soon as its ID is known. If it fails after that point, it
 	// returns the ID with the error.
 	Create func(ctx context.Context, r *Request) (Created, error)
@@ -88,7 +90,7 @@ type Resource struct {
 	Verify func(ctx context.Context, r *Request) (ready bool, err error)
 
 	// Lookup returns, in the order of the requests, the existing resource that has each name, or nil
-	// if there is none or it is being deleted. It decides nothing: OnExisting and LookupProves say
+	// if there is none or it is being deleted. It decides nothing: Adopts and LookupProves say
 	// what the engine uses it for. Use [OneByOne] if the service reads one name at a time.
 	Lookup func(ctx context.Context, rs []*Request) ([]*Holder, error)
 	// Batch is the number of names that Lookup can send in one request, if that is more than one.

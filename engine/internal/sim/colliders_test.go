@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/internal/provider"
 	"github.com/org/cdkd-action/internal/provider/awssdk"
+	"github.com/org/cdkd-action/internal/testutil/collision"
 )
 
 // A subscription's create returns an identical subscription that already exists.
@@ -64,10 +64,11 @@ var colliders = map[string]collider{
 }
 
 func TestCollidersHaveEveryKindOfCollision(t *testing.T) {
-	simulated := map[provider.Collision]bool{}
+	simulated := map[collision.Kind]bool{}
 	for _, res := range awssdk.Resources() {
 		declared := slices.ContainsFunc(slices.Collect(maps.Values(colliders)), func(c collider) bool { return c.typ == res.Type })
-		simulated[res.OnExisting] = simulated[res.OnExisting] || declared
+		kind := collision.Of(res.Type)
+		simulated[kind] = simulated[kind] || declared
 	}
 	for kind, ok := range simulated {
 		if !ok {

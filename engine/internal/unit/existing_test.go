@@ -21,6 +21,7 @@ import (
 	"github.com/org/cdkd-action/internal/cfn/catalog"
 	"github.com/org/cdkd-action/internal/provider"
 	"github.com/org/cdkd-action/internal/provider/awssdk"
+	"github.com/org/cdkd-action/internal/testutil/collision"
 )
 
 const existingFile = "testdata/existing.txt"
@@ -31,7 +32,7 @@ func TestHowEveryTypeTreatsExistingResources(t *testing.T) {
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, awssdk.Resources())
 	var entries []string
 	for _, res := range awssdk.Resources() {
-		lines := slices.Concat([]string{fmt.Sprint(res.Type, " ", res.OnExisting)}, answersOf(router, res.Type), lookupsOf(t, router, res.Type))
+		lines := slices.Concat([]string{fmt.Sprint(res.Type, " ", collision.Of(res.Type))}, answersOf(router, res.Type), lookupsOf(t, router, res.Type))
 		entries = append(entries, strings.Join(lines, "\n\t")+"\n")
 	}
 	slices.Sort(entries)
@@ -61,17 +62,20 @@ func TestEveryTypeDeclaresWhatItsCreateDoesIfTheNameIsTaken(t *testing.T) {
 	for _, res := range awssdk.Resources() {
 		driver, entry := provider.Drive(res, nil), catalog.Of(res.Type)
 		repeats := driver.IsAttachment() || entry.Identical.Host.Type != ""
-		allowed := []provider.Collision{provider.Fails, provider.Adopts, provider.Duplicates}
+		allowed := []collision.Kind{collision.Fails, collision.Duplicates}
 		switch {
 		case entry.Slot.Defined(), unguarded[res.Type] != "":
-			allowed = []provider.Collision{provider.Overwrites}
+			allowed = []collision.Kind{collision.Overwrites}
 		case repeats:
-			allowed = []provider.Collision{provider.Repeats}
+			allowed = []collision.Kind{collision.Repeats}
+		case driver.Adopts():
+			allowed = []collision.Kind{collision.Adopts}
 		case res.Lookup != nil, entry.Keys != nil:
-			allowed = []provider.Collision{provider.Fails, provider.Adopts}
+			allowed = []collision.Kind{collision.Fails}
 		}
-		if !slices.Contains(allowed, res.OnExisting) {
-			t.Errorf("%s: OnExisting is %q, but its PutOn, Lookup and catalog entry allow only %q", res.Type, res.OnExisting, allowed)
+		kind := collision.Of(res.Type)
+		if !slices.Contains(allowed, kind) || driver.Adopts() != (kind == collision.Adopts) {
+			t.Errorf("%s: package collision lists it as %q, but its Adopts, PutOn, Lookup and catalog entry allow only %q", res.Type, kind, allowed)
 		}
 		if driver.FoundByName() != (res.Lookup != nil) {
 			t.Errorf("%s: a type has a Lookup if, and only if, it adopts or sets LookupProves", res.Type)

@@ -122,9 +122,8 @@ func certificate() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Duplicates,
-		Create:     createBy(acmOnce, (*acm.Client).RequestCertificate, requestCertificateInput, func(o *acm.RequestCertificateOutput) *string { return o.CertificateArn }),
-		Update:     updateBy(acmClient, (*acm.Client).UpdateCertificateOptions, certificateOptionsInput),
+		Create: createBy(acmOnce, (*acm.Client).RequestCertificate, requestCertificateInput, func(o *acm.RequestCertificateOutput) *string { return o.CertificateArn }),
+		Update: updateBy(acmClient, (*acm.Client).UpdateCertificateOptions, certificateOptionsInput),
 		// This call can fail for several minutes after the certificate's distribution or listener
 		// is deleted, because ACM still considers the certificate in use.
 		Delete: func(ctx context.Context, r *provider.Request) error {

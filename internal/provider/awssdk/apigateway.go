@@ -70,9 +70,8 @@ func restAPI() provider.Resource {
 		Satellites: []provider.Satellite{{
 			Properties: []string{"Body", "BodyS3Location", "FailOnWarnings", "Mode", "Parameters"}, Put: putDefinition,
 		}},
-		Exclusive:  [][]string{{"Body", "BodyS3Location"}},
-		Tags:       restTags(func(r *provider.Request) string { return "/restapis/" + r.PhysicalID }),
-		OnExisting: provider.Duplicates,
+		Exclusive: [][]string{{"Body", "BodyS3Location"}},
+		Tags:      restTags(func(r *provider.Request) string { return "/restapis/" + r.PhysicalID }),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, restOnce, (*apigateway.Client).CreateRestApi, createRestAPIInput)
 			if err != nil {

@@ -15,10 +15,9 @@ var createRestAuthorizerInput = provider.Bind[apigateway.CreateAuthorizerInput](
 // An authorizer is identified by its ID, within its API.
 func restAuthorizer() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ApiGateway::Authorizer",
-		Inputs:     []provider.Input{createRestAuthorizerInput},
-		OnExisting: provider.Fails,
-		Create:     createBy(restOnce, (*apigateway.Client).CreateAuthorizer, createRestAuthorizerInput, func(o *apigateway.CreateAuthorizerOutput) *string { return o.Id }),
+		Type:   "AWS::ApiGateway::Authorizer",
+		Inputs: []provider.Input{createRestAuthorizerInput},
+		Create: createBy(restOnce, (*apigateway.Client).CreateAuthorizer, createRestAuthorizerInput, func(o *apigateway.CreateAuthorizerOutput) *string { return o.Id }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			var p patch
 			p.scalars(d.Old, d.New,
@@ -80,10 +79,9 @@ var updateAccountInput = provider.Bind[apigateway.UpdateAccountInput](
 func restAccount() provider.Resource {
 	put := provider.Call(restClient, (*apigateway.Client).UpdateAccount, updateAccountInput)
 	return provider.Resource{
-		Type:       "AWS::ApiGateway::Account",
-		Adopt:      adoptedBy(func(*provider.Request) string { return accountID }),
-		Inputs:     []provider.Input{updateAccountInput},
-		OnExisting: provider.Overwrites,
+		Type:   "AWS::ApiGateway::Account",
+		Adopt:  adoptedBy(func(*provider.Request) string { return accountID }),
+		Inputs: []provider.Input{updateAccountInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if r.Properties.Has("CloudWatchRoleArn") {
 				if err := put(ctx, r); err != nil {

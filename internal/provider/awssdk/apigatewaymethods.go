@@ -21,9 +21,8 @@ var createRestResourceInput = provider.Bind[apigateway.CreateResourceInput]()
 // A REST API resource is one path segment. Its ID is unique only within the API.
 func restResource() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ApiGateway::Resource",
-		Inputs:     []provider.Input{createRestResourceInput},
-		OnExisting: provider.Fails,
+		Type:   "AWS::ApiGateway::Resource",
+		Inputs: []provider.Input{createRestResourceInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, restOnce, (*apigateway.Client).CreateResource, createRestResourceInput)
 			switch {
@@ -116,7 +115,6 @@ func restMethod() provider.Resource {
 		Satellites: []provider.Satellite{{
 			Properties: []string{"Integration", "MethodResponses"}, Input: putIntegrationInput, Put: putMethodParts,
 		}},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, restOnce, (*apigateway.Client).PutMethod, putMethodInput); err != nil {
 				return provider.Created{}, err

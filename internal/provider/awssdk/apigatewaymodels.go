@@ -43,9 +43,8 @@ func restModel() provider.Resource {
 		return &c
 	}
 	model := childResource(k, provider.Resource{
-		Type:       "AWS::ApiGateway::Model",
-		Inputs:     []provider.Input{createModelInput},
-		OnExisting: provider.Fails,
+		Type:   "AWS::ApiGateway::Model",
+		Inputs: []provider.Input{createModelInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			return k.creator(provider.Call(restOnce, (*apigateway.Client).CreateModel, createModelInput))(ctx, named(r))
 		},
@@ -79,9 +78,8 @@ var createValidatorInput = provider.Bind[apigateway.CreateRequestValidatorInput]
 // A validator is identified by its API and its ID, as api|id.
 func requestValidator() provider.Resource {
 	return keyed(composite{"RestApiId", "RequestValidatorId"}, provider.Resource{
-		Type:       "AWS::ApiGateway::RequestValidator",
-		Inputs:     []provider.Input{createValidatorInput},
-		OnExisting: provider.Duplicates,
+		Type:   "AWS::ApiGateway::RequestValidator",
+		Inputs: []provider.Input{createValidatorInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, restOnce, (*apigateway.Client).CreateRequestValidator, createValidatorInput)
 			if err != nil {

@@ -48,8 +48,7 @@ func restDeployment() provider.Resource {
 				return err
 			},
 		}},
-		OnExisting: provider.Duplicates,
-		Create:     createRestDeployment,
+		Create: createRestDeployment,
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			var p patch
 			p.scalars(d.Old, d.New, patchField{"Description", "/description", ""})
@@ -173,9 +172,8 @@ func restStage() provider.Resource {
 				return patchStage(ctx, r, *childID(r), stagePatch(pickKeys(r.Previous, stagePostCreateProperties...), pickKeys(r.Properties, stagePostCreateProperties...)))
 			},
 		}},
-		Tags:       restTags(func(r *provider.Request) string { return "/restapis/" + *restAPIOf(r) + "/stages/" + *childID(r) }),
-		OnExisting: provider.Fails,
-		Create:     createBy(restOnce, (*apigateway.Client).CreateStage, createRestStageInput, func(o *apigateway.CreateStageOutput) *string { return o.StageName }),
+		Tags:   restTags(func(r *provider.Request) string { return "/restapis/" + *restAPIOf(r) + "/stages/" + *childID(r) }),
+		Create: createBy(restOnce, (*apigateway.Client).CreateStage, createRestStageInput, func(o *apigateway.CreateStageOutput) *string { return o.StageName }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			return provider.Updated{}, patchStage(ctx, r, *childID(r), stagePatch(stageSettings(d.Old), stageSettings(d.New)))
 		},

@@ -37,11 +37,10 @@ func usagePlan() provider.Resource {
 	}
 	create := createBy(restOnce, (*apigateway.Client).CreateUsagePlan, createUsagePlanInput, func(o *apigateway.CreateUsagePlanOutput) *string { return o.Id })
 	return provider.Resource{
-		Type:       "AWS::ApiGateway::UsagePlan",
-		ReadFirst:  []string{"ApiStages"},
-		Inputs:     []provider.Input{createUsagePlanInput},
-		Tags:       restTags(func(r *provider.Request) string { return "/usageplans/" + r.PhysicalID }),
-		OnExisting: provider.Duplicates,
+		Type:      "AWS::ApiGateway::UsagePlan",
+		ReadFirst: []string{"ApiStages"},
+		Inputs:    []provider.Input{createUsagePlanInput},
+		Tags:      restTags(func(r *provider.Request) string { return "/usageplans/" + r.PhysicalID }),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			return create(ctx, withoutProperties(r, withZeroLimits(r)))
 		},
@@ -197,9 +196,8 @@ func usagePlanKey() provider.Resource {
 		return value.NewObject("KeyId", *key, "KeyType", aws.ToString(out.Type), "UsagePlanId", *plan), nil
 	}
 	return provider.Resource{
-		Type:       "AWS::ApiGateway::UsagePlanKey",
-		Inputs:     []provider.Input{createUsagePlanKeyInput},
-		OnExisting: provider.Fails,
+		Type:   "AWS::ApiGateway::UsagePlanKey",
+		Inputs: []provider.Input{createUsagePlanKeyInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, restOnce, (*apigateway.Client).CreateUsagePlanKey, createUsagePlanKeyInput); err != nil {
 				return provider.Created{}, err
@@ -238,11 +236,10 @@ var (
 // An API key is identified by its ID. Its value, which is a secret, is never read.
 func apiKey() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ApiGateway::ApiKey",
-		Inputs:     []provider.Input{createAPIKeyInput},
-		Tags:       restTags(func(r *provider.Request) string { return "/apikeys/" + r.PhysicalID }),
-		OnExisting: provider.Duplicates,
-		Create:     createBy(restOnce, (*apigateway.Client).CreateApiKey, createAPIKeyInput, func(o *apigateway.CreateApiKeyOutput) *string { return o.Id }),
+		Type:   "AWS::ApiGateway::ApiKey",
+		Inputs: []provider.Input{createAPIKeyInput},
+		Tags:   restTags(func(r *provider.Request) string { return "/apikeys/" + r.PhysicalID }),
+		Create: createBy(restOnce, (*apigateway.Client).CreateApiKey, createAPIKeyInput, func(o *apigateway.CreateApiKeyOutput) *string { return o.Id }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			var p patch
 			p.scalars(d.Old, d.New,

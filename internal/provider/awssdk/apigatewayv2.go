@@ -63,9 +63,8 @@ func httpAPI() provider.Resource {
 		Satellites: []provider.Satellite{{
 			Properties: []string{"Body", "BodyS3Location", "BasePath", "FailOnWarnings"}, Put: reimport,
 		}},
-		Exclusive:  [][]string{{"Body", "BodyS3Location"}},
-		Tags:       httpAPITags(),
-		OnExisting: provider.Duplicates,
+		Exclusive: [][]string{{"Body", "BodyS3Location"}},
+		Tags:      httpAPITags(),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, httpOnce, (*apigatewayv2.Client).CreateApi, createHTTPAPIInput)
 			if err != nil {
@@ -201,14 +200,13 @@ var (
 // A stage is identified by its name, within its API.
 func httpStage() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ApiGatewayV2::Stage",
-		SDKOnly:    "Cloud Control cannot identify it by its physical ID, the stage name",
-		Inputs:     []provider.Input{createHTTPStageInput},
-		Updates:    []provider.Input{updateHTTPStageInput},
-		Tags:       httpTags(func(r *provider.Request) string { return "/apis/" + *httpAPIOf(r) + "/stages/" + *childID(r) }),
-		OnExisting: provider.Fails,
-		Create:     createBy(httpOnce, (*apigatewayv2.Client).CreateStage, createHTTPStageInput, func(o *apigatewayv2.CreateStageOutput) *string { return o.StageName }),
-		Update:     updateHTTPStage,
+		Type:    "AWS::ApiGatewayV2::Stage",
+		SDKOnly: "Cloud Control cannot identify it by its physical ID, the stage name",
+		Inputs:  []provider.Input{createHTTPStageInput},
+		Updates: []provider.Input{updateHTTPStageInput},
+		Tags:    httpTags(func(r *provider.Request) string { return "/apis/" + *httpAPIOf(r) + "/stages/" + *childID(r) }),
+		Create:  createBy(httpOnce, (*apigatewayv2.Client).CreateStage, createHTTPStageInput, func(o *apigatewayv2.CreateStageOutput) *string { return o.StageName }),
+		Update:  updateHTTPStage,
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := httpClient(r.Session).DeleteStage(ctx, &apigatewayv2.DeleteStageInput{ApiId: httpAPIOf(r), StageName: childID(r)})
 			return err

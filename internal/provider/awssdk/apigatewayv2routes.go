@@ -103,12 +103,11 @@ func responseParameters(v any) (map[string]map[string]string, error) {
 // An integration is identified by its ID, within its API.
 func httpIntegration() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ApiGatewayV2::Integration",
-		Inputs:     []provider.Input{createHTTPIntegrationInput},
-		Updates:    []provider.Input{updateHTTPIntegrationInput},
-		OnExisting: provider.Duplicates,
-		Create:     createBy(httpOnce, (*apigatewayv2.Client).CreateIntegration, createHTTPIntegrationInput, func(o *apigatewayv2.CreateIntegrationOutput) *string { return o.IntegrationId }),
-		Update:     updateBy(httpClient, (*apigatewayv2.Client).UpdateIntegration, updateHTTPIntegrationInput),
+		Type:    "AWS::ApiGatewayV2::Integration",
+		Inputs:  []provider.Input{createHTTPIntegrationInput},
+		Updates: []provider.Input{updateHTTPIntegrationInput},
+		Create:  createBy(httpOnce, (*apigatewayv2.Client).CreateIntegration, createHTTPIntegrationInput, func(o *apigatewayv2.CreateIntegrationOutput) *string { return o.IntegrationId }),
+		Update:  updateBy(httpClient, (*apigatewayv2.Client).UpdateIntegration, updateHTTPIntegrationInput),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := httpClient(r.Session).DeleteIntegration(ctx, &apigatewayv2.DeleteIntegrationInput{ApiId: httpAPIOf(r), IntegrationId: childID(r)})
 			return err
@@ -146,11 +145,10 @@ var (
 // A route is identified by its ID, within its API. Its RouteKey is also unique within the API.
 func httpRoute() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ApiGatewayV2::Route",
-		Inputs:     []provider.Input{createHTTPRouteInput},
-		Updates:    []provider.Input{updateHTTPRouteInput},
-		OnExisting: provider.Fails,
-		Create:     createBy(httpOnce, (*apigatewayv2.Client).CreateRoute, createHTTPRouteInput, func(o *apigatewayv2.CreateRouteOutput) *string { return o.RouteId }),
+		Type:    "AWS::ApiGatewayV2::Route",
+		Inputs:  []provider.Input{createHTTPRouteInput},
+		Updates: []provider.Input{updateHTTPRouteInput},
+		Create:  createBy(httpOnce, (*apigatewayv2.Client).CreateRoute, createHTTPRouteInput, func(o *apigatewayv2.CreateRouteOutput) *string { return o.RouteId }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			for k := range d.Old.Object("RequestParameters").All() {
 				if d.New.Object("RequestParameters").Has(k) {
@@ -218,12 +216,11 @@ func authorizerOf(r *provider.Request) *string { return deploymentOf(r) }
 // An authorizer is identified by its ID, within its API. Its name is also unique within the API.
 func httpAuthorizer() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ApiGatewayV2::Authorizer",
-		Inputs:     []provider.Input{createHTTPAuthorizerInput},
-		Updates:    []provider.Input{updateHTTPAuthorizerInput},
-		OnExisting: provider.Fails,
-		Create:     createBy(httpOnce, (*apigatewayv2.Client).CreateAuthorizer, createHTTPAuthorizerInput, func(o *apigatewayv2.CreateAuthorizerOutput) *string { return o.AuthorizerId }),
-		Update:     updateBy(httpClient, (*apigatewayv2.Client).UpdateAuthorizer, updateHTTPAuthorizerInput),
+		Type:    "AWS::ApiGatewayV2::Authorizer",
+		Inputs:  []provider.Input{createHTTPAuthorizerInput},
+		Updates: []provider.Input{updateHTTPAuthorizerInput},
+		Create:  createBy(httpOnce, (*apigatewayv2.Client).CreateAuthorizer, createHTTPAuthorizerInput, func(o *apigatewayv2.CreateAuthorizerOutput) *string { return o.AuthorizerId }),
+		Update:  updateBy(httpClient, (*apigatewayv2.Client).UpdateAuthorizer, updateHTTPAuthorizerInput),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := httpClient(r.Session).DeleteAuthorizer(ctx, &apigatewayv2.DeleteAuthorizerInput{ApiId: httpAPIOf(r), AuthorizerId: authorizerOf(r)})
 			return err

@@ -90,7 +90,6 @@ func graphAPI() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Duplicates,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, appSyncOnce, (*appsync.Client).CreateGraphqlApi, createGraphInput)
 			if err != nil {
@@ -205,9 +204,8 @@ func graphSchema() provider.Resource {
 				return parsed.Wait(ctx, r)
 			},
 		}},
-		Exclusive:  [][]string{{"Definition", "DefinitionS3Location"}},
-		Handled:    []string{"ApiId"},
-		OnExisting: provider.Overwrites,
+		Exclusive: [][]string{{"Definition", "DefinitionS3Location"}},
+		Handled:   []string{"ApiId"},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			return provider.Created{PhysicalID: *api(r) + "GraphQLSchema"}, nil
 		},
@@ -233,11 +231,10 @@ var (
 func graphKey() provider.Resource {
 	keyOf := func(r *provider.Request) *string { return aws.String(lastSegment(graphID(r), "|")) }
 	return provider.Resource{
-		Type:       "AWS::AppSync::ApiKey",
-		SDKOnly:    "Cloud Control does not manage it",
-		Inputs:     []provider.Input{createGraphKeyInput},
-		Updates:    []provider.Input{updateGraphKeyInput},
-		OnExisting: provider.Duplicates,
+		Type:    "AWS::AppSync::ApiKey",
+		SDKOnly: "Cloud Control does not manage it",
+		Inputs:  []provider.Input{createGraphKeyInput},
+		Updates: []provider.Input{updateGraphKeyInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, appSyncOnce, (*appsync.Client).CreateApiKey, createGraphKeyInput)
 			if err != nil {

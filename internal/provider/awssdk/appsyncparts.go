@@ -88,15 +88,14 @@ func graphSource() provider.Resource {
 	}
 	key := composite{"ApiId", "Name"}
 	return graphChild(key, []string{"apis", "datasources"}, "DataSourceArn", provider.Resource{
-		Type:       "AWS::AppSync::DataSource",
-		Inputs:     []provider.Input{createSourceInput},
-		Updates:    []provider.Input{updateSourceInput},
-		OnExisting: provider.Fails,
-		Create:     key.creator(provider.Call(appSyncOnce, (*appsync.Client).CreateDataSource, createSourceInput)),
-		Update:     updateBy(appSyncClient, (*appsync.Client).UpdateDataSource, updateSourceInput),
-		Delete:     provider.Call(appSyncClient, (*appsync.Client).DeleteDataSource, deleteSourceInput),
-		Gone:       appSyncGone,
-		Read:       readGraphChild(get),
+		Type:    "AWS::AppSync::DataSource",
+		Inputs:  []provider.Input{createSourceInput},
+		Updates: []provider.Input{updateSourceInput},
+		Create:  key.creator(provider.Call(appSyncOnce, (*appsync.Client).CreateDataSource, createSourceInput)),
+		Update:  updateBy(appSyncClient, (*appsync.Client).UpdateDataSource, updateSourceInput),
+		Delete:  provider.Call(appSyncClient, (*appsync.Client).DeleteDataSource, deleteSourceInput),
+		Gone:    appSyncGone,
+		Read:    readGraphChild(get),
 	})
 }
 
@@ -148,11 +147,10 @@ func versionUnlessRuntime(version *string, runtime *types.AppSyncRuntime) *strin
 func graphFunction() provider.Resource {
 	own := func(r *provider.Request) *string { return aws.String(lastSegment(r.PhysicalID, "/")) }
 	return provider.Resource{
-		Type:       "AWS::AppSync::FunctionConfiguration",
-		Inputs:     []provider.Input{createFunctionConfigurationInput},
-		Updates:    []provider.Input{updateFunctionConfigurationInput},
-		Handled:    s3LocationProperties(),
-		OnExisting: provider.Duplicates,
+		Type:    "AWS::AppSync::FunctionConfiguration",
+		Inputs:  []provider.Input{createFunctionConfigurationInput},
+		Updates: []provider.Input{updateFunctionConfigurationInput},
+		Handled: s3LocationProperties(),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := invokeInlined(ctx, r, appSyncOnce, (*appsync.Client).CreateFunction, createFunctionConfigurationInput)
 			if err != nil {
@@ -222,11 +220,10 @@ func graphResolver() provider.Resource {
 	}
 	key := composite{"ApiId", "TypeName", "FieldName"}
 	return graphChild(key, []string{"apis", "types", "resolvers"}, "ResolverArn", provider.Resource{
-		Type:       "AWS::AppSync::Resolver",
-		Inputs:     []provider.Input{createResolverInput},
-		Updates:    []provider.Input{updateResolverInput},
-		Handled:    s3LocationProperties(),
-		OnExisting: provider.Fails,
+		Type:    "AWS::AppSync::Resolver",
+		Inputs:  []provider.Input{createResolverInput},
+		Updates: []provider.Input{updateResolverInput},
+		Handled: s3LocationProperties(),
 		Create: key.creator(func(ctx context.Context, r *provider.Request) error {
 			_, err := invokeInlined(ctx, r, appSyncOnce, (*appsync.Client).CreateResolver, createResolverInput)
 			return err

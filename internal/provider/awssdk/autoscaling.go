@@ -128,7 +128,6 @@ func scalingGroup() provider.Resource {
 		Satellites: groupParts(name),
 		Tags:       provider.Tags{Property: "Tags", AtCreate: true},
 		Exclusive:  [][]string{{"NotificationConfiguration", "NotificationConfigurations"}},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, scalingOnce, (*autoscaling.Client).CreateAutoScalingGroup, createScalingInput); err != nil {
 				return provider.Created{}, err

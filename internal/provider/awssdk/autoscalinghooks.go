@@ -32,13 +32,12 @@ func lifecycleHook() provider.Resource {
 		return provider.Unbind(out.LifecycleHooks[0], shape), nil
 	}
 	return keyed(k, provider.Resource{
-		Type:       "AWS::AutoScaling::LifecycleHook",
-		PutOn:      []string{"AutoScalingGroupName"},
-		Name:       "LifecycleHookName",
-		Inputs:     []provider.Input{putHookInput},
-		Updates:    []provider.Input{putHookInput},
-		OnExisting: provider.Overwrites,
-		Create:     k.creator(put),
+		Type:    "AWS::AutoScaling::LifecycleHook",
+		PutOn:   []string{"AutoScalingGroupName"},
+		Name:    "LifecycleHookName",
+		Inputs:  []provider.Input{putHookInput},
+		Updates: []provider.Input{putHookInput},
+		Create:  k.creator(put),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			for _, property := range d.Properties() {
 				if d.Removed(property) {

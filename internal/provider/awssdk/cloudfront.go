@@ -103,7 +103,6 @@ func distribution() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, cdnClient, (*cloudfront.Client).CreateDistributionWithTags, createDistributionInput)
 			if provider.HasCode(err, "DistributionAlreadyExists") {

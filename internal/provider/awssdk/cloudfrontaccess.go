@@ -28,11 +28,10 @@ func originAccessControl() provider.Resource {
 		return out.ETag, nil
 	}
 	return provider.Resource{
-		Type:       "AWS::CloudFront::OriginAccessControl",
-		Inputs:     []provider.Input{createAccessInput},
-		Updates:    []provider.Input{updateAccessInput},
-		OnExisting: provider.Fails,
-		Create:     createBy(cdnOnce, (*cloudfront.Client).CreateOriginAccessControl, createAccessInput, func(o *cloudfront.CreateOriginAccessControlOutput) *string { return o.OriginAccessControl.Id }),
+		Type:    "AWS::CloudFront::OriginAccessControl",
+		Inputs:  []provider.Input{createAccessInput},
+		Updates: []provider.Input{updateAccessInput},
+		Create:  createBy(cdnOnce, (*cloudfront.Client).CreateOriginAccessControl, createAccessInput, func(o *cloudfront.CreateOriginAccessControlOutput) *string { return o.OriginAccessControl.Id }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			in, err := updateAccessInput.Input(r)
 			if err != nil {
@@ -84,11 +83,10 @@ func originAccessIdentity() provider.Resource {
 		return cdnClient(r.Session).GetCloudFrontOriginAccessIdentity(ctx, &cloudfront.GetCloudFrontOriginAccessIdentityInput{Id: &r.PhysicalID})
 	}
 	return provider.Resource{
-		Type:       "AWS::CloudFront::CloudFrontOriginAccessIdentity",
-		Inputs:     []provider.Input{createIdentityInput},
-		Updates:    []provider.Input{updateIdentityInput},
-		SDKOnly:    "Cloud Control cannot delete it",
-		OnExisting: provider.Duplicates,
+		Type:    "AWS::CloudFront::CloudFrontOriginAccessIdentity",
+		Inputs:  []provider.Input{createIdentityInput},
+		Updates: []provider.Input{updateIdentityInput},
+		SDKOnly: "Cloud Control cannot delete it",
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			in, err := createIdentityInput.Input(r)
 			if err != nil {

@@ -120,7 +120,6 @@ func trail() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, trailOnce, (*cloudtrail.Client).CreateTrail, createTrailInput)
 			if err != nil {

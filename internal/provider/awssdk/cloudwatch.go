@@ -69,13 +69,13 @@ func cloudwatchTagsOf(ctx context.Context, r *provider.Request, of string) (map[
 // its name, and a put fully overwrites an alarm with the same name.
 func alarmResource(typ string, create, change provider.Input, put, again func(context.Context, *provider.Request) error, read func(context.Context, *provider.Request) (*value.Object, error)) provider.Resource {
 	return provider.Resource{
-		Type:       typ,
-		Name:       "AlarmName",
-		Inputs:     []provider.Input{create},
-		Updates:    []provider.Input{change},
-		Tags:       cloudwatchTags(func(r *provider.Request) string { return arn(r, "cloudwatch", "alarm:"+r.PhysicalID) }),
-		OnExisting: provider.Adopts,
-		Create:     composite{"AlarmName"}.creator(put),
+		Type:    typ,
+		Name:    "AlarmName",
+		Inputs:  []provider.Input{create},
+		Updates: []provider.Input{change},
+		Tags:    cloudwatchTags(func(r *provider.Request) string { return arn(r, "cloudwatch", "alarm:"+r.PhysicalID) }),
+		Adopts:  true,
+		Create:  composite{"AlarmName"}.creator(put),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			return provider.Updated{}, again(ctx, r)
 		},

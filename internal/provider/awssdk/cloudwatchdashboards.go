@@ -33,14 +33,14 @@ func dashboard() provider.Resource {
 	k := composite{"DashboardName"}
 	dashboardARN := func(r *provider.Request, name string) string { return globalARN(r, "cloudwatch", "dashboard/"+name) }
 	return keyed(k, provider.Resource{
-		Type:       "AWS::CloudWatch::Dashboard",
-		Name:       "DashboardName",
-		Inputs:     []provider.Input{putDashboardInput},
-		Updates:    []provider.Input{putDashboardAgainInput},
-		Tags:       cloudwatchTags(func(r *provider.Request) string { return dashboardARN(r, r.PhysicalID) }),
-		OnExisting: provider.Adopts,
-		Create:     k.creator(provider.Call(cloudwatchClient, (*cloudwatch.Client).PutDashboard, putDashboardInput)),
-		Update:     updateBy(cloudwatchClient, (*cloudwatch.Client).PutDashboard, putDashboardAgainInput),
+		Type:    "AWS::CloudWatch::Dashboard",
+		Name:    "DashboardName",
+		Inputs:  []provider.Input{putDashboardInput},
+		Updates: []provider.Input{putDashboardAgainInput},
+		Tags:    cloudwatchTags(func(r *provider.Request) string { return dashboardARN(r, r.PhysicalID) }),
+		Adopts:  true,
+		Create:  k.creator(provider.Call(cloudwatchClient, (*cloudwatch.Client).PutDashboard, putDashboardInput)),
+		Update:  updateBy(cloudwatchClient, (*cloudwatch.Client).PutDashboard, putDashboardAgainInput),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := cloudwatchClient(r.Session).DeleteDashboards(ctx, &cloudwatch.DeleteDashboardsInput{DashboardNames: []string{r.PhysicalID}})
 			return err
@@ -80,11 +80,10 @@ var (
 // the metric's properties. A put replaces all settings.
 func anomalyDetector() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::CloudWatch::AnomalyDetector",
-		PutOn:      []string{},
-		Inputs:     []provider.Input{putDetectorInput},
-		Updates:    []provider.Input{putDetectorInput},
-		OnExisting: provider.Overwrites,
+		Type:    "AWS::CloudWatch::AnomalyDetector",
+		PutOn:   []string{},
+		Inputs:  []provider.Input{putDetectorInput},
+		Updates: []provider.Input{putDetectorInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, cloudwatchClient, (*cloudwatch.Client).PutAnomalyDetector, putDetectorInput); err != nil {
 				return provider.Created{}, err

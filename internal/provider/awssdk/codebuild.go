@@ -58,11 +58,10 @@ func buildProject() provider.Resource {
 				return err
 			}},
 		},
-		OnExisting: provider.Fails,
-		Create:     createBy(codeBuildOnce, (*codebuild.Client).CreateProject, createProjectInput, func(o *codebuild.CreateProjectOutput) *string { return o.Project.Name }),
-		Update:     updateProject,
-		Delete:     provider.Call(codeBuildClient, (*codebuild.Client).DeleteProject, byID[codebuild.DeleteProjectInput]("Name")),
-		Gone:       []string{"ResourceNotFoundException"},
+		Create: createBy(codeBuildOnce, (*codebuild.Client).CreateProject, createProjectInput, func(o *codebuild.CreateProjectOutput) *string { return o.Project.Name }),
+		Update: updateProject,
+		Delete: provider.Call(codeBuildClient, (*codebuild.Client).DeleteProject, byID[codebuild.DeleteProjectInput]("Name")),
+		Gone:   []string{"ResourceNotFoundException"},
 		Lookup: provider.OneByOne(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			p, err := describeProject(ctx, r, text(r.Properties, "Name"))
 			if err == provider.ErrNotFound {

@@ -50,7 +50,6 @@ func userPool() provider.Resource {
 		Satellites:  []provider.Satellite{{Properties: poolFactors, Put: putPoolFactors}},
 		Tags:        provider.Tags{Property: "UserPoolTags", AtCreate: true},
 		CheckUpdate: checkPoolSchema,
-		OnExisting:  provider.Duplicates,
 		Create:      createBy(cognitoOnce, (*cognito.Client).CreateUserPool, createPoolInput, func(o *cognito.CreateUserPoolOutput) *string { return o.UserPool.Id }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			if d.Changed("Schema") {

@@ -69,11 +69,10 @@ func userPoolClient() provider.Resource {
 		return value.NewObject("ClientId", aws.ToString(c.ClientId), "Name", aws.ToString(c.ClientName))
 	}
 	return provider.Resource{
-		Type:       "AWS::Cognito::UserPoolClient",
-		Adopt:      adoptComposite(func(r *provider.Request) string { return text(r.Properties, "UserPoolId") + "|" + r.PhysicalID }),
-		Inputs:     []provider.Input{createClientInput},
-		Updates:    []provider.Input{updateClientInput},
-		OnExisting: provider.Duplicates,
+		Type:    "AWS::Cognito::UserPoolClient",
+		Adopt:   adoptComposite(func(r *provider.Request) string { return text(r.Properties, "UserPoolId") + "|" + r.PhysicalID }),
+		Inputs:  []provider.Input{createClientInput},
+		Updates: []provider.Input{updateClientInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, cognitoOnce, (*cognito.Client).CreateUserPoolClient, createClientInput)
 			if err != nil {

@@ -32,11 +32,10 @@ func userPoolDomain() provider.Resource {
 		return nil, provider.ErrNotFound
 	}
 	return provider.Resource{
-		Type:       "AWS::Cognito::UserPoolDomain",
-		Adopt:      adoptComposite(func(r *provider.Request) string { return text(r.Properties, "UserPoolId") + "|" + r.PhysicalID }),
-		Inputs:     []provider.Input{createDomainInput},
-		Updates:    []provider.Input{updateDomainInput},
-		OnExisting: provider.Fails,
+		Type:    "AWS::Cognito::UserPoolDomain",
+		Adopt:   adoptComposite(func(r *provider.Request) string { return text(r.Properties, "UserPoolId") + "|" + r.PhysicalID }),
+		Inputs:  []provider.Input{createDomainInput},
+		Updates: []provider.Input{updateDomainInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, cognitoOnce, (*cognito.Client).CreateUserPoolDomain, createDomainInput)
 			if err != nil {

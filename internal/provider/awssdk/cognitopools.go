@@ -19,16 +19,15 @@ var (
 func userPoolGroup() provider.Resource {
 	k := composite{"UserPoolId", "GroupName"}
 	return childResource(k, provider.Resource{
-		Type:       "AWS::Cognito::UserPoolGroup",
-		Name:       "GroupName",
-		Inputs:     []provider.Input{createPoolGroupInput},
-		Updates:    []provider.Input{updatePoolGroupInput},
-		OnExisting: provider.Fails,
-		Create:     k.creator(provider.Call(cognitoOnce, (*cognito.Client).CreateGroup, createPoolGroupInput)),
-		Update:     updatePoolGroup,
-		Delete:     provider.Call(cognitoClient, (*cognito.Client).DeleteGroup, provider.Bind[cognito.DeleteGroupInput]()),
-		Gone:       cognitoGone,
-		Read:       readPoolGroup,
+		Type:    "AWS::Cognito::UserPoolGroup",
+		Name:    "GroupName",
+		Inputs:  []provider.Input{createPoolGroupInput},
+		Updates: []provider.Input{updatePoolGroupInput},
+		Create:  k.creator(provider.Call(cognitoOnce, (*cognito.Client).CreateGroup, createPoolGroupInput)),
+		Update:  updatePoolGroup,
+		Delete:  provider.Call(cognitoClient, (*cognito.Client).DeleteGroup, provider.Bind[cognito.DeleteGroupInput]()),
+		Gone:    cognitoGone,
+		Read:    readPoolGroup,
 	})
 }
 
@@ -61,14 +60,13 @@ var (
 func userPoolResourceServer() provider.Resource {
 	k := composite{"UserPoolId", "Identifier"}
 	return childResource(k, provider.Resource{
-		Type:       "AWS::Cognito::UserPoolResourceServer",
-		Inputs:     []provider.Input{createServerInput},
-		Updates:    []provider.Input{updateServerInput},
-		OnExisting: provider.Fails,
-		Create:     k.creator(provider.Call(cognitoOnce, (*cognito.Client).CreateResourceServer, createServerInput)),
-		Update:     updateBy(cognitoClient, (*cognito.Client).UpdateResourceServer, updateServerInput),
-		Delete:     provider.Call(cognitoClient, (*cognito.Client).DeleteResourceServer, provider.Bind[cognito.DeleteResourceServerInput]()),
-		Gone:       cognitoGone,
+		Type:    "AWS::Cognito::UserPoolResourceServer",
+		Inputs:  []provider.Input{createServerInput},
+		Updates: []provider.Input{updateServerInput},
+		Create:  k.creator(provider.Call(cognitoOnce, (*cognito.Client).CreateResourceServer, createServerInput)),
+		Update:  updateBy(cognitoClient, (*cognito.Client).UpdateResourceServer, updateServerInput),
+		Delete:  provider.Call(cognitoClient, (*cognito.Client).DeleteResourceServer, provider.Bind[cognito.DeleteResourceServerInput]()),
+		Gone:    cognitoGone,
 		Read: readBy(cognitoClient, (*cognito.Client).DescribeResourceServer, provider.Bind[cognito.DescribeResourceServerInput](),
 			func(out *cognito.DescribeResourceServerOutput) any { return out.ResourceServer }),
 	})
@@ -82,14 +80,13 @@ var (
 func userPoolIdentityProvider() provider.Resource {
 	k := composite{"UserPoolId", "ProviderName"}
 	return childResource(k, provider.Resource{
-		Type:       "AWS::Cognito::UserPoolIdentityProvider",
-		Inputs:     []provider.Input{createPoolProviderInput},
-		Updates:    []provider.Input{updatePoolProviderInput},
-		OnExisting: provider.Fails,
-		Create:     k.creator(provider.Call(cognitoOnce, (*cognito.Client).CreateIdentityProvider, createPoolProviderInput)),
-		Update:     updateBy(cognitoClient, (*cognito.Client).UpdateIdentityProvider, updatePoolProviderInput),
-		Delete:     provider.Call(cognitoClient, (*cognito.Client).DeleteIdentityProvider, provider.Bind[cognito.DeleteIdentityProviderInput]()),
-		Gone:       cognitoGone,
+		Type:    "AWS::Cognito::UserPoolIdentityProvider",
+		Inputs:  []provider.Input{createPoolProviderInput},
+		Updates: []provider.Input{updatePoolProviderInput},
+		Create:  k.creator(provider.Call(cognitoOnce, (*cognito.Client).CreateIdentityProvider, createPoolProviderInput)),
+		Update:  updateBy(cognitoClient, (*cognito.Client).UpdateIdentityProvider, updatePoolProviderInput),
+		Delete:  provider.Call(cognitoClient, (*cognito.Client).DeleteIdentityProvider, provider.Bind[cognito.DeleteIdentityProviderInput]()),
+		Gone:    cognitoGone,
 		Read: readBy(cognitoClient, (*cognito.Client).DescribeIdentityProvider, provider.Bind[cognito.DescribeIdentityProviderInput](),
 			func(out *cognito.DescribeIdentityProviderOutput) any { return out.IdentityProvider }),
 	})

@@ -36,7 +36,7 @@ func TestTypesWithIdempotentCreateCanBeLookedUpByName(t *testing.T) {
 		"AWS::SQS::Queue", "AWS::SNS::Topic", "AWS::Logs::LogGroup", "AWS::CloudWatch::Alarm", "AWS::Events::Rule", "AWS::S3::Bucket",
 		"AWS::ECS::Cluster", "AWS::ElasticLoadBalancingV2::LoadBalancer", "AWS::ElasticLoadBalancingV2::TargetGroup", "AWS::StepFunctions::StateMachine",
 	} {
-		if !slices.ContainsFunc(Resources(), func(r provider.Resource) bool { return r.Type == typ && r.OnExisting == provider.Adopts }) {
+		if !slices.ContainsFunc(Resources(), func(r provider.Resource) bool { return r.Type == typ && r.Adopts }) {
 			t.Errorf("%s does not declare that its create adopts", typ)
 		}
 	}

@@ -143,7 +143,6 @@ func table(typ string) provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, dynamoOnce, (*dynamodb.Client).CreateTable, createTableInput)
 			if err != nil {

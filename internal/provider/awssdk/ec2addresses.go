@@ -29,7 +29,6 @@ func elasticIP() provider.Resource {
 		Inputs:     []provider.Input{allocateAddressInput, acceptAddressInput},
 		Satellites: []provider.Satellite{{Properties: []string{"InstanceId"}, Put: associateAddress}},
 		Tags:       ec2TagOperations(allocationID),
-		OnExisting: provider.Duplicates,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if r.Properties.Has("TransferAddress") { // accept a transfer from another account
 				out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AcceptAddressTransfer, acceptAddressInput)

@@ -63,12 +63,11 @@ func modifyEndpoint(r *provider.Request, in *ec2.ModifyVpcEndpointInput) error {
 // interfaces block the deletion of subnets and security groups.
 func vpcEndpoint() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::VPCEndpoint",
-		ReadFirst:  []string{"RouteTableIds", "SecurityGroupIds", "SubnetIds"},
-		Inputs:     []provider.Input{createEndpointInput},
-		Updates:    []provider.Input{modifyEndpointInput, endpointLists},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Duplicates,
+		Type:      "AWS::EC2::VPCEndpoint",
+		ReadFirst: []string{"RouteTableIds", "SecurityGroupIds", "SubnetIds"},
+		Inputs:    []provider.Input{createEndpointInput},
+		Updates:   []provider.Input{modifyEndpointInput, endpointLists},
+		Tags:      ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateVpcEndpoint, createEndpointInput)
 			if err != nil {

@@ -25,10 +25,9 @@ var createFlowLogInput = bindTagged[ec2.CreateFlowLogsInput](types.ResourceTypeV
 // report failures in the response instead of returning an error.
 func flowLog() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::FlowLog",
-		Inputs:     []provider.Input{createFlowLogInput},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Fails,
+		Type:   "AWS::EC2::FlowLog",
+		Inputs: []provider.Input{createFlowLogInput},
+		Tags:   ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateFlowLogs, createFlowLogInput)
 			if err != nil {

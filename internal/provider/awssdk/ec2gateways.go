@@ -21,11 +21,10 @@ var createInternetGatewayInput = bindTagged[ec2.CreateInternetGatewayInput](type
 
 func internetGateway() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::InternetGateway",
-		Inputs:     []provider.Input{createInternetGatewayInput},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Duplicates,
-		Create:     createBy(ec2Once, (*ec2.Client).CreateInternetGateway, createInternetGatewayInput, func(o *ec2.CreateInternetGatewayOutput) *string { return o.InternetGateway.InternetGatewayId }),
+		Type:   "AWS::EC2::InternetGateway",
+		Inputs: []provider.Input{createInternetGatewayInput},
+		Tags:   ec2TagOperations(physicalID),
+		Create: createBy(ec2Once, (*ec2.Client).CreateInternetGateway, createInternetGatewayInput, func(o *ec2.CreateInternetGatewayOutput) *string { return o.InternetGateway.InternetGatewayId }),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ec2Client(r.Session).DeleteInternetGateway(ctx, &ec2.DeleteInternetGatewayInput{InternetGatewayId: &r.PhysicalID})
 			return err
@@ -87,9 +86,8 @@ func gatewayAttachment() provider.Resource {
 				return vpnAttachment(ctx, r, r.PhysicalID)
 			},
 		},
-		Exclusive:  [][]string{{"InternetGatewayId", "VpnGatewayId"}},
-		OnExisting: provider.Fails,
-		Create:     attachGateway,
+		Exclusive: [][]string{{"InternetGatewayId", "VpnGatewayId"}},
+		Create:    attachGateway,
 		// A VPC can have one gateway of each type, so detach the old one first.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			// If the gateway and VPC are unchanged, this update is finishing an interrupted create.
@@ -243,9 +241,8 @@ func natGateway() provider.Resource {
 		Inputs:    []provider.Input{createNATInput},
 		Updates:   []provider.Input{natAddresses},
 		// updateNAT sends this property when it removes addresses.
-		Handled:    []string{"MaxDrainDurationSeconds"},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Fails,
+		Handled: []string{"MaxDrainDurationSeconds"},
+		Tags:    ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateNatGateway, createNATInput)
 			if err != nil {

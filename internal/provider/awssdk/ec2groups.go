@@ -50,8 +50,7 @@ func securityGroup() provider.Resource {
 			}},
 			{Properties: []string{egress.property}, Put: putEgress},
 		},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Fails,
+		Tags: ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).CreateSecurityGroup, createSecurityGroupInput)
 			if err != nil {

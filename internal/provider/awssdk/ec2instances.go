@@ -78,8 +78,7 @@ func instance() provider.Resource {
 				return modifyInstance(ctx, r, &ec2.ModifyInstanceAttributeInput{SourceDestCheck: boxedBool(on)})
 			},
 		}},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Duplicates,
+		Tags: ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).RunInstances, runInstanceInput)
 			if err != nil || len(out.Instances) == 0 {

@@ -31,10 +31,9 @@ var (
 // the first version remains the default.
 func launchTemplate() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::LaunchTemplate",
-		Inputs:     []provider.Input{createLaunchTemplateInput},
-		Updates:    []provider.Input{newLaunchTemplateVersion, launchTemplateTags},
-		OnExisting: provider.Fails,
+		Type:    "AWS::EC2::LaunchTemplate",
+		Inputs:  []provider.Input{createLaunchTemplateInput},
+		Updates: []provider.Input{newLaunchTemplateVersion, launchTemplateTags},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateLaunchTemplate, createLaunchTemplateInput)
 			if err != nil {

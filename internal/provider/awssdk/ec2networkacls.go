@@ -31,11 +31,10 @@ func describeACL(ctx context.Context, r *provider.Request, in *ec2.DescribeNetwo
 // A new network ACL has no custom entries and denies all traffic.
 func networkACL() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::NetworkAcl",
-		Inputs:     []provider.Input{createACLInput},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Duplicates,
-		Create:     createBy(ec2Client, (*ec2.Client).CreateNetworkAcl, createACLInput, func(o *ec2.CreateNetworkAclOutput) *string { return o.NetworkAcl.NetworkAclId }),
+		Type:   "AWS::EC2::NetworkAcl",
+		Inputs: []provider.Input{createACLInput},
+		Tags:   ec2TagOperations(physicalID),
+		Create: createBy(ec2Client, (*ec2.Client).CreateNetworkAcl, createACLInput, func(o *ec2.CreateNetworkAclOutput) *string { return o.NetworkAcl.NetworkAclId }),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ec2Client(r.Session).DeleteNetworkAcl(ctx, &ec2.DeleteNetworkAclInput{NetworkAclId: &r.PhysicalID})
 			return err
@@ -69,16 +68,15 @@ var (
 func networkACLEntry() provider.Resource {
 	k := composite{"NetworkAclId", "RuleNumber", "Egress=false"}
 	return childResource(k, provider.Resource{
-		Type:       "AWS::EC2::NetworkAclEntry",
-		SDKOnly:    "Cloud Control cannot read network ACL entries",
-		Inputs:     []provider.Input{createACLEntryInput},
-		Updates:    []provider.Input{replaceACLEntryInput},
-		OnExisting: provider.Repeats,
-		Create:     k.creator(provider.Call(ec2Once, (*ec2.Client).CreateNetworkAclEntry, createACLEntryInput)),
-		Update:     updateBy(ec2Client, (*ec2.Client).ReplaceNetworkAclEntry, replaceACLEntryInput),
-		Delete:     provider.Call(ec2Client, (*ec2.Client).DeleteNetworkAclEntry, provider.Bind[ec2.DeleteNetworkAclEntryInput]()),
-		Gone:       aclGone,
-		Known:      idAs("Id"),
+		Type:    "AWS::EC2::NetworkAclEntry",
+		SDKOnly: "Cloud Control cannot read network ACL entries",
+		Inputs:  []provider.Input{createACLEntryInput},
+		Updates: []provider.Input{replaceACLEntryInput},
+		Create:  k.creator(provider.Call(ec2Once, (*ec2.Client).CreateNetworkAclEntry, createACLEntryInput)),
+		Update:  updateBy(ec2Client, (*ec2.Client).ReplaceNetworkAclEntry, replaceACLEntryInput),
+		Delete:  provider.Call(ec2Client, (*ec2.Client).DeleteNetworkAclEntry, provider.Bind[ec2.DeleteNetworkAclEntryInput]()),
+		Gone:    aclGone,
+		Known:   idAs("Id"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			acl, err := describeACL(ctx, r, &ec2.DescribeNetworkAclsInput{NetworkAclIds: []string{text(r.Properties, "NetworkAclId")}})
 			if err != nil {
@@ -108,9 +106,8 @@ func networkACLAssociation() provider.Resource {
 		return out.NewAssociationId, nil
 	}
 	return provider.Resource{
-		Type:       "AWS::EC2::SubnetNetworkAclAssociation",
-		Handled:    []string{"NetworkAclId", "SubnetId"},
-		OnExisting: provider.Fails,
+		Type:    "AWS::EC2::SubnetNetworkAclAssociation",
+		Handled: []string{"NetworkAclId", "SubnetId"},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			subnet := text(r.Properties, "SubnetId")
 			var acl *types.NetworkAcl

@@ -19,11 +19,10 @@ var createRouteTableInput = bindTagged[ec2.CreateRouteTableInput](types.Resource
 
 func routeTable() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::RouteTable",
-		Inputs:     []provider.Input{createRouteTableInput},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Duplicates,
-		Create:     createBy(ec2Once, (*ec2.Client).CreateRouteTable, createRouteTableInput, func(o *ec2.CreateRouteTableOutput) *string { return o.RouteTable.RouteTableId }),
+		Type:   "AWS::EC2::RouteTable",
+		Inputs: []provider.Input{createRouteTableInput},
+		Tags:   ec2TagOperations(physicalID),
+		Create: createBy(ec2Once, (*ec2.Client).CreateRouteTable, createRouteTableInput, func(o *ec2.CreateRouteTableOutput) *string { return o.RouteTable.RouteTableId }),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ec2Client(r.Session).DeleteRouteTable(ctx, &ec2.DeleteRouteTableInput{RouteTableId: &r.PhysicalID})
 			return err
@@ -61,11 +60,10 @@ func route() provider.Resource {
 		Type: "AWS::EC2::Route",
 		// In older CloudFormation stacks, a route has a random physical ID, so an import rebuilds
 		// the ID.
-		Adopt:      adoptComposite(routeID),
-		Inputs:     []provider.Input{createRouteInput},
-		Updates:    []provider.Input{replaceRouteInput},
-		Exclusive:  [][]string{{"DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId"}},
-		OnExisting: provider.Repeats,
+		Adopt:     adoptComposite(routeID),
+		Inputs:    []provider.Input{createRouteInput},
+		Updates:   []provider.Input{replaceRouteInput},
+		Exclusive: [][]string{{"DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId"}},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).CreateRoute, createRouteInput); err != nil {
 				return provider.Created{}, err
@@ -155,10 +153,9 @@ var associateRouteTableInput = provider.Bind[ec2.AssociateRouteTableInput](provi
 // because the old resource is deleted only after the new one is created.
 func routeTableAssociation() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::SubnetRouteTableAssociation",
-		PutOn:      []string{"SubnetId"},
-		Inputs:     []provider.Input{associateRouteTableInput},
-		OnExisting: provider.Overwrites,
+		Type:   "AWS::EC2::SubnetRouteTableAssociation",
+		PutOn:  []string{"SubnetId"},
+		Inputs: []provider.Input{associateRouteTableInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AssociateRouteTable, associateRouteTableInput)
 			if provider.HasCode(err, "Resource.AlreadyAssociated") {

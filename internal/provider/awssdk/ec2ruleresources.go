@@ -49,11 +49,10 @@ func groupRule(d direction) provider.Resource {
 		typ, input, parent = "AWS::EC2::SecurityGroupEgress", createEgressInput, ""
 	}
 	return provider.Resource{
-		Type:       typ,
-		Parent:     parent,
-		Inputs:     []provider.Input{input},
-		Updates:    []provider.Input{describeRuleInput},
-		OnExisting: provider.Fails,
+		Type:    typ,
+		Parent:  parent,
+		Inputs:  []provider.Input{input},
+		Updates: []provider.Input{describeRuleInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			rules, revoked, err := d.create(ctx, r)
 			if err != nil {

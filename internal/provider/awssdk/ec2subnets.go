@@ -36,8 +36,7 @@ func subnet() provider.Resource {
 			{Properties: []string{"EnableLniAtDeviceIndex"}, Serial: true, Put: putLocalInterfaces},
 			{Properties: []string{"PrivateDnsNameOptionsOnLaunch"}, Serial: true, Put: putSubnetNames},
 		},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Fails,
+		Tags: ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).CreateSubnet, createSubnetInput)
 			if err != nil {

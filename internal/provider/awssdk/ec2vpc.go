@@ -29,7 +29,6 @@ func vpc() provider.Resource {
 		Updates:    []provider.Input{vpcTenancy},
 		Satellites: []provider.Satellite{{Properties: []string{"EnableDnsSupport", "EnableDnsHostnames"}, Put: putVPCDNS}},
 		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Duplicates,
 		Create:     createBy(ec2Once, (*ec2.Client).CreateVpc, createVPCInput, func(o *ec2.CreateVpcOutput) *string { return o.Vpc.VpcId }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			if t := text(r.Properties, "InstanceTenancy"); t != "" && t != "default" {

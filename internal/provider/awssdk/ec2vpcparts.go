@@ -20,10 +20,9 @@ var createEgressGatewayInput = bindTagged[ec2.CreateEgressOnlyInternetGatewayInp
 // An egress-only internet gateway lets IPv6 traffic out of its VPC.
 func egressOnlyGateway() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EC2::EgressOnlyInternetGateway",
-		Inputs:     []provider.Input{createEgressGatewayInput},
-		Tags:       ec2TagOperations(physicalID),
-		OnExisting: provider.Fails,
+		Type:   "AWS::EC2::EgressOnlyInternetGateway",
+		Inputs: []provider.Input{createEgressGatewayInput},
+		Tags:   ec2TagOperations(physicalID),
 		Create: createBy(ec2Client, (*ec2.Client).CreateEgressOnlyInternetGateway, createEgressGatewayInput, func(o *ec2.CreateEgressOnlyInternetGatewayOutput) *string {
 			return o.EgressOnlyInternetGateway.EgressOnlyInternetGatewayId
 		}),
@@ -113,9 +112,8 @@ func vpcCIDRBlock() provider.Resource {
 		return b.state, b.why, nil
 	}
 	return keyed(k, provider.Resource{
-		Type:       "AWS::EC2::VPCCidrBlock",
-		Inputs:     []provider.Input{associateBlockInput},
-		OnExisting: provider.Fails,
+		Type:   "AWS::EC2::VPCCidrBlock",
+		Inputs: []provider.Input{associateBlockInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AssociateVpcCidrBlock, associateBlockInput)
 			if err != nil {

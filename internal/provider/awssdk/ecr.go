@@ -102,7 +102,6 @@ func repository() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ecrOnce, (*ecr.Client).CreateRepository, createRepositoryInput)
 			if err != nil {

@@ -51,13 +51,13 @@ var (
 // use.
 func cluster() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ECS::Cluster",
-		Name:       "ClusterName",
-		Inputs:     []provider.Input{createClusterInput},
-		Updates:    []provider.Input{updateClusterInput, putCapacityInput},
-		Tags:       ecsTags(func(r *provider.Request) string { return arn(r, "ecs", "cluster/"+r.PhysicalID) }),
-		OnExisting: provider.Adopts,
-		Create:     createBy(ecsOnce, (*ecs.Client).CreateCluster, createClusterInput, func(o *ecs.CreateClusterOutput) *string { return o.Cluster.ClusterName }),
+		Type:    "AWS::ECS::Cluster",
+		Name:    "ClusterName",
+		Inputs:  []provider.Input{createClusterInput},
+		Updates: []provider.Input{updateClusterInput, putCapacityInput},
+		Tags:    ecsTags(func(r *provider.Request) string { return arn(r, "ecs", "cluster/"+r.PhysicalID) }),
+		Adopts:  true,
+		Create:  createBy(ecsOnce, (*ecs.Client).CreateCluster, createClusterInput, func(o *ecs.CreateClusterOutput) *string { return o.Cluster.ClusterName }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			if updateClusterInput.Changed(d) {
 				if _, err := provider.Invoke(ctx, r, ecsClient, (*ecs.Client).UpdateCluster, updateClusterInput); err != nil {
@@ -149,15 +149,14 @@ func familyOf(r *provider.Request) string {
 // new revision.
 func taskDefinition() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ECS::TaskDefinition",
-		Inputs:     []provider.Input{registerTaskInput},
-		Tags:       ecsTags(func(r *provider.Request) string { return r.PhysicalID }),
-		OnExisting: provider.Duplicates,
-		Create:     createBy(ecsOnce, (*ecs.Client).RegisterTaskDefinition, registerTaskInput, func(o *ecs.RegisterTaskDefinitionOutput) *string { return o.TaskDefinition.TaskDefinitionArn }),
-		Delete:     deregisterTask,
-		Gone:       []string{"ResourceNotFoundException"},
-		Known:      knownID("TaskDefinitionArn"),
-		Find:       byTag(findTaskDefinition),
+		Type:   "AWS::ECS::TaskDefinition",
+		Inputs: []provider.Input{registerTaskInput},
+		Tags:   ecsTags(func(r *provider.Request) string { return r.PhysicalID }),
+		Create: createBy(ecsOnce, (*ecs.Client).RegisterTaskDefinition, registerTaskInput, func(o *ecs.RegisterTaskDefinitionOutput) *string { return o.TaskDefinition.TaskDefinitionArn }),
+		Delete: deregisterTask,
+		Gone:   []string{"ResourceNotFoundException"},
+		Known:  knownID("TaskDefinitionArn"),
+		Find:   byTag(findTaskDefinition),
 	}
 }
 

@@ -65,11 +65,10 @@ func capacityAssociations() provider.Resource {
 		return props, nil
 	}
 	return provider.Resource{
-		Type:       "AWS::ECS::ClusterCapacityProviderAssociations",
-		Inputs:     []provider.Input{putAssociationsInput},
-		Updates:    []provider.Input{putAssociationsInput},
-		Handled:    []string{"Cluster"},
-		OnExisting: provider.Repeats,
+		Type:    "AWS::ECS::ClusterCapacityProviderAssociations",
+		Inputs:  []provider.Input{putAssociationsInput},
+		Updates: []provider.Input{putAssociationsInput},
+		Handled: []string{"Cluster"},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			named := *r
 			named.PhysicalID = text(r.Properties, "Cluster")

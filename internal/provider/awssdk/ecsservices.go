@@ -66,14 +66,13 @@ var serviceGone = []string{"ServiceNotFoundException", "ServiceNotActiveExceptio
 // the properties.
 func ecsService() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ECS::Service",
-		Name:       "ServiceName",
-		Inputs:     []provider.Input{createServiceInput},
-		Updates:    []provider.Input{updateServiceInput},
-		Handled:    []string{"LaunchType"},
-		Tags:       ecsTags(func(r *provider.Request) string { return *serviceARN(r) }),
-		OnExisting: provider.Fails,
-		Create:     createBy(ecsOnce, (*ecs.Client).CreateService, createServiceInput, func(o *ecs.CreateServiceOutput) *string { return o.Service.ServiceArn }),
+		Type:    "AWS::ECS::Service",
+		Name:    "ServiceName",
+		Inputs:  []provider.Input{createServiceInput},
+		Updates: []provider.Input{updateServiceInput},
+		Handled: []string{"LaunchType"},
+		Tags:    ecsTags(func(r *provider.Request) string { return *serviceARN(r) }),
+		Create:  createBy(ecsOnce, (*ecs.Client).CreateService, createServiceInput, func(o *ecs.CreateServiceOutput) *string { return o.Service.ServiceArn }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			// An update can switch from a launch type to capacity providers, but not to another
 			// launch type.

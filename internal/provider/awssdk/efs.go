@@ -146,9 +146,8 @@ func fileSystem() provider.Resource {
 				Reset: stopReplication,
 			},
 		},
-		Tags:       efsTags("FileSystemTags"),
-		OnExisting: provider.Duplicates,
-		Create:     createBy(efsOnce, (*efs.Client).CreateFileSystem, createFileSystemInput, func(o *efs.CreateFileSystemOutput) *string { return o.FileSystemId }),
+		Tags:   efsTags("FileSystemTags"),
+		Create: createBy(efsOnce, (*efs.Client).CreateFileSystem, createFileSystemInput, func(o *efs.CreateFileSystemOutput) *string { return o.FileSystemId }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			// If the template drops the provisioned throughput but keeps the mode, leave the
 			// throughput as it is.
@@ -276,10 +275,9 @@ var mountAvailable = efsAvailable("the mount target", func(ctx context.Context, 
 // A mount target is identified by its ID. A file system has at most one per subnet.
 func mountTarget() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::EFS::MountTarget",
-		Inputs:     []provider.Input{createMountInput},
-		Updates:    []provider.Input{mountGroups},
-		OnExisting: provider.Fails,
+		Type:    "AWS::EFS::MountTarget",
+		Inputs:  []provider.Input{createMountInput},
+		Updates: []provider.Input{mountGroups},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, efsOnce, (*efs.Client).CreateMountTarget, createMountInput)
 			if err != nil {
@@ -356,7 +354,6 @@ func accessPoint() provider.Resource {
 		Type:       "AWS::EFS::AccessPoint",
 		Inputs:     []provider.Input{createAccessPointInput},
 		Tags:       efsTags("AccessPointTags"),
-		OnExisting: provider.Duplicates,
 		Create:     createBy(efsOnce, (*efs.Client).CreateAccessPoint, createAccessPointInput, func(o *efs.CreateAccessPointOutput) *string { return o.AccessPointId }),
 		Delete:     provider.Call(efsClient, (*efs.Client).DeleteAccessPoint, byID[efs.DeleteAccessPointInput]("AccessPointId")),
 		Gone:       []string{"AccessPointNotFound"},

@@ -93,12 +93,11 @@ var (
 // A subnet group is identified by its name.
 func cacheSubnetGroup() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ElastiCache::SubnetGroup",
-		Name:       "CacheSubnetGroupName",
-		Inputs:     []provider.Input{createCacheSubnetsInput},
-		Updates:    []provider.Input{modifyCacheSubnetsInput},
-		Tags:       cacheTags("subnetgroup"),
-		OnExisting: provider.Fails,
+		Type:    "AWS::ElastiCache::SubnetGroup",
+		Name:    "CacheSubnetGroupName",
+		Inputs:  []provider.Input{createCacheSubnetsInput},
+		Updates: []provider.Input{modifyCacheSubnetsInput},
+		Tags:    cacheTags("subnetgroup"),
 		Create: createBy(cacheOnce, (*elasticache.Client).CreateCacheSubnetGroup, createCacheSubnetsInput, func(o *elasticache.CreateCacheSubnetGroupOutput) *string {
 			return o.CacheSubnetGroup.CacheSubnetGroupName
 		}),
@@ -270,7 +269,6 @@ func cacheCluster() provider.Resource {
 		Updates:       []provider.Input{modifyCacheClusterInput},
 		Tags:          cacheTags("cluster"),
 		FinalSnapshot: true,
-		OnExisting:    provider.Fails,
 		Create:        createBy(cacheOnce, (*elasticache.Client).CreateCacheCluster, createCacheClusterInput, func(o *elasticache.CreateCacheClusterOutput) *string { return o.CacheCluster.CacheClusterId }),
 		Update:        updateCache,
 		Delete: func(ctx context.Context, r *provider.Request) error {

@@ -57,8 +57,8 @@ func loadBalancer() provider.Resource {
 				Put: reserveCapacity,
 			},
 		},
-		Tags:       elbTags(),
-		OnExisting: provider.Adopts,
+		Tags:   elbTags(),
+		Adopts: true,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateLoadBalancer, createBalancerInput)
 			if err != nil {

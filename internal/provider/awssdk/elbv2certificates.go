@@ -23,7 +23,6 @@ func listenerCertificate() provider.Resource {
 		Strips:     []string{"Certificates"},
 		Handled:    []string{"ListenerArn"},
 		Satellites: []provider.Satellite{{Properties: []string{"Certificates"}, Put: putListenerCertificates}},
-		OnExisting: provider.Repeats,
 		Create: func(_ context.Context, r *provider.Request) (provider.Created, error) {
 			return provider.Created{PhysicalID: generateName(r, 128) + "-" + lastSegment(*listenerARN(r), "/")}, nil
 		},

@@ -49,8 +49,7 @@ func listener() provider.Resource {
 				return err
 			}, func(k, v string) types.ListenerAttribute { return types.ListenerAttribute{Key: &k, Value: &v} }),
 		},
-		Tags:       elbTags(),
-		OnExisting: provider.Repeats,
+		Tags: elbTags(),
 		Create: withTagFallback(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateListener, createListenerInput)
 			if err != nil {
@@ -107,12 +106,11 @@ var (
 // A rule is identified by its ARN.
 func listenerRule() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::ElasticLoadBalancingV2::ListenerRule",
-		ReadFirst:  []string{"Priority"},
-		Inputs:     []provider.Input{createRuleInput},
-		Updates:    []provider.Input{modifyRuleInput, rulePriorityInput},
-		Tags:       elbTags(),
-		OnExisting: provider.Fails,
+		Type:      "AWS::ElasticLoadBalancingV2::ListenerRule",
+		ReadFirst: []string{"Priority"},
+		Inputs:    []provider.Input{createRuleInput},
+		Updates:   []provider.Input{modifyRuleInput, rulePriorityInput},
+		Tags:      elbTags(),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateRule, createRuleInput)
 			if err != nil {

@@ -47,8 +47,8 @@ func targetGroup() provider.Resource {
 			}, func(k, v string) types.TargetGroupAttribute { return types.TargetGroupAttribute{Key: &k, Value: &v} }),
 			{Properties: []string{"Targets"}, Put: registerTargets},
 		},
-		Tags:       elbTags(),
-		OnExisting: provider.Adopts,
+		Tags:   elbTags(),
+		Adopts: true,
 		Create: withTagFallback(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateTargetGroup, createTargetGroupInput)
 			if err != nil {

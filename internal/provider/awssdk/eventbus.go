@@ -43,8 +43,7 @@ func eventBus() provider.Resource {
 			},
 			Reset: removeBusStatements,
 		}},
-		Tags:       eventsTags(),
-		OnExisting: provider.Fails,
+		Tags: eventsTags(),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, eventsOnce, (*eventbridge.Client).CreateEventBus, createBusInput); err != nil {
 				return provider.Created{}, err

@@ -86,7 +86,7 @@ func rule() provider.Resource {
 		Updates:    []provider.Input{provider.Bind[eventbridge.PutRuleInput](provider.Skip("Name", "EventBusName", "Tags"))},
 		Satellites: []provider.Satellite{{Properties: []string{"Targets"}, Input: putTargetsInput, Put: putTargets}},
 		Tags:       eventsTags(),
-		OnExisting: provider.Adopts,
+		Adopts:     true,
 		Create:     createBy(eventsClient, (*eventbridge.Client).PutRule, putRuleInput, func(o *eventbridge.PutRuleOutput) *string { return o.RuleArn }),
 		Update:     preserving(ruleState, "ENABLED", updateBy(eventsClient, (*eventbridge.Client).PutRule, putRuleAgainInput)),
 		Delete: func(ctx context.Context, r *provider.Request) error {

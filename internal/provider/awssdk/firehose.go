@@ -213,8 +213,7 @@ func deliveryStream() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
-		Create:     createDelivery,
+		Create: createDelivery,
 		// An update requires the current version ID and the ID of the single destination.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			// If the destination type changed, drop the old destination from Previous. If it were

@@ -47,10 +47,9 @@ func glueDatabase() provider.Resource {
 		return glueClient(r.Session).GetDatabase(ctx, &glue.GetDatabaseInput{Name: &r.PhysicalID, CatalogId: glueCatalog(r)})
 	}
 	return provider.Resource{
-		Type:       "AWS::Glue::Database",
-		Inputs:     []provider.Input{createGlueDatabaseInput},
-		Updates:    []provider.Input{updateGlueDatabaseInput},
-		OnExisting: provider.Fails,
+		Type:    "AWS::Glue::Database",
+		Inputs:  []provider.Input{createGlueDatabaseInput},
+		Updates: []provider.Input{updateGlueDatabaseInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			in, err := createGlueDatabaseInput.Input(r)
 			if err != nil {
@@ -155,11 +154,10 @@ func glueTable() provider.Resource {
 		return glueClient(r.Session).GetTable(ctx, &glue.GetTableInput{Name: childID(r), CatalogId: glueCatalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
 	}
 	return provider.Resource{
-		Type:       "AWS::Glue::Table",
-		Inputs:     []provider.Input{createGlueTableInput},
-		Updates:    []provider.Input{updateGlueTableInput},
-		SDKOnly:    "Cloud Control does not manage it",
-		OnExisting: provider.Fails,
+		Type:    "AWS::Glue::Table",
+		Inputs:  []provider.Input{createGlueTableInput},
+		Updates: []provider.Input{updateGlueTableInput},
+		SDKOnly: "Cloud Control does not manage it",
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			in, err := createGlueTableInput.Input(r)
 			if err != nil {

@@ -137,7 +137,6 @@ func inlinePolicy() provider.Resource {
 				return remove(ctx, r, removedPrincipals(r.Previous, r.Properties))
 			},
 		}},
-		OnExisting: provider.Overwrites,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			return provider.Created{PhysicalID: text(r.Properties, "PolicyName")}, nil
 		},

@@ -49,7 +49,6 @@ func userToGroup() provider.Resource {
 				return leave(ctx, r, oldGroup, dropped)
 			},
 		}},
-		OnExisting: provider.Repeats,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			return provider.Created{PhysicalID: r.Stack.Name + "-" + r.LogicalID}, nil
 		},
@@ -93,7 +92,6 @@ func accessKey() provider.Resource {
 			Properties: []string{"Status"}, Input: keyStatusInput,
 			Put: provider.Call(iamClient, (*iam.Client).UpdateAccessKey, keyStatusInput),
 		}},
-		OnExisting: provider.Duplicates,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, iamOnce, (*iam.Client).CreateAccessKey, createAccessKeyInput)
 			if err != nil {
@@ -153,11 +151,10 @@ func oidcProvider() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
-		Create:     createBy(iamOnce, (*iam.Client).CreateOpenIDConnectProvider, createOIDCInput, func(o *iam.CreateOpenIDConnectProviderOutput) *string { return o.OpenIDConnectProviderArn }),
-		Update:     updateOIDC,
-		Delete:     provider.Call(iamClient, (*iam.Client).DeleteOpenIDConnectProvider, byID[iam.DeleteOpenIDConnectProviderInput]("OpenIDConnectProviderArn")),
-		Gone:       iamGone,
+		Create: createBy(iamOnce, (*iam.Client).CreateOpenIDConnectProvider, createOIDCInput, func(o *iam.CreateOpenIDConnectProviderOutput) *string { return o.OpenIDConnectProviderArn }),
+		Update: updateOIDC,
+		Delete: provider.Call(iamClient, (*iam.Client).DeleteOpenIDConnectProvider, byID[iam.DeleteOpenIDConnectProviderInput]("OpenIDConnectProviderArn")),
+		Gone:   iamGone,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil
@@ -224,11 +221,10 @@ var createLinkedRoleInput = provider.Bind[iam.CreateServiceLinkedRoleInput]()
 // asynchronous, and fails while the service uses the role.
 func serviceLinkedRole() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::IAM::ServiceLinkedRole",
-		Inputs:     []provider.Input{createLinkedRoleInput},
-		Handled:    []string{"Description"},
-		OnExisting: provider.Fails,
-		Create:     createBy(iamOnce, (*iam.Client).CreateServiceLinkedRole, createLinkedRoleInput, func(o *iam.CreateServiceLinkedRoleOutput) *string { return o.Role.RoleName }),
+		Type:    "AWS::IAM::ServiceLinkedRole",
+		Inputs:  []provider.Input{createLinkedRoleInput},
+		Handled: []string{"Description"},
+		Create:  createBy(iamOnce, (*iam.Client).CreateServiceLinkedRole, createLinkedRoleInput, func(o *iam.CreateServiceLinkedRoleOutput) *string { return o.Role.RoleName }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			_, err := iamClient(r.Session).UpdateRole(ctx, &iam.UpdateRoleInput{RoleName: &r.PhysicalID, Description: aws.String(text(r.Properties, "Description"))})
 			return provider.Updated{}, err

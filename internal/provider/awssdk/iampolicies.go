@@ -47,7 +47,6 @@ func managedPolicy() provider.Resource {
 		Name:       "ManagedPolicyName",
 		Inputs:     []provider.Input{createPolicyInput},
 		Satellites: []provider.Satellite{attachments(roles), attachments(users), attachments(groups)},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, iamOnce, (*iam.Client).CreatePolicy, createPolicyInput)
 			if err != nil {

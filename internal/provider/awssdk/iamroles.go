@@ -32,7 +32,6 @@ func role() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, iamOnce, (*iam.Client).CreateRole, createRoleInput)
 			if err != nil {
@@ -182,7 +181,6 @@ func instanceProfile() provider.Resource {
 				return nil
 			},
 		}},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, iamOnce, (*iam.Client).CreateInstanceProfile, createInstanceProfileInput)
 			if err != nil {

@@ -43,7 +43,6 @@ func user() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, iamOnce, (*iam.Client).CreateUser, createUserInput)
 			if err != nil {
@@ -180,8 +179,7 @@ func group() provider.Resource {
 		Inputs:     []provider.Input{createGroupInput},
 		Satellites: []provider.Satellite{groups.inlinePolicies(), groups.managedPolicies()},
 		GoesWith:   []string{"ManagedPolicyArns"}, Outlives: true,
-		Strips:     []string{"Policies", "ManagedPolicyArns"},
-		OnExisting: provider.Fails,
+		Strips: []string{"Policies", "ManagedPolicyArns"},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, iamOnce, (*iam.Client).CreateGroup, createGroupInput)
 			if err != nil {

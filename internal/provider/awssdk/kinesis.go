@@ -102,7 +102,6 @@ func stream() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, kinesisOnce, (*kinesis.Client).CreateStream, createStreamInput); err != nil {
 				return provider.Created{}, err

@@ -45,10 +45,9 @@ func streamConsumer() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
-		Create:     createBy(kinesisOnce, (*kinesis.Client).RegisterStreamConsumer, registerConsumerInput, func(o *kinesis.RegisterStreamConsumerOutput) *string { return o.Consumer.ConsumerARN }),
-		Delete:     provider.Call(kinesisClient, (*kinesis.Client).DeregisterStreamConsumer, byID[kinesis.DeregisterStreamConsumerInput]("ConsumerARN")),
-		Gone:       streamGone,
+		Create: createBy(kinesisOnce, (*kinesis.Client).RegisterStreamConsumer, registerConsumerInput, func(o *kinesis.RegisterStreamConsumerOutput) *string { return o.Consumer.ConsumerARN }),
+		Delete: provider.Call(kinesisClient, (*kinesis.Client).DeregisterStreamConsumer, byID[kinesis.DeregisterStreamConsumerInput]("ConsumerARN")),
+		Gone:   streamGone,
 		// Dependents cannot use the consumer until it is active.
 		Wait:       &provider.Waiter{From: provider.WaitNone, What: "the consumer to be ACTIVE", OK: []string{string(types.ConsumerStatusActive)}, First: 500 * time.Millisecond, Cap: 5 * time.Second, Read: status},
 		DeleteWait: &provider.Waiter{What: "the consumer to be deleted", First: 500 * time.Millisecond, Cap: 5 * time.Second, Read: status},

@@ -55,9 +55,8 @@ func key() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Duplicates,
-		Create:     createBy(kmsOnce, (*kms.Client).CreateKey, createKeyInput, func(o *kms.CreateKeyOutput) *string { return o.KeyMetadata.KeyId }),
-		Update:     updateKey,
+		Create: createBy(kmsOnce, (*kms.Client).CreateKey, createKeyInput, func(o *kms.CreateKeyOutput) *string { return o.KeyMetadata.KeyId }),
+		Update: updateKey,
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			in := &kms.ScheduleKeyDeletionInput{KeyId: &r.PhysicalID}
 			if days, ok := value.Integer(r.Properties.Value("PendingWindowInDays")); ok {
@@ -203,10 +202,9 @@ var (
 // A KMS alias is identified by its alias name.
 func keyAlias() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::KMS::Alias",
-		Inputs:     []provider.Input{createKeyAliasInput},
-		Updates:    []provider.Input{updateKeyAliasInput},
-		OnExisting: provider.Fails,
+		Type:    "AWS::KMS::Alias",
+		Inputs:  []provider.Input{createKeyAliasInput},
+		Updates: []provider.Input{updateKeyAliasInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, kmsOnce, (*kms.Client).CreateAlias, createKeyAliasInput); err != nil {
 				return provider.Created{}, err

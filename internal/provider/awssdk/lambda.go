@@ -134,8 +134,7 @@ func function() provider.Resource {
 				},
 			},
 		},
-		Tags:       lambdaTags(func(r *provider.Request) string { return arn(r, "lambda", "function:"+r.PhysicalID) }),
-		OnExisting: provider.Fails,
+		Tags: lambdaTags(func(r *provider.Request) string { return arn(r, "lambda", "function:"+r.PhysicalID) }),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, lambdaOnce, (*lambda.Client).CreateFunction, createFunctionInput)
 			if err != nil {

@@ -48,15 +48,14 @@ var (
 // response, the mapping is found by function and source.
 func eventSourceMapping() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::Lambda::EventSourceMapping",
-		Inputs:     []provider.Input{createMappingInput},
-		Updates:    []provider.Input{updateMappingInput},
-		Tags:       lambdaTags(func(r *provider.Request) string { return arn(r, "lambda", "event-source-mapping:"+r.PhysicalID) }),
-		OnExisting: provider.Fails,
-		Create:     createBy(lambdaOnce, (*lambda.Client).CreateEventSourceMapping, createMappingInput, func(o *lambda.CreateEventSourceMappingOutput) *string { return o.UUID }),
-		Update:     updateBy(lambdaClient, (*lambda.Client).UpdateEventSourceMapping, updateMappingInput),
-		Delete:     provider.Call(lambdaClient, (*lambda.Client).DeleteEventSourceMapping, byID[lambda.DeleteEventSourceMappingInput]("UUID")),
-		Gone:       lambdaGone,
+		Type:    "AWS::Lambda::EventSourceMapping",
+		Inputs:  []provider.Input{createMappingInput},
+		Updates: []provider.Input{updateMappingInput},
+		Tags:    lambdaTags(func(r *provider.Request) string { return arn(r, "lambda", "event-source-mapping:"+r.PhysicalID) }),
+		Create:  createBy(lambdaOnce, (*lambda.Client).CreateEventSourceMapping, createMappingInput, func(o *lambda.CreateEventSourceMappingOutput) *string { return o.UUID }),
+		Update:  updateBy(lambdaClient, (*lambda.Client).UpdateEventSourceMapping, updateMappingInput),
+		Delete:  provider.Call(lambdaClient, (*lambda.Client).DeleteEventSourceMapping, byID[lambda.DeleteEventSourceMappingInput]("UUID")),
+		Gone:    lambdaGone,
 		Wait: &provider.Waiter{
 			From: provider.WaitFull, What: "the event source mapping to be enabled or disabled", Cap: 5 * time.Second,
 			Read: mappingState, OK: []string{"Enabled", "Disabled"}, Failed: []string{"Deleting"},

@@ -18,11 +18,10 @@ var publishLayerInput = provider.Bind[lambda.PublishLayerVersionInput]()
 // immutable.
 func layerVersion() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::Lambda::LayerVersion",
-		Name:       "LayerName",
-		Inputs:     []provider.Input{publishLayerInput},
-		OnExisting: provider.Duplicates,
-		Create:     createBy(lambdaOnce, (*lambda.Client).PublishLayerVersion, publishLayerInput, func(o *lambda.PublishLayerVersionOutput) *string { return o.LayerVersionArn }),
+		Type:   "AWS::Lambda::LayerVersion",
+		Name:   "LayerName",
+		Inputs: []provider.Input{publishLayerInput},
+		Create: createBy(lambdaOnce, (*lambda.Client).PublishLayerVersion, publishLayerInput, func(o *lambda.PublishLayerVersionOutput) *string { return o.LayerVersionArn }),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			layer, number, err := splitLayer(r.PhysicalID)
 			if err != nil {
@@ -107,12 +106,11 @@ func functionURL() provider.Resource {
 		return name, qualifier
 	}
 	return provider.Resource{
-		Type:       "AWS::Lambda::Url",
-		Parent:     "TargetFunctionArn",
-		GoesWith:   []string{"TargetFunctionArn"},
-		Inputs:     []provider.Input{createURLInput},
-		Updates:    []provider.Input{updateURLInput},
-		OnExisting: provider.Fails,
+		Type:     "AWS::Lambda::Url",
+		Parent:   "TargetFunctionArn",
+		GoesWith: []string{"TargetFunctionArn"},
+		Inputs:   []provider.Input{createURLInput},
+		Updates:  []provider.Input{updateURLInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, lambdaOnce, (*lambda.Client).CreateFunctionUrlConfig, createURLInput)
 			if err != nil {

@@ -38,11 +38,10 @@ func statementID(r *provider.Request) string {
 // function|statement if Cloud Control created it.
 func permission() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::Lambda::Permission",
-		Parent:     "FunctionName",
-		GoesWith:   []string{"FunctionName"},
-		Inputs:     []provider.Input{addPermissionInput},
-		OnExisting: provider.Fails,
+		Type:     "AWS::Lambda::Permission",
+		Parent:   "FunctionName",
+		GoesWith: []string{"FunctionName"},
+		Inputs:   []provider.Input{addPermissionInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			_, err := provider.Invoke(ctx, r, lambdaOnce, (*lambda.Client).AddPermission, addPermissionInput)
 			if err != nil {

@@ -91,7 +91,6 @@ func lambdaVersion() provider.Resource {
 				return err
 			}},
 		},
-		OnExisting: provider.Repeats,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if err := awaitFunction(ctx, r, functionActive); err != nil {
 				return provider.Created{}, err
@@ -163,7 +162,6 @@ func lambdaAlias() provider.Resource {
 		Inputs:     []provider.Input{createAliasInput},
 		Updates:    []provider.Input{updateAliasInput},
 		Satellites: []provider.Satellite{provisionedConcurrency()},
-		OnExisting: provider.Fails,
 		Create:     createBy(lambdaOnce, (*lambda.Client).CreateAlias, createAliasInput, func(o *lambda.CreateAliasOutput) *string { return o.AliasArn }),
 		Update:     updateAlias,
 		Wait:       aliasMoved,
@@ -227,10 +225,9 @@ func eventInvokeConfig() provider.Resource {
 		Type: "AWS::Lambda::EventInvokeConfig",
 		// In older CloudFormation stacks, this type has a random physical ID, so an import builds
 		// the ID from the function name and qualifier.
-		Adopt:      adoptComposite(composite{"FunctionName", "Qualifier"}.of),
-		PutOn:      []string{"FunctionName"},
-		Inputs:     []provider.Input{eventInvokeInput},
-		OnExisting: provider.Overwrites,
+		Adopt:  adoptComposite(composite{"FunctionName", "Qualifier"}.of),
+		PutOn:  []string{"FunctionName"},
+		Inputs: []provider.Input{eventInvokeInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if err := put(ctx, r); err != nil {
 				return provider.Created{}, err

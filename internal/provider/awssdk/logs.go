@@ -79,8 +79,8 @@ func logGroup() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Adopts,
-		Create:     createLogGroup,
+		Adopts: true,
+		Create: createLogGroup,
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			c := logsClient(r.Session)
 			if d.Changed("DeletionProtectionEnabled") {

@@ -37,10 +37,9 @@ func filterName(r *provider.Request) string {
 // A subscription filter is identified by name|logGroup. A put replaces all settings.
 func subscriptionFilter() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::Logs::SubscriptionFilter",
-		PutOn:      []string{"LogGroupName"},
-		Inputs:     []provider.Input{subscriptionFilterInput},
-		OnExisting: provider.Overwrites,
+		Type:   "AWS::Logs::SubscriptionFilter",
+		PutOn:  []string{"LogGroupName"},
+		Inputs: []provider.Input{subscriptionFilterInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, logsClient, (*logs.Client).PutSubscriptionFilter, subscriptionFilterInput); err != nil {
 				return provider.Created{}, err
@@ -65,10 +64,9 @@ func subscriptionFilter() provider.Resource {
 // A metric filter is identified by logGroup|name.
 func metricFilter() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::Logs::MetricFilter",
-		PutOn:      []string{"LogGroupName"},
-		Inputs:     []provider.Input{metricFilterInput},
-		OnExisting: provider.Overwrites,
+		Type:   "AWS::Logs::MetricFilter",
+		PutOn:  []string{"LogGroupName"},
+		Inputs: []provider.Input{metricFilterInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, logsClient, (*logs.Client).PutMetricFilter, metricFilterInput); err != nil {
 				return provider.Created{}, err

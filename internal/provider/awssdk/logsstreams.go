@@ -18,14 +18,13 @@ var createLogStreamInput = provider.Bind[logs.CreateLogStreamInput]()
 func logStream() provider.Resource {
 	k := composite{"LogGroupName", "LogStreamName"}
 	return childResource(k, provider.Resource{
-		Type:       "AWS::Logs::LogStream",
-		GoesWith:   []string{"LogGroupName"},
-		Name:       "LogStreamName",
-		Inputs:     []provider.Input{createLogStreamInput},
-		OnExisting: provider.Fails,
-		Create:     k.creator(provider.Call(logsOnce, (*logs.Client).CreateLogStream, createLogStreamInput)),
-		Delete:     provider.Call(logsClient, (*logs.Client).DeleteLogStream, provider.Bind[logs.DeleteLogStreamInput]()),
-		Gone:       logsGone,
+		Type:     "AWS::Logs::LogStream",
+		GoesWith: []string{"LogGroupName"},
+		Name:     "LogStreamName",
+		Inputs:   []provider.Input{createLogStreamInput},
+		Create:   k.creator(provider.Call(logsOnce, (*logs.Client).CreateLogStream, createLogStreamInput)),
+		Delete:   provider.Call(logsClient, (*logs.Client).DeleteLogStream, provider.Bind[logs.DeleteLogStreamInput]()),
+		Gone:     logsGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			group, name := text(r.Properties, "LogGroupName"), text(r.Properties, "LogStreamName")
 			// Results are sorted by name, so an exact match comes first.
@@ -48,15 +47,14 @@ var putLogsPolicyInput = provider.Bind[logs.PutResourcePolicyInput]()
 func logsResourcePolicy() provider.Resource {
 	k := composite{"PolicyName"}
 	return keyed(k, provider.Resource{
-		Type:       "AWS::Logs::ResourcePolicy",
-		PutOn:      []string{},
-		Inputs:     []provider.Input{putLogsPolicyInput},
-		Updates:    []provider.Input{putLogsPolicyInput},
-		OnExisting: provider.Overwrites,
-		Create:     k.creator(provider.Call(logsClient, (*logs.Client).PutResourcePolicy, putLogsPolicyInput)),
-		Update:     updateBy(logsClient, (*logs.Client).PutResourcePolicy, putLogsPolicyInput),
-		Delete:     provider.Call(logsClient, (*logs.Client).DeleteResourcePolicy, provider.Bind[logs.DeleteResourcePolicyInput]()),
-		Gone:       logsGone,
+		Type:    "AWS::Logs::ResourcePolicy",
+		PutOn:   []string{},
+		Inputs:  []provider.Input{putLogsPolicyInput},
+		Updates: []provider.Input{putLogsPolicyInput},
+		Create:  k.creator(provider.Call(logsClient, (*logs.Client).PutResourcePolicy, putLogsPolicyInput)),
+		Update:  updateBy(logsClient, (*logs.Client).PutResourcePolicy, putLogsPolicyInput),
+		Delete:  provider.Call(logsClient, (*logs.Client).DeleteResourcePolicy, provider.Bind[logs.DeleteResourcePolicyInput]()),
+		Gone:    logsGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			in := &logs.DescribeResourcePoliciesInput{}
 			for {

@@ -108,7 +108,6 @@ func dbSubnetGroup(typ string) provider.Resource {
 		Inputs:       []provider.Input{createSubnetGroupInput},
 		Updates:      []provider.Input{modifySubnetGroupInput},
 		Tags:         rdsTags("subgrp"),
-		OnExisting:   provider.Fails,
 		Create:       createBy(rdsOnce, (*rds.Client).CreateDBSubnetGroup, createSubnetGroupInput, func(o *rds.CreateDBSubnetGroupOutput) *string { return o.DBSubnetGroup.DBSubnetGroupName }),
 		Update:       updateBy(rdsClient, (*rds.Client).ModifyDBSubnetGroup, modifySubnetGroupInput),
 		Delete:       provider.Call(rdsClient, (*rds.Client).DeleteDBSubnetGroup, byID[rds.DeleteDBSubnetGroupInput]("DBSubnetGroupName")),

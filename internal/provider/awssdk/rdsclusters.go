@@ -236,7 +236,6 @@ func dbCluster() provider.Resource {
 		Satellites:    []provider.Satellite{clusterRoles()},
 		Tags:          rdsTags("cluster"),
 
-		OnExisting:   provider.Fails,
 		Create:       createCluster(inputs),
 		Untaken:      inputs.untaken(modifyDBClusterInput),
 		Update:       updateDBCluster(modifyDBClusterInput),

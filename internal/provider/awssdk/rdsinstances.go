@@ -224,8 +224,7 @@ func dbInstance() provider.Resource {
 				_, err := rdsClient(r.Session).RemoveRoleFromDBInstance(ctx, &rds.RemoveRoleFromDBInstanceInput{DBInstanceIdentifier: &r.PhysicalID, RoleArn: role, FeatureName: feature})
 				return err
 			}, instanceStatus)},
-		Tags:       rdsTags("db"),
-		OnExisting: provider.Fails,
+		Tags: rdsTags("db"),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			d, err := createDatabase(ctx, r)
 			if err != nil {

@@ -91,7 +91,6 @@ func hostedZone() provider.Resource {
 				return changeZoneTags(ctx, r, keys, nil)
 			},
 		},
-		OnExisting: provider.Duplicates,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, route53Once, (*route53.Client).CreateHostedZone, createZoneInput)
 			if err != nil {

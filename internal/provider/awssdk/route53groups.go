@@ -17,10 +17,9 @@ import (
 // physical ID is zone|name, with a generated name.
 func recordSetGroup() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::Route53::RecordSetGroup",
-		Handled:    []string{"Comment", "HostedZoneId", "HostedZoneName", "RecordSets"},
-		Exclusive:  [][]string{{"HostedZoneId", "HostedZoneName"}},
-		OnExisting: provider.Fails,
+		Type:      "AWS::Route53::RecordSetGroup",
+		Handled:   []string{"Comment", "HostedZoneId", "HostedZoneName", "RecordSets"},
+		Exclusive: [][]string{{"HostedZoneId", "HostedZoneName"}},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			id, err := recordGroupID(ctx, r)
 			if err == nil {

@@ -41,11 +41,10 @@ var record = provider.Bind[types.ResourceRecordSet](
 // INSYNC.
 func recordSet() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::Route53::RecordSet",
-		Inputs:     []provider.Input{record},
-		Updates:    []provider.Input{record},
-		Exclusive:  [][]string{{"AliasTarget", "ResourceRecords"}, {"HostedZoneId", "HostedZoneName"}},
-		OnExisting: provider.Fails,
+		Type:      "AWS::Route53::RecordSet",
+		Inputs:    []provider.Input{record},
+		Updates:   []provider.Input{record},
+		Exclusive: [][]string{{"AliasTarget", "ResourceRecords"}, {"HostedZoneId", "HostedZoneName"}},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			zone, err := recordZone(ctx, r)
 			if err != nil {

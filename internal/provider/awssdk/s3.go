@@ -97,7 +97,7 @@ func bucket() provider.Resource {
 			Property: "Tags",
 			Set:      putBucketTags,
 		},
-		OnExisting: provider.Adopts,
+		Adopts: true,
 		// Recreating a bucket that the account owns succeeds in us-east-1, and returns
 		// BucketAlreadyOwnedByYou elsewhere.
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
@@ -269,10 +269,9 @@ var putBucketPolicyInput = provider.Bind[s3.PutBucketPolicyInput](provider.Renam
 // A bucket has at most one policy, which is identified by the bucket name.
 func bucketPolicy() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::S3::BucketPolicy",
-		PutOn:      []string{"Bucket"},
-		Inputs:     []provider.Input{putBucketPolicyInput},
-		OnExisting: provider.Overwrites,
+		Type:   "AWS::S3::BucketPolicy",
+		PutOn:  []string{"Bucket"},
+		Inputs: []provider.Input{putBucketPolicyInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, S3Client, (*s3.Client).PutBucketPolicy, putBucketPolicyInput); err != nil {
 				return provider.Created{}, err

@@ -47,11 +47,10 @@ func schedule() provider.Resource {
 	}
 	update := preserving(state, "ENABLED", updateBy(schedulerClient, (*scheduler.Client).UpdateSchedule, updateScheduleInput))
 	return provider.Resource{
-		Type:       "AWS::Scheduler::Schedule",
-		Inputs:     []provider.Input{createScheduleInput},
-		Updates:    []provider.Input{updateScheduleInput},
-		SDKOnly:    "Cloud Control does not find schedules that are in a group",
-		OnExisting: provider.Fails,
+		Type:    "AWS::Scheduler::Schedule",
+		Inputs:  []provider.Input{createScheduleInput},
+		Updates: []provider.Input{updateScheduleInput},
+		SDKOnly: "Cloud Control does not find schedules that are in a group",
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			in, err := createScheduleInput.Input(r)
 			if err != nil {
@@ -124,9 +123,8 @@ func scheduleGroup() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
-		Create:     k.creator(provider.Call(schedulerClient, (*scheduler.Client).CreateScheduleGroup, createScheduleGroupInput)),
-		Delete:     deleteScheduleGroup,
+		Create: k.creator(provider.Call(schedulerClient, (*scheduler.Client).CreateScheduleGroup, createScheduleGroupInput)),
+		Delete: deleteScheduleGroup,
 		DeleteWait: &provider.Waiter{What: "the schedule group to be deleted", Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			out, err := get(ctx, r)
 			if err != nil {

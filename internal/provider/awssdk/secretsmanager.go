@@ -67,7 +67,6 @@ func secret() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			in, err := createSecretInput.Input(r)
 			if err != nil {
@@ -294,16 +293,15 @@ var putSecretPolicyInput = provider.Bind[secretsmanager.PutResourcePolicyInput](
 // A secret has one resource policy, which is identified by the secret's ARN.
 func secretPolicy() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::SecretsManager::ResourcePolicy",
-		PutOn:      []string{"SecretId"},
-		Inputs:     []provider.Input{putSecretPolicyInput},
-		Updates:    []provider.Input{putSecretPolicyInput},
-		OnExisting: provider.Overwrites,
-		Create:     createBy(secretsClient, (*secretsmanager.Client).PutResourcePolicy, putSecretPolicyInput, func(o *secretsmanager.PutResourcePolicyOutput) *string { return o.ARN }),
-		Update:     updateBy(secretsClient, (*secretsmanager.Client).PutResourcePolicy, putSecretPolicyInput),
-		Delete:     provider.Call(secretsClient, (*secretsmanager.Client).DeleteResourcePolicy, byID[secretsmanager.DeleteResourcePolicyInput]("SecretId")),
-		Gone:       secretGone,
-		Known:      knownID("Id"),
+		Type:    "AWS::SecretsManager::ResourcePolicy",
+		PutOn:   []string{"SecretId"},
+		Inputs:  []provider.Input{putSecretPolicyInput},
+		Updates: []provider.Input{putSecretPolicyInput},
+		Create:  createBy(secretsClient, (*secretsmanager.Client).PutResourcePolicy, putSecretPolicyInput, func(o *secretsmanager.PutResourcePolicyOutput) *string { return o.ARN }),
+		Update:  updateBy(secretsClient, (*secretsmanager.Client).PutResourcePolicy, putSecretPolicyInput),
+		Delete:  provider.Call(secretsClient, (*secretsmanager.Client).DeleteResourcePolicy, byID[secretsmanager.DeleteResourcePolicyInput]("SecretId")),
+		Gone:    secretGone,
+		Known:   knownID("Id"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := secretsClient(r.Session).GetResourcePolicy(ctx, &secretsmanager.GetResourcePolicyInput{SecretId: &r.PhysicalID})
 			if err != nil {

@@ -97,11 +97,10 @@ func getNamespace(ctx context.Context, r *provider.Request) (*types.Namespace, e
 // services must be deleted first.
 func namespace(typ string, create, change provider.Input, begin, alter func(ctx context.Context, r *provider.Request) (operation *string, err error)) provider.Resource {
 	return provider.Resource{
-		Type:       typ,
-		Inputs:     []provider.Input{create},
-		Updates:    []provider.Input{change},
-		Tags:       cloudMapTags("namespace"),
-		OnExisting: provider.Fails,
+		Type:    typ,
+		Inputs:  []provider.Input{create},
+		Updates: []provider.Input{change},
+		Tags:    cloudMapTags("namespace"),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			operation, err := operationID(begin(ctx, r))
 			// If the existing namespace has this request's token, an earlier attempt of this create
@@ -235,7 +234,6 @@ func discoveryService() provider.Resource {
 			},
 			Reset: dropDiscoveryAttributes,
 		}},
-		OnExisting: provider.Fails,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, cloudMapClient, (*cloudmap.Client).CreateService, createDiscoveryInput)
 			if taken, ok := errors.AsType[*types.ServiceAlreadyExists](err); ok && r.Token != "" && aws.ToString(taken.CreatorRequestId) == r.Token {

@@ -68,7 +68,7 @@ func topic() provider.Resource {
 			{Properties: []string{"DeliveryStatusLogging"}, Put: putDeliveryStatusLogging},
 			{Properties: []string{"Subscription"}, Put: putInlineSubscriptions},
 		},
-		OnExisting: provider.Adopts,
+		Adopts: true,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, snsClient, (*sns.Client).CreateTopic, createTopicInput)
 			if provider.HasCode(err, "InvalidParameter", "InvalidParameterException") {

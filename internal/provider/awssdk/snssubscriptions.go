@@ -58,11 +58,10 @@ func subscription() provider.Resource {
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			return findSubscription(ctx, r, there(r))
 		},
-		PutOn:      []string{"TopicArn"},
-		Leads:      []string{"Endpoint"},
-		Inputs:     []provider.Input{subscribeInput},
-		Handled:    []string{"Region"},
-		OnExisting: provider.Repeats,
+		PutOn:   []string{"TopicArn"},
+		Leads:   []string{"Endpoint"},
+		Inputs:  []provider.Input{subscribeInput},
+		Handled: []string{"Region"},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			in, err := subscribeInput.Input(r)
 			if err != nil {
@@ -188,7 +187,6 @@ func topicPolicy() provider.Resource {
 				return reset(ctx, r, difference(texts(r.Previous, "Topics"), t))
 			},
 		}},
-		OnExisting: provider.Overwrites,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			t := texts(r.Properties, "Topics")
 			if len(t) == 0 {

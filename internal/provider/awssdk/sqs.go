@@ -83,7 +83,7 @@ func queue() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Adopts,
+		Adopts: true,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, sqsClient, (*sqs.Client).CreateQueue, createQueueInput)
 			if provider.HasCode(err, "QueueNameExists", "QueueAlreadyExists") {
@@ -232,7 +232,6 @@ func queuePolicy() provider.Resource {
 				return clear(ctx, r, difference(texts(r.Previous, "Queues"), urls))
 			},
 		}},
-		OnExisting: provider.Overwrites,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			urls := texts(r.Properties, "Queues")
 			if len(urls) == 0 {

@@ -73,12 +73,11 @@ func ssmTagMap(tags []types.Tag) map[string]string {
 // A parameter is identified by its name.
 func parameter() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::SSM::Parameter",
-		Name:       "Name",
-		Inputs:     []provider.Input{createParameterInput},
-		Updates:    []provider.Input{updateParameterInput},
-		Tags:       ssmTags(types.ResourceTypeForTaggingParameter),
-		OnExisting: provider.Fails,
+		Type:    "AWS::SSM::Parameter",
+		Name:    "Name",
+		Inputs:  []provider.Input{createParameterInput},
+		Updates: []provider.Input{updateParameterInput},
+		Tags:    ssmTags(types.ResourceTypeForTaggingParameter),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			if _, err := provider.Invoke(ctx, r, ssmOnce, (*ssm.Client).PutParameter, createParameterInput); err != nil {
 				return provider.Created{}, err

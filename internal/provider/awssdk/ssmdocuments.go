@@ -55,7 +55,6 @@ func ssmDocument() provider.Resource {
 		Updates:      []provider.Input{updateDocumentInput},
 		Handled:      []string{"UpdateMethod"},
 		Tags:         ssmTags(types.ResourceTypeForTaggingDocument),
-		OnExisting:   provider.Fails,
 		Create:       createBy(ssmOnce, (*ssm.Client).CreateDocument, createDocumentInput, func(o *ssm.CreateDocumentOutput) *string { return o.DocumentDescription.Name }),
 		Update:       updateDocument,
 		Delete:       provider.Call(ssmClient, (*ssm.Client).DeleteDocument, deleteDocumentInput),

@@ -44,7 +44,7 @@ func stateMachine() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Adopts,
+		Adopts: true,
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			in, err := createMachineInput.Input(r)
 			if err != nil {

@@ -139,8 +139,7 @@ func webACL() provider.Resource {
 				return err
 			},
 		},
-		OnExisting: provider.Fails,
-		Create:     createBy(wafOnce, (*wafv2.Client).CreateWebACL, createWebACLInput, func(o *wafv2.CreateWebACLOutput) *string { return o.Summary.ARN }),
+		Create: createBy(wafOnce, (*wafv2.Client).CreateWebACL, createWebACLInput, func(o *wafv2.CreateWebACLOutput) *string { return o.Summary.ARN }),
 		// An update replaces all settings.
 		Update: func(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
 			in, err := updateWebACLInput.Input(r)

@@ -171,7 +171,7 @@ func (c *comparison) mayShare(k, other *claim) bool {
 		return false
 	}
 	// Within a stack, this engine deletes some types early, and takes over the resources of others.
-	adopts := func(res provider.Resource) bool { return res.Type == k.Type && res.OnExisting == provider.Adopts }
+	adopts := func(res provider.Resource) bool { return res.Type == k.Type && provider.Drive(res, nil).Adopts() }
 	return (k.key.FreedEarly && other.Action == plan.Delete) || slices.ContainsFunc(c.env.Types(), adopts)
 }
 

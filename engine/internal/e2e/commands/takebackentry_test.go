@@ -21,7 +21,6 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/analysis/loss"
-	"github.com/org/cdkd-action/internal/provider"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -86,7 +85,7 @@ func TestTakingBackFollowsTheStoredEntry(t *testing.T) {
 	t.Parallel()
 	account := newSharedAccount(t)
 	all := subjects(t, account)
-	adopting := slices.DeleteFunc(slices.Clone(all), func(s subject) bool { return s.OnExisting != provider.Adopts })
+	adopting := slices.DeleteFunc(slices.Clone(all), func(s subject) bool { return !s.Adopts })
 
 	for route, subjects := range map[string][]subject{"Destroy": all, "Removal": all, "Rollback": all, "Rename": adopting, "Handover": adopting} {
 		t.Run("an unchanged app keeps manual changes/"+route, func(t *testing.T) {

@@ -187,7 +187,7 @@ func TestResourceThatIsTakenBackEqualsAnOrdinaryUpdate(t *testing.T) {
 	t.Parallel()
 	account := newSharedAccount(t)
 	all := subjects(t, account)
-	adopting := slices.DeleteFunc(slices.Clone(all), func(s subject) bool { return s.OnExisting != provider.Adopts })
+	adopting := slices.DeleteFunc(slices.Clone(all), func(s subject) bool { return !s.Adopts })
 	t.Logf("%d types, of which %d adopt", len(all), len(adopting))
 
 	control := &trial{tenant: account.stack(t, "Control"), subjects: all}

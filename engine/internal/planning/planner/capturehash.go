@@ -22,9 +22,9 @@ const (
 	forgottenHash = "unknown"
 )
 
-// MarkCaptures saves a hash of the content of each capture that the plan renews. Call it before any change.
-func (p *Plan) MarkCaptures() error {
-	var marks []inventory.Transition
+// CaptureHashes returns the transitions that add a hash of its content to each capture that the plan renews.
+// A deploy must save them before any change.
+func (p *Plan) CaptureHashes() (marks []inventory.Transition) {
 	for _, c := range p.Plan.Changes {
 		row := p.stack.Inventory.Row(c.LogicalID)
 		renews := c.Renewal.Planned() && mayReplace(c)
@@ -34,16 +34,12 @@ func (p *Plan) MarkCaptures() error {
 		hash := p.hashOfCaptured(p.desired(c.LogicalID))
 		marks = append(marks, inventory.Amended{LogicalID: c.LogicalID, Edit: func(row *state.Resource) { setCapturedHash(row, hash) }})
 	}
-	if marks == nil {
-		return nil
-	}
-	p.stack.Commit(marks...)
-	return p.stack.State.FlushOrFail()
+	return marks
 }
 
-// UnmarkCaptures drops the hashes that a successful deploy no longer needs, and reports whether there were any.
+// SpentCaptureHashes returns the transitions that drop the hashes which a successful deploy no longer needs.
 // They would otherwise be outdated by changes that need no renewal, such as a new stored form of a secret.
-func (p *Plan) UnmarkCaptures() (changed bool) {
+func (p *Plan) SpentCaptureHashes() (drops []inventory.Transition) {
 	for _, r := range p.input.Desired {
 		row := p.stack.Inventory.Row(r.LogicalID)
 		if row == nil || !row.Attributes.Has(capturedAttribute) {
@@ -52,12 +48,11 @@ func (p *Plan) UnmarkCaptures() (changed bool) {
 		if r.Renewal.Planned() && p.isOutdated(r) { // the run skipped the renewal
 			continue
 		}
-		changed = true
-		p.stack.Inventory.Apply(inventory.Amended{LogicalID: r.LogicalID, Edit: func(row *state.Resource) {
+		drops = append(drops, inventory.Amended{LogicalID: r.LogicalID, Edit: func(row *state.Resource) {
 			row.Attributes = provider.Without(row.Attributes, []string{capturedAttribute})
 		}})
 	}
-	return changed
+	return drops
 }
 
 // ForgetCaptured erases a capture's hash, so that it cannot confirm a guess of a value that has since been

@@ -5,8 +5,9 @@
 // the plan is applied, [Plan.Resolve] and [Plan.Replan] decide each change again with the values
 // that are known by then.
 //
-// Planning writes nothing to the stack's state or resources. A change that is known to fail is
-// marked as refused, so that the deploy stops before its first step.
+// The package saves none of the stack's objects. It loads and corrects the inventory in memory, and
+// the deploy decides when to save that. Planning changes no resource either. A change that is known
+// to fail is marked as refused, so that the deploy stops before its first step.
 //
 // State stores a fixed placeholder, the mask, in place of a secret. Two masks may hide different
 // values, so the planner compares the inputs that the secrets were derived from, or refuses the

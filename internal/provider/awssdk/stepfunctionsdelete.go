@@ -15,7 +15,7 @@ import (
 // outlast them. A deleted machine stays DELETING until they end (cdkd issue 7420). The delete has succeeded
 // however the wait ends.
 func deleteMachine(ctx context.Context, r *provider.Request) error {
-	running := r.Wait.Includes(provider.WaitDefault) && hasRunningExecution(ctx, r)
+	running := r.Wait.Includes(provider.WaitDefault) && mayHaveRunningExecution(ctx, r)
 	_, err := sfnClient(r.Session).DeleteStateMachine(ctx, &sfn.DeleteStateMachineInput{StateMachineArn: &r.PhysicalID})
 	if err != nil || !running {
 		return err
@@ -28,12 +28,15 @@ func deleteMachine(ctx context.Context, r *provider.Request) error {
 	return nil
 }
 
-// hasRunningExecution is false if Step Functions does not tell, as for an express machine or a role that
-// may not list executions.
-func hasRunningExecution(ctx context.Context, r *provider.Request) bool {
+// mayHaveRunningExecution is true after an outage. It is false if Step Functions refuses to tell, as for an
+// express machine or a role that may not list executions.
+func mayHaveRunningExecution(ctx context.Context, r *provider.Request) bool {
 	in := &sfn.ListExecutionsInput{StateMachineArn: &r.PhysicalID, StatusFilter: types.ExecutionStatusRunning, MaxResults: 1}
 	out, err := sfnClient(r.Session).ListExecutions(ctx, in)
-	return err == nil && len(out.Executions) > 0
+	if err != nil {
+		return provider.Outage(err)
+	}
+	return len(out.Executions) > 0
 }
 
 var executionsEnded = &provider.Waiter{

@@ -25,6 +25,7 @@ func TestRoleOutlastsTheExecutionsOfItsStateMachine(t *testing.T) {
 		deleting, want time.Duration
 		mode           provider.WaitMode
 		timeout        time.Duration
+		retries        time.Duration // of the listing
 		warns          bool
 	}{
 		"a running execution": {listed: running, deleting: 4 * time.Minute, want: 4 * time.Minute},
@@ -33,6 +34,7 @@ func TestRoleOutlastsTheExecutionsOfItsStateMachine(t *testing.T) {
 		"an idle machine":     {listed: &sfn.ListExecutionsOutput{}, deleting: time.Minute},
 		"an express machine":  {listed: refuseWith(observed.ExpressHasNoExecutions), deleting: time.Minute},
 		"a denied list":       {listed: accessDenied, deleting: time.Minute},
+		"a throttled list":    {listed: refuseWith(observed.Refusal{Code: "ThrottlingException"}), deleting: time.Minute, want: time.Minute, retries: 30 * time.Second},
 		"wait is none":        {listed: running, deleting: time.Minute, mode: provider.WaitNone},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +59,7 @@ func TestRoleOutlastsTheExecutionsOfItsStateMachine(t *testing.T) {
 					a.options.ResourceTimeout = tt.timeout
 				}
 				st := a.release(result.Success, 0, routedAPI)
-				a.wantSent(0, time.Second, "DeleteStateMachine")
+				a.wantSent(0, time.Second+tt.retries, "DeleteStateMachine")
 				a.wantSent(tt.want, tt.want+onePoll+time.Second, "DeleteRole")
 				if strings.Contains(fmt.Sprint(st.Warnings), "executions") != tt.warns {
 					t.Errorf("got the warnings %q", st.Warnings)

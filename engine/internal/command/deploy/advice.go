@@ -24,6 +24,14 @@ type adviser struct {
 	records   move.Records         // the state of the stacks read so far
 	inRun     map[string]*proposal // the run's plans in all accounts and regions
 	outside   map[string]*outsideStack
+	outage    error // of a read that could have shown a data store which the app leaves behind
+}
+
+// noteOutage keeps err if a rerun may cure it. err may be nil.
+func (a *adviser) noteOutage(err error) {
+	if state.IsOutage(err) {
+		a.outage = err
+	}
 }
 
 // advisers returns one adviser for each account and region that has a plan. pending means that the

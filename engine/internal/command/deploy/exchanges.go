@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -17,8 +18,8 @@ import (
 // checkData runs the data-loss checks that span stacks, such as for a table that one stack removes
 // and another creates empty. It checks the stack plans (proposals) for which selected is true, and
 // returns the refused ones. pending means that the moves in the mapping file have not been saved to
-// state yet.
-func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*proposal, pending bool, selected func(*proposal) bool) (refused []*proposal) {
+// state yet. outage is the error of a read that may have hidden a reason to refuse.
+func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*proposal, pending bool, selected func(*proposal) bool) (refused []*proposal, outage error) {
 	for _, a := range advisers(stacks, proposals, pending) {
 		var pairing *planner.Pairing
 		for _, p := range a.proposals {
@@ -38,8 +39,9 @@ func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*pr
 			}
 		}
 		a.markDataEffects(ctx, selected)
+		outage = cmp.Or(outage, a.outage)
 	}
-	return refused
+	return refused, outage
 }
 
 func (a *adviser) markDataEffects(ctx context.Context, selected func(*proposal) bool) {
@@ -118,7 +120,8 @@ func (v *preview) awaitsOthers(t *app.Target) bool {
 // failOnRefusal is set, a failed check changes the run's outcome in res. checkData then reports the
 // results of the stacks that waited for these checks.
 func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run.Locked, res *result.Run) {
-	for _, p := range checkData(ctx, stacks, v.proposals, true, everyProposal) {
+	refused, _ := checkData(ctx, stacks, v.proposals, true, everyProposal) // the deploy checks again
+	for _, p := range refused {
 		if v.failOnRefusal {
 			hidesError := p.err != nil && !run.Is[planner.PredictedRefusal](p.err)
 			p.err = p.planned.PredictRefusal()
@@ -152,10 +155,13 @@ func (g *gate) checkData(ctx context.Context, p *proposal) error {
 	g.mu.Lock()
 	proposals := maps.Clone(g.proposals)
 	g.mu.Unlock()
-	checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p })
+	_, outage := checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p })
 	if p.refused() {
 		return nil
 	}
-	// A cancelled check refuses nothing, which must not count as a pass.
-	return ctx.Err()
+	// A check that is cancelled or cannot read refuses nothing, which must not count as a pass.
+	if ctx.Err() != nil || disposable(p.stack.target) {
+		return ctx.Err()
+	}
+	return run.Optional.Unchecked(p.stack.report.Warn, "whether the app switches to an empty data store", outage)
 }

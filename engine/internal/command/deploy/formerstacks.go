@@ -19,6 +19,7 @@ func (a *adviser) formerStacks(ctx context.Context, p *proposal) []state.Ref {
 		return nil
 	}
 	former, err := a.account.FormerStacks(ctx, p.stack.target)
+	a.noteOutage(err)
 	if err != nil && ctx.Err() == nil {
 		a.account.Env.WarnOfOmission("renamed stacks were not looked for: %v", err)
 	}
@@ -62,6 +63,7 @@ func (a *adviser) checkLeftRegions(ctx context.Context, p *proposal) (refused bo
 	for _, ref := range slices.DeleteFunc(a.formerStacks(ctx, p), func(ref state.Ref) bool { return ref.Region == a.region }) {
 		records := move.Records{}
 		for name, err := range records.Gather(ctx, a.account.StateReader(ref.Region, false), []string{ref.Stack}) {
+			a.noteOutage(err)
 			a.account.Env.WarnOfOmission("a new stack was not compared with stack %s in %s: %v", name, ref.Region, err)
 		}
 		rowAt := func(at plan.Location) *state.Resource { return records[at.Stack].Row(at.LogicalID) }

@@ -99,7 +99,9 @@ func (a *adviser) findOutside(ctx context.Context) map[string]*outsideStack {
 // stateOf returns the state of a top-level stack and its nested stacks, omitting any that cannot be
 // read.
 func (a *adviser) stateOf(ctx context.Context, name string) move.Records {
-	a.records.Gather(ctx, a.read, []string{name})
+	for _, err := range a.records.Gather(ctx, a.read, []string{name}) {
+		a.noteOutage(err)
+	}
 	records := maps.Clone(a.records)
 	maps.DeleteFunc(records, func(stack string, r *state.Record) bool {
 		return r == nil || plan.Location{Stack: stack}.TopStack() != name

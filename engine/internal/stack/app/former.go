@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -39,7 +40,7 @@ func (a *AccountStacks) ListBesideOthers(ctx context.Context) ([]state.Ref, erro
 }
 
 // readUndeclared reads the deployment records of the account's top-level stacks that the app lacks. It omits
-// those that no workflow has deployed.
+// those that no workflow has deployed. After an outage, it returns the others with the error.
 func (a *AccountStacks) readUndeclared(ctx context.Context) ([]run.StackStatus, error) {
 	refs, err := a.ListBesideOthers(ctx)
 	if err != nil || refs == nil {
@@ -58,9 +59,11 @@ func (a *AccountStacks) readUndeclared(ctx context.Context) ([]run.StackStatus, 
 		all[i].Deployments, all[i].Unread = a.Store.Stack(ref.Stack, ref.Region).ReadDeployments(ctx)
 	})
 	for _, status := range all {
-		if status.Unread != nil {
+		if state.IsOutage(status.Unread) {
+			err = status.Unread
+		} else if status.Unread != nil {
 			a.Env.WarnOfOmission("a new stack was not compared with stack %s: %v", status.Stack, status.Unread)
 		}
 	}
-	return slices.DeleteFunc(all, func(status run.StackStatus) bool { return status.Deployments.LatestCommit() == nil }), ctx.Err()
+	return slices.DeleteFunc(all, func(status run.StackStatus) bool { return status.Deployments.LatestCommit() == nil }), cmp.Or(ctx.Err(), err)
 }

@@ -26,7 +26,7 @@ type collider struct {
 	typ   string
 	props func(variant) properties
 	reads []string // the operations that can reveal an existing one
-	// optionalRead is an operation whose denial does not stop the create, as the test of Guard.Unchecked lists.
+	// optionalRead is an operation whose denial does not stop the create.
 	optionalRead string
 	host         string // the property that names what it is attached to
 }

@@ -201,6 +201,22 @@ func TestOutageInAnotherAccountStopsADestroy(t *testing.T) {
 	}
 }
 
+func TestOutageInAnotherAccountStopsADeploysDelete(t *testing.T) {
+	t.Parallel()
+	e, o := newOrganization(t)
+	web := func(resources string) engine.DeployOptions {
+		return enginetest.DeployAll(t, appOf(t, accountStack{id: "Web", name: "Web", account: ours, resources: resources}))
+	}
+	wantRun(t, enginetest.Must(e.Deploy(t.Context(), web(enginetest.Topic+`}, "Outputs": {"Arn": {"Value": {"Ref": "Made"}}`))), result.Success)
+	// The role of one account's job need not read the other accounts, so a denial only warns.
+	for deletes, fault := range []sandbox.Fault{unavailable("ListObjectsV2", ""), deniedRead("ListObjectsV2", "")} {
+		id := o.theirs.AddFault(fault)
+		enginetest.Must(engine.New(o.config(t)).Deploy(t.Context(), web(enginetest.NoResource)))
+		wantRequests(t, o.ours, "DeleteTopic", deletes)
+		o.theirs.RemoveFault(id)
+	}
+}
+
 func TestOutageStopsTheResumeOfATableThatMayHaveBeenRecreated(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Table"))

@@ -147,6 +147,23 @@ func TestGCDeletesOnlyUnreferencedAssets(t *testing.T) {
 		})
 	}
 
+	t.Run("an outage of the search for missing state stops it, and a denial does not", func(t *testing.T) {
+		const record = "cdkd/E/us-east-1/deployed.json"
+		_, cloud, left := setup(t)
+		cloud.S3.PutObject(enginetest.Bucket, record, []byte(`{}`))
+		config := enginetest.ConfigOn(t, cloud)
+		config.CheckStack = func(engine.StackStatus) ([]error, error) { return nil, nil }
+		outage := cloud.AddFault(unavailable("GetObject", record))
+		if _, err := engine.New(config).GC(t.Context(), old); err == nil || !slices.Equal(left(), all) {
+			t.Errorf("after an outage: error %v, remaining assets %q", err, left())
+		}
+		cloud.RemoveFault(outage)
+		cloud.AddFault(deniedRead("GetObject", record))
+		if _, err := engine.New(config).GC(t.Context(), old); err != nil || !slices.Equal(left(), named) {
+			t.Errorf("after a denial: error %v, remaining assets %q", err, left())
+		}
+	})
+
 	t.Run("deletes in batches of 1,000", func(t *testing.T) {
 		e, cloud, _ := setup(t)
 		for i := range 2001 {

@@ -68,6 +68,15 @@ func TestOnlyAStackPolicyThatAllowsEveryUpdatePassesAMigration(t *testing.T) {
 	}
 }
 
+func TestOutageOfTheStackPolicyBlocksAMigration(t *testing.T) {
+	t.Parallel()
+	f := protectedByStackPolicy(t)
+	f.AWS.AddFault(unavailable("GetStackPolicy", ""))
+	if _, err := f.Import(); err == nil || !strings.Contains(err.Error(), "read the stack policy") || f.Keys() != nil {
+		t.Errorf("got %v and the objects %q; want a failure that changes nothing", err, f.Keys())
+	}
+}
+
 func TestMigrationWarnsIfItMayNotReadTheStackPolicy(t *testing.T) {
 	t.Parallel()
 	f := protectedByStackPolicy(t)

@@ -63,6 +63,8 @@ func TestGuardWhoseReadFailsStopsOrWarns(t *testing.T) {
 			says: "could not use the stack registry for stack S in us-east-1"},
 		"other prefixes, denied": {faults: []sandbox.Fault{failing("s3", "", "_cdkd-registry/", 403, "AccessDenied"), failing("s3", "", "delimiter=", 403, "AccessDenied")},
 			says: "could not check other state prefixes"},
+		"other prefixes, 500": {faults: []sandbox.Fault{failing("s3", "", "_cdkd-registry/", 403, "AccessDenied"), failing("s3", "", "delimiter=", 500, "InternalError")},
+			stops: true, says: "InternalError"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -7,7 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/internal/provider/awssdk"
-	"github.com/org/cdkd-action/internal/testutil/collision"
+	awscollision "github.com/org/cdkd-action/internal/testutil/collision"
 )
 
 // A subscription's create returns an identical subscription that already exists.
@@ -64,10 +64,10 @@ var colliders = map[string]collider{
 }
 
 func TestCollidersHaveEveryKindOfCollision(t *testing.T) {
-	simulated := map[collision.Kind]bool{}
+	simulated := map[awscollision.Kind]bool{}
 	for _, res := range awssdk.Resources() {
 		declared := slices.ContainsFunc(slices.Collect(maps.Values(colliders)), func(c collider) bool { return c.typ == res.Type })
-		kind := collision.Of(res.Type)
+		kind := awscollision.Of(res.Type)
 		simulated[kind] = simulated[kind] || declared
 	}
 	for kind, ok := range simulated {

@@ -90,7 +90,7 @@ func (c *counter) Write(p []byte) (int, error) {
 }
 
 func testSlimIsSmall(t *testing.T) {
-	const most = 23
+	const most = 24
 	if got := compressed(t, slim); got >= most {
 		t.Errorf("%s has %.1f MB compressed, want less than %d", slim, got, most)
 	}

@@ -399,12 +399,35 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want faultFreeResult) bo
 		}
 	}
 	if s.name != "destroy" {
-		cmd, out := w.command([]string{"diff", "--app", s.app(), "--fail"})
-		if err := cmd.Run(); err != nil {
-			w.t.Errorf("diff: %v; want no changes\n%s", err, out)
-		}
+		w.wantEmptyPlan(s.app(), d)
 	}
 	return !w.t.Failed()
+}
+
+// onlyUnconfirmedCreate matches a plan whose only change is the cleanup of one unconfirmed create.
+var onlyUnconfirmedCreate = regexp.MustCompile(`\[pending: only if an earlier run created it]\n0 to create, 0 to update, 1 to delete\n`)
+
+// wantEmptyPlan checks that diff shows no changes. After a short outage, a create whose request was
+// dropped may still reach AWS. It stays in the plan until a deploy that runs two minutes later.
+func (w *crashWorld) wantEmptyPlan(app string, d disturbance) {
+	w.t.Helper()
+	diff := []string{"diff", "--app", app, "--fail"}
+	cmd, out := w.command(diff)
+	switch err := cmd.Run(); {
+	case err == nil:
+	case d.ends > 0 && onlyUnconfirmedCreate.MatchString(out.String()):
+		past := time.Now().Add(-3 * time.Minute).UnixMilli()
+		w.edit("cdkd/Crash/us-east-1/create-tokens.json", func(ledger map[string]any) {
+			for _, v := range ledger["sent"].(map[string]any) {
+				entry := v.(map[string]any)
+				entry["firstSentAt"], entry["failedAt"] = past, past
+			}
+		})
+		w.must([]string{"deploy", "--app", app})
+		w.must(diff)
+	default:
+		w.t.Errorf("diff: %v; want no changes\n%s", err, out)
+	}
 }
 
 // expired reports whether a lock has expired. A killed run's expired lock is harmless if no work

@@ -28,7 +28,7 @@ for (const name of ['Dev', 'Prod']) {
 `
 
 // testInit takes a new app from init to a reviewed deploy without editing a generated
-// file. The CDK is real; only npm ci is replaced, by a link to installed modules.
+// workflow. The CDK is real; only npm ci is replaced, by a link to installed modules.
 func testInit(t *testing.T) {
 	w := newWorkflows(t)
 	w.useRealCDK(t)
@@ -40,7 +40,7 @@ func testInit(t *testing.T) {
 
 	repo := newCheckout(t, filepath.Join(w.home, "app"))
 	repo.commitAll(t, "Add the app")
-	w.initialize(t, repo)
+	w.initializeForPushes(t, repo) // without an assembly, init holds back an app that declares Stages
 	repo.commitAll(t, "Add the workflows")
 
 	w.hub.Open(repository, 7, pullHead)

@@ -28,7 +28,7 @@ func TestEmulatorAddsDefaultValuesRecordedFromAWS(t *testing.T) {
 	if recordings.complete(typ, model); fmt.Sprint(model) != "map[Addresses:[b] Description:]" {
 		t.Errorf("the model with recorded defaults is %v; want Addresses unchanged and an empty Description", model)
 	}
-	if got := registry.check(typ.Name, model); !strings.HasPrefix(got, "#/Description: ") {
+	if got := registry.check(typ, model); !strings.HasPrefix(got, "#/Description: ") {
 		t.Errorf("got the violations %q", got)
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/org/cdkd-action/internal/cfn/schema"
 )
 
 // A Registry has complete resource schemas, including constraints such as minLength that the
@@ -59,12 +61,12 @@ type constraint struct {
 // check returns the schema violations in model, or "". It checks required properties at every
 // depth, minimum list sizes, and whether empty strings are allowed. Other strings are not checked,
 // because IDs that the sandbox invents may not match the schema's patterns.
-func (r *Registry) check(typeName string, model map[string]any) string {
-	if r == nil || r.hashes[typeName] == "" {
+func (r *Registry) check(t *schema.Type, model map[string]any) string {
+	if r == nil || r.hashes[t.Name] == "" {
 		return ""
 	}
 	var root constraint
-	body, err := fs.ReadFile(r.files, "resources/"+r.hashes[typeName]+".json")
+	body, err := fs.ReadFile(r.files, "resources/"+r.hashes[t.Name]+".json")
 	if err == nil {
 		err = json.Unmarshal(body, &root)
 	}
@@ -72,6 +74,10 @@ func (r *Registry) check(typeName string, model map[string]any) string {
 	// does not fit the constraint struct, which is harmless.
 	if root.Properties == nil {
 		return fmt.Sprintf("unreadable schema: %v", err)
+	}
+	// The sandbox invents the read-only values of the embedded schema, which may be the newer one.
+	for _, at := range t.ReadOnly {
+		root.ReadOnlyProperties = append(root.ReadOnlyProperties, "/properties/"+at)
 	}
 	return strings.Join(root.violations(&root, "#", model), "\n")
 }

@@ -83,7 +83,7 @@ func (s *Server) update(region string, t *schema.Type, in *input) (any, error) {
 		if s.resources[at] == nil {
 			return missing(t, in.Identifier)
 		}
-		if invalid := cmp.Or(check(t, model), s.registry.check(t.Name, model)); invalid != "" {
+		if invalid := cmp.Or(check(t, model), s.registry.check(t, model)); invalid != "" {
 			return &handlerError{code: "InvalidRequest", message: "Model validation failed (" + invalid + ")"}
 		}
 		if refused := s.refuseUpdate(t.Name, model); refused != nil {

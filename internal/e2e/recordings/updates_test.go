@@ -99,6 +99,10 @@ func edit(typ *schema.Type, declared *value.Object) *value.Object {
 	if typ.Name == "AWS::EC2::Volume" {
 		fixed = append(fixed, "AvailabilityZone", "Encrypted")
 	}
+	// CloudFormation replaces the group, although the schema does not say so (cdkd issue 9049).
+	if typ.Name == "AWS::WAFv2::RuleGroup" {
+		fixed = append(fixed, "Capacity")
+	}
 	var change func(path string, v any) any
 	change = func(path string, v any) any {
 		if slices.Contains(fixed, path) {

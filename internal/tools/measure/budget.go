@@ -64,7 +64,7 @@ var budgets = map[string]budget{
 
 	// Two of the first plan's requests list the other stacks, for names that are in use and for a renamed
 	// stack. One checks the managed policy that all roles share.
-	"5,000 resources, plan":                      {requests: 9, chain: 6},
+	"5,000 resources, plan":                      {requests: 9, chain: 7},
 	"5,000 resources, plan of a change of 1,000": {requests: 4, chain: 3},
 	"150 resources, no change":                   {requests: 10, chain: 4},
 

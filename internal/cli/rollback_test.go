@@ -63,6 +63,9 @@ var mixed = []change{
 	{"C7", "AWS::SQS::Queue", "sqs", nil, props("QueueName", "rb-C7-q"), map[string]any{"DeletionPolicy": "RetainExceptOnCreate", "DependsOn": []string{"U2"}}},
 }
 
+// consent lets a deploy replace and delete the queues and log groups, which are data stores.
+const consent = "--force-stateful-recreation=true"
+
 func props(pairs ...any) map[string]any {
 	m := map[string]any{}
 	for i := 0; i < len(pairs); i += 2 {
@@ -87,7 +90,7 @@ func TestRollbackRestoresEachResourceOrReportsItAsNotRolledBack(t *testing.T) {
 				w := *w
 				w.t = t
 				fault := w.aws.AddFault(sandbox.Fault{Service: c.service, Mentions: "rb-" + c.id + "-", Status: 403, Code: "AccessDenied", Message: "as the test wants it"})
-				args := []string{"deploy", "--app", "after", "--json"}
+				args := []string{"deploy", "--app", "after", "--json", consent}
 				if byHand {
 					args = append(args, "--rollback=false")
 				}
@@ -98,8 +101,8 @@ func TestRollbackRestoresEachResourceOrReportsItAsNotRolledBack(t *testing.T) {
 				if c.after == nil {
 					want = 2
 				}
-				if code != want {
-					t.Fatalf("deploy exited with %d, want %d\n%s", code, want, out)
+				if code != want || !bytes.Contains(out, []byte("as the test wants it")) {
+					t.Fatalf("deploy exited with %d, want %d and the injected error\n%s", code, want, out)
 				}
 				if c.after == nil {
 					if left := w.left(out); !slices.Contains(left, c.id) {
@@ -206,7 +209,7 @@ func (w *mixedWorld) run(args ...string) (int, []byte) {
 
 func (w *mixedWorld) deploy(app string) {
 	w.t.Helper()
-	if code, out := w.run("deploy", "--app", app); code != 0 {
+	if code, out := w.run("deploy", "--app", app, consent); code != 0 {
 		w.t.Fatalf("deploy of %s ended with %d; want 0:\n%s", app, code, out)
 	}
 }

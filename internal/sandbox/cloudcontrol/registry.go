@@ -79,6 +79,11 @@ func (r *Registry) check(t *schema.Type, model map[string]any) string {
 	for _, at := range t.ReadOnly {
 		root.ReadOnlyProperties = append(root.ReadOnlyProperties, "/properties/"+at)
 	}
+	// Neither a read nor a patch can supply these. cfn-lint requires two of a Cloud9 environment, whose
+	// updates succeed on AWS (cdkd issue 8040).
+	root.Required = slices.DeleteFunc(root.Required, func(name string) bool {
+		return slices.Contains(t.WriteOnly, name) && slices.Contains(t.CreateOnly, name)
+	})
 	return strings.Join(root.violations(&root, "#", model), "\n")
 }
 

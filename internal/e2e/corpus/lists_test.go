@@ -134,6 +134,7 @@ var undeployed = map[string]string{
 	"ex-s3-object-lambda":                                                           acl,
 	"lajos-deploy-lambda-from-docker-image":                                         images,
 	"lajos-deploy-lambda-from-s3":                                                   content,
+	"oc-aws-elasticache-elasticache-serverless-cache":                               motoServerless,
 	"oc-aws-redshiftserverless-redshift-serverless-namespace-workgroup":             motoFunction,
 	"sc-aws-apigateway-iot-apiiot-overrideParams":                                   motoStageKeys,
 	"sc-aws-cloudfront-oai-s3-cftoais3-custom-headers":                              motoIdentity,
@@ -200,6 +201,7 @@ const (
 	motoFiles       = "moto has no backup policies and no protection of file systems"
 	motoForgets     = "moto drops what it was sent: a route to a prefix list, the retries of an alias"
 	motoCaches      = "moto deletes no caches or their subnet groups, and gives Memcached no endpoint"
+	motoServerless  = "moto has no serverless caches, whose delete with a snapshot goes to ElastiCache"
 	motoOrigins     = "moto does not know a distribution's origin groups"
 	motoServers     = "moto answers 500 to DeleteResourceServer"
 	motoSearch      = "moto has no delivery streams to OpenSearch"

@@ -123,6 +123,22 @@ def one_route_table():
     kind.associate_route_table = wrapped
 
 
+def drop_subnet_associations():
+    """moto keeps a deleted subnet's association, so that its route table cannot be deleted. EC2 removes it."""
+    kind = importlib.import_module("moto.ec2.models.subnets").SubnetBackend
+    original = kind.delete_subnet
+
+    def wrapped(self, subnet_id):
+        subnet = original(self, subnet_id)
+        for table in list(self.route_tables.values()):
+            for association, target in list(table._associations.items()):
+                if target == subnet_id:
+                    del table._associations[association]
+        return subnet
+
+    kind.delete_subnet = wrapped
+
+
 def free_addresses():
     """moto's NAT gateway keeps its Elastic IP when it is deleted."""
     kind = importlib.import_module("moto.ec2.models.nat_gateways").NatGatewayBackend
@@ -344,6 +360,7 @@ def backend_app(service):
         streams_again()
     if service == "ec2":
         one_route_table()
+        drop_subnet_associations()
         free_addresses()
         fast_ec2_ids()
     if service == "kms":

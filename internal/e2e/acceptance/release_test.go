@@ -54,7 +54,8 @@ func TestAppDeploysUpdatesAndDestroysAcrossTwoAccounts(t *testing.T) {
 	// survive, because Prod/Api still uses it.
 	app = Assembly(t, "jobsName=jobs")
 	const consent = "--force-stateful-recreation=JobsDF1CC2D4"
-	c.Prod.AddFault(sandbox.Fault{Action: "UpdateFunctionConfiguration", Count: 1, Code: "InvalidParameterValueException"})
+	// Beside a changed role, a deploy retries most other errors.
+	c.Prod.AddFault(sandbox.Fault{Action: "UpdateFunctionConfiguration", Count: 1, Code: "InvalidParameterValueException", Message: "1 validation error detected"})
 	run(1, "deploy", app, consent)
 	if got := c.Prod.Parameter(Region, "/Prod/jobs"); got != old {
 		t.Errorf("Prod/Api was not rolled back: it has the queue %s", got)

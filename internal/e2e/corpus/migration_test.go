@@ -63,7 +63,7 @@ var publicAttributes = regexp.MustCompile(`--public-attributes '([^']+)'`)
 // migrate imports an app from CloudFormation and exports it again. It returns the error if a dry
 // run refuses the app.
 func (l *lab) migrate(t *testing.T, e entry) error {
-	ctx, cancel := context.WithTimeout(retry.Faster(t.Context(), 1000), 10*time.Minute)
+	ctx, cancel := context.WithTimeout(retry.Faster(t.Context(), 100), 10*time.Minute)
 	defer cancel()
 	deploy, created := l.startInCloudFormation(t, ctx, e)
 

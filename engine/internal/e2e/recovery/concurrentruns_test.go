@@ -163,10 +163,12 @@ func (a *interleaving) engine(who, bucket string, client aws.HTTPClient) *engine
 }
 
 func (a *interleaving) deploy(e *engine.Engine, app string) *result.Stack {
-	run, err := e.Deploy(a.t.Context(), engine.DeployOptions{
+	options := engine.DeployOptions{
 		Selection:       engine.Selection{Assembly: filepath.Join(a.apps, app), Selection: assembly.Selection{All: true}},
 		ResourceTimeout: 2 * time.Hour, Concurrency: 10, StackConcurrency: 1,
-	})
+	}
+	options.LoseData = []string{"true"} // the apps remove identity pools, which are data stores
+	run, err := e.Deploy(a.t.Context(), options)
 	if len(run.Stacks) == 1 {
 		return run.Stacks[0]
 	}

@@ -84,6 +84,7 @@ func (e *LoadedEdit) read(ctx context.Context, queue []string) (Records, error) 
 		}
 		if names != nil {
 			queue = append(queue, e.App.neededForRenames(records)...)
+			queue = append(queue, e.App.neededForSourceRenames(records)...)
 		}
 	}
 	return records, nil

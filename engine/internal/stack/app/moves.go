@@ -34,6 +34,7 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 			return err
 		}
 		regional.Renames = mapping.Renames(account, region, regional.Selected...)
+		regional.SourceRenames = mapping.Renames(account, region, regional.UnselectedSources()...)
 		var interrupted []string
 		for _, s := range recorded {
 			for _, m := range move.Interrupted(s.Stack, s.Record) {

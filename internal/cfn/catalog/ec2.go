@@ -137,6 +137,10 @@ func init() {
 			Parent:               "GroupId",
 			DisplacesDefaultRule: true,
 			Part:                 true,
+			SearchProperties: []string{
+				"GroupId", "IpProtocol", "FromPort", "ToPort",
+				"CidrIp", "CidrIpv6", "DestinationPrefixListId", "DestinationSecurityGroupId",
+			},
 			Removals: Removals{
 				"Description": cleared(cdkd(8040)),
 			},
@@ -148,6 +152,10 @@ func init() {
 			RefAttribute: "Id",
 			IDScope:      []string{"CidrIp", "CidrIpv6", "SourcePrefixListId", "SourceSecurityGroupId", "SourceSecurityGroupName"},
 			Part:         true,
+			SearchProperties: []string{
+				"GroupId", "GroupName", "IpProtocol", "FromPort", "ToPort", "CidrIp", "CidrIpv6",
+				"SourcePrefixListId", "SourceSecurityGroupId", "SourceSecurityGroupName", "SourceSecurityGroupOwnerId",
+			},
 			Removals: Removals{
 				"Description": cleared(cdkd(8040)),
 			},
@@ -171,16 +179,18 @@ func init() {
 			Replacement: Replacement{Always: []string{"VpcId", "CidrBlock", "AvailabilityZone"}},
 		},
 		"AWS::EC2::SubnetNetworkAclAssociation": {
-			Parent: "SubnetId",
-			Keys:   []Key{{Property: "SubnetId", BlocksReplacement: true}},
-			Part:   true,
+			Parent:           "SubnetId",
+			Keys:             []Key{{Property: "SubnetId", BlocksReplacement: true}},
+			Part:             true,
+			SearchProperties: []string{"SubnetId", "NetworkAclId"},
 		},
 		"AWS::EC2::SubnetRouteTableAssociation": {
 			DeletedAfter: afterDraining,
 
-			Slot:    Slot{ID: []string{"SubnetId"}},
-			Part:    true,
-			Routing: true,
+			Slot:             Slot{ID: []string{"SubnetId"}},
+			Part:             true,
+			Routing:          true,
+			SearchProperties: []string{"SubnetId", "RouteTableId"},
 		},
 		"AWS::EC2::VPC": {
 			IDAttribute:        "VpcId",
@@ -224,6 +234,7 @@ func init() {
 			Keys:                []Key{{Property: "InternetGatewayId", BlocksReplacement: true}, {Property: "VpnGatewayId", BlocksReplacement: true}},
 			ExclusiveAttachment: true,
 			Part:                true,
+			SearchProperties:    []string{"VpcId", "InternetGatewayId", "VpnGatewayId"},
 			// A gateway cannot be detached while anything in the VPC has a public address.
 			DeletedAfter: []DeleteOrder{
 				after(cdkdDeleteOrders, "AWS::EC2::NatGateway"),

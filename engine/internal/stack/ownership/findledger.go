@@ -217,8 +217,8 @@ func (f *Finder) findByNameAndTag(ctx context.Context, driver *provider.Driver, 
 
 // findByKey searches by the identifying properties that a create was sent with, such as a route's
 // table and destination. A match counts as the create's result only if the stack owns the parent
-// resource. If the stack does not own the parent, the match may be a resource that is now declared
-// in some other way.
+// resource and the create is known to have been sent. Otherwise the match may be a resource that is
+// now declared in some other way.
 func (f *Finder) findByKey(ctx context.Context, driver *provider.Driver, c rebuiltCreate) (Verdict, error) {
 	v, err := f.match(ctx, driver, c.req, f.entryWindow(ctx, c.entry))
 	if v.Status != Ours {
@@ -230,7 +230,7 @@ func (f *Finder) findByKey(ctx context.Context, driver *provider.Driver, c rebui
 	switch _, complete, err := f.managedRows(ctx); {
 	case err != nil:
 		return Verdict{}, err
-	case f.accountsFor(c.req, v.PhysicalID), complete && f.ownsParent(c.req, driver.Resource().Parent):
+	case f.accountsFor(c.req, v.PhysicalID), complete && c.exact && f.ownsParent(c.req, driver.Resource().Parent):
 		return v, nil
 	case complete:
 		return Verdict{Candidate: v.PhysicalID}, unproven(v.PhysicalID)

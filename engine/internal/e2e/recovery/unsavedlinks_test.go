@@ -1,0 +1,76 @@
+package recovery_test
+
+import (
+	"testing"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+const linkedNetwork = `
+	"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}},
+	"Gateway": {"Type": "AWS::EC2::InternetGateway"},
+	"Subnet": {"Type": "AWS::EC2::Subnet", "Properties": {"VpcId": {"Ref": "Vpc"}, "CidrBlock": "10.0.0.0/24"}},
+	"Table": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}},
+	"Acl": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}},
+	"Front": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"VpcId": {"Ref": "Vpc"}, "GroupDescription": "front"}},
+	"Back": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"VpcId": {"Ref": "Vpc"}, "GroupDescription": "back"}}`
+
+// Each of these links has neither a name nor a tag, and blocks the delete of a resource above.
+const networkLinks = `
+	"Attachment": {"Type": "AWS::EC2::VPCGatewayAttachment", "Properties": {"VpcId": {"Ref": "Vpc"}, "InternetGatewayId": {"Ref": "Gateway"}}},
+	"Routing": {"Type": "AWS::EC2::SubnetRouteTableAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "RouteTableId": {"Ref": "Table"}}},
+	"Filtering": {"Type": "AWS::EC2::SubnetNetworkAclAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "NetworkAclId": {"Ref": "Acl"}}},
+	"Out": {"Type": "AWS::EC2::SecurityGroupEgress", "Properties": {"GroupId": {"Fn::GetAtt": ["Front", "GroupId"]},
+		"DestinationSecurityGroupId": {"Fn::GetAtt": ["Back", "GroupId"]}, "IpProtocol": "tcp", "FromPort": 80, "ToPort": 80}},
+	"In": {"Type": "AWS::EC2::SecurityGroupIngress", "DependsOn": ["Attachment", "Routing", "Filtering", "Out"], "Properties": {
+		"GroupId": {"Fn::GetAtt": ["Back", "GroupId"]}, "SourceSecurityGroupId": {"Fn::GetAtt": ["Front", "GroupId"]},
+		"IpProtocol": "tcp", "FromPort": 80, "ToPort": 80}}`
+
+// killLinks kills a deploy after its last create, and discards all that it saved after it recorded
+// its plan in the create-token ledger.
+func killLinks(t *testing.T, deployed ...string) *enginetest.Stack {
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(append(deployed, enginetest.QueueA)...)
+	s.Want(s.Process().Deploy(), result.Success)
+	before := s.Object(enginetest.SlowKey + "state.json")
+	s.Declare(enginetest.QueueA, linkedNetwork, networkLinks)
+	s.KillAfter("AuthorizeSecurityGroupIngress", s.Process().Deploy, `"In@properties"`)
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"state.json", []byte(before))
+
+	ledger := enginetest.Must(value.ParseObject([]byte(s.Object(enginetest.SlowKey + "create-tokens.json"))))
+	sent := ledger.Object("sent")
+	for _, link := range []string{"Attachment", "Routing", "Filtering", "Out", "In"} {
+		if !sent.Has(link + "@properties") {
+			t.Fatalf("the ledger lacks the properties of %s: %s", link, value.JSON(ledger))
+		}
+		sent.Delete(link + "@properties")
+	}
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"create-tokens.json", []byte(value.JSON(ledger)))
+	expireLock(s)
+	s.ClearLog()
+	return s
+}
+
+func TestDestroyRemovesUnsavedLinksThatBlockOtherDeletes(t *testing.T) {
+	t.Parallel()
+	s := killLinks(t)
+	s.Declare(enginetest.QueueA)
+	s.Want(s.Process().Destroy(), result.Success)
+	s.WantOnce("DetachInternetGateway", "DisassociateRouteTable", "ReplaceNetworkAclAssociation",
+		"RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress", "DeleteVpc")
+}
+
+// The ledger does not show that these creates were sent, so someone else may have made the links.
+func TestUnsavedLinksBetweenResourcesThatStayAreKept(t *testing.T) {
+	t.Parallel()
+	s := killLinks(t, linkedNetwork)
+	s.Declare(enginetest.QueueA, linkedNetwork)
+	s.Want(s.Process().Deploy(), result.NoChange)
+	for _, action := range []string{"DetachInternetGateway", "DisassociateRouteTable", "ReplaceNetworkAclAssociation", "RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress"} {
+		if s.CountRequests(action) > 0 {
+			t.Errorf("want no %s\n%s", action, &s.Output)
+		}
+	}
+}

@@ -210,7 +210,11 @@ func (s *batchWriter[D]) write(next D) error {
 	if next.empty() && s.etag == Absent && len(s.unanswered) == 0 {
 		return nil // nothing to delete
 	}
-	etag, err := s.send(next, body, s.etag)
+	var etag ETag
+	err = routine.Try(func() (err error) { // a panic loses the response too
+		etag, err = s.send(next, body, s.etag)
+		return err
+	})
 	if isConflict(err) && (len(s.unanswered) > 0 || s.mayBeGone) {
 		found, e, readErr := s.store.get(s.writing, s.key)
 		switch {

@@ -12,7 +12,7 @@ var apiSpellings = map[leaf]string{
 }
 
 // fixedDefaults are defaults of create-only properties. Declaring or dropping one changes nothing.
-var fixedDefaults = []leaf{{".EventBusName", "default"}, {".Path", "/"}}
+var fixedDefaults = []leaf{{".EventBusName", "default"}, {".LogGroupClass", "STANDARD"}, {".Path", "/"}}
 
 // inRequest returns the text that a request has if it sends a value.
 func (l leaf) inRequest() string {

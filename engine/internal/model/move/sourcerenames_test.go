@@ -21,7 +21,7 @@ func TestEntryFindsItsSourceUnderAFormerStackName(t *testing.T) {
 		{"the same entry under both names", "Old.X", "A.Y", "Old.X>A.Y New.X>A.Y", "[A.Y=Old.X] []"},
 		{"applied earlier, so the former stack is not read", "A.Y Old.X", "A.Y", "New.X>A.Y", "[A.Y=A.Y] []"},
 		{"the app has the old name", "Old.X", "A.Y Old.X", "New.X>A.Y", "created instead of moved"},
-		{"the new name has other resources", "Old.X New.Z", "A.Y", "New.X>A.Y", "created instead of moved"},
+		{"the new name has other resources", "Old.X New.Role", "A.Y", "New.X>A.Y", "created instead of moved"},
 		{"the source is still declared", "Old.X", "A.Y New.X", "New.X>A.Y", "created instead of moved"},
 		{"unselected destination", "Old.X Old.Z", "A.Y B.Z", "New.X>A.Y New.Z>B.Z", "[A.Y=Old.X Old.Z=Old.Z] []"},
 	} {

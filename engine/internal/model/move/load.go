@@ -44,6 +44,10 @@ func Load(ctx context.Context, store *state.Store, app App, extra []string) (*Lo
 	if err := e.checkVacant(ctx); err != nil {
 		return nil, err
 	}
+	view := func(ctx context.Context, stack string) (*state.Record, error) { return e.stack(stack).View(ctx) }
+	if err := e.checkFormerNames(ctx, app, view); err != nil {
+		return nil, err
+	}
 	err = readEach(e.Locks(), func(_ int, name string) error {
 		return cmp.Or(e.stack(name).Own(e.After[name]), e.checkIdle(ctx, name, records[name]))
 	})
@@ -84,7 +88,6 @@ func (e *LoadedEdit) read(ctx context.Context, queue []string) (Records, error) 
 		}
 		if names != nil {
 			queue = append(queue, e.App.neededForRenames(records)...)
-			queue = append(queue, e.App.neededForSourceRenames(records)...)
 		}
 	}
 	return records, nil

@@ -41,10 +41,9 @@ type App struct {
 	Selected  []string                             // the selected top-level stacks
 	Elsewhere []string                             // top-level stacks that the app has only in other accounts or regions
 
-	SourceRenames Renames // those that lead to a stack of [App.UnselectedSources]; they are not applied
-
-	NestedID func(plan.Location) string                 // returns the physical ID of a nested stack
-	StackID  func(stack string, r *state.Record) string // returns AWS::StackId
+	NestedID  func(plan.Location) string                 // returns the physical ID of a nested stack
+	StackID   func(stack string, r *state.Record) string // returns AWS::StackId
+	RenamesTo func(stack string) Renames                 // returns the mapping file's renames that lead to any stack
 }
 
 // entries returns the entries that involve a selected stack. Chained entries (A to B, B to C) are
@@ -127,12 +126,17 @@ func Resolve(app App, records Records) (*Edit, error) {
 		case occupied && !slices.Contains(app.Mapping.chain(entry.From), entry.From):
 			continue // already moved, and a new resource reuses the old logical ID
 		}
-		if err := e.addMove(app, entry, row, entries); err != nil {
+		if app.supersedes(entry, row, entries) {
+			e.Warnings = append(e.Warnings, fmt.Sprintf("the mapping entry for %s is ignored: %s is a new revision of this %s, not a rename. Remove the entry", entry.From, entry.To, row.ResourceType))
+			continue
+		}
+		if err := e.check(app, entry, row); err != nil {
 			return nil, err
 		}
-	}
-	if err := e.moveFromFormerNames(app, entries); err != nil {
-		return nil, err
+		if err := e.addNestedStacks(app, entry, entry.To.Stack); err != nil {
+			return nil, err
+		}
+		e.started = append(e.started, plan.Move{From: entry.From, To: entry.To, Type: row.ResourceType, PhysicalID: row.PhysicalID})
 	}
 	e.moveOldRevisions(app)
 	if err := e.expandRenames(app, records); err != nil {
@@ -144,22 +148,6 @@ func Resolve(app App, records Records) (*Edit, error) {
 	e.completeRenames()
 	e.Moves = append(e.Moves, e.started...)
 	return e, e.checkAbsent(app, absent)
-}
-
-// addMove starts the move of row. entries holds all entries that involve a selected stack.
-func (e *Edit) addMove(app App, entry Entry, row *state.Resource, entries []Entry) error {
-	if app.supersedes(entry, row, entries) {
-		e.Warnings = append(e.Warnings, fmt.Sprintf("the mapping entry for %s is ignored: %s is a new revision of this %s, not a rename. Remove the entry", entry.From, entry.To, row.ResourceType))
-		return nil
-	}
-	if err := e.check(app, entry, row); err != nil {
-		return err
-	}
-	if err := e.addNestedStacks(app, entry, entry.To.Stack); err != nil {
-		return err
-	}
-	e.started = append(e.started, plan.Move{From: entry.From, To: entry.To, Type: row.ResourceType, PhysicalID: row.PhysicalID})
-	return nil
 }
 
 func (e *Edit) check(app App, entry Entry, row *state.Resource) error {

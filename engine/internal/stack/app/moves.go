@@ -34,7 +34,7 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 			return err
 		}
 		regional.Renames = mapping.Renames(account, region, regional.Selected...)
-		regional.SourceRenames = mapping.Renames(account, region, regional.UnselectedSources()...)
+		regional.RenamesTo = func(stack string) move.Renames { return mapping.Renames(account, region, stack) }
 		var interrupted []string
 		for _, s := range recorded {
 			for _, m := range move.Interrupted(s.Stack, s.Record) {
@@ -71,7 +71,7 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 }
 
 // MoveApp describes the app's stacks and resources in one region for package move. It leaves the
-// Mapping and Renames fields unset. LoadMoves must have been called.
+// fields from the mapping file unset. LoadMoves must have been called.
 func (a *AccountStacks) MoveApp(region string) move.App {
 	regional := move.App{
 		Region: region, Types: a.DeclaredTypes(a.account, region), Elsewhere: a.stacksElsewhere(a.account, region),

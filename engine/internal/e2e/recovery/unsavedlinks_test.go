@@ -1,6 +1,7 @@
 package recovery_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/org/cdkd-action/engine/internal/enginetest"
@@ -72,5 +73,24 @@ func TestUnsavedLinksBetweenResourcesThatStayAreKept(t *testing.T) {
 		if s.CountRequests(action) > 0 {
 			t.Errorf("want no %s\n%s", action, &s.Output)
 		}
+	}
+}
+
+func TestInlineRuleIsNotTakenForARuleThatWasNeverSent(t *testing.T) {
+	t.Parallel()
+	const rule = `"IpProtocol": "tcp", "FromPort": 80, "ToPort": 80, "CidrIp": "10.1.0.0/16"`
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(linkedNetwork)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(linkedNetwork, `
+		"First": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}},
+		"Second": {"Type": "AWS::EC2::SecurityGroup", "DependsOn": "First", "Properties": {"VpcId": {"Ref": "Vpc"}, "GroupDescription": "second"}},
+		"In": {"Type": "AWS::EC2::SecurityGroupIngress", "DependsOn": "Second", "Properties": {"GroupId": {"Fn::GetAtt": ["Back", "GroupId"]}, `+rule+`}}`)
+	s.KillAfter("CreateRouteTable", s.Process().Deploy, `"In"`)
+	expireLock(s)
+	s.Declare(strings.Replace(linkedNetwork, `"back"`, `"back", "SecurityGroupIngress": [{`+rule+`}]`, 1))
+	s.Want(s.Process().Deploy(), result.Success)
+	if s.CountRequests("RevokeSecurityGroupIngress") > 0 || strings.Contains(s.Output.String(), "started creating In") {
+		t.Errorf("want the rule kept without a warning\n%s", &s.Output)
 	}
 }

@@ -53,8 +53,8 @@ func (s ledgerSearch) findFromLedger(ctx context.Context, key string, entry stat
 		c.req.Name, c.req.NameProperty, c.req.Token = c.name.Value, c.name.Property, entry.Token
 		v, err = f.findRebuilt(ctx, driver, c)
 	}
-	unsearchable := v.Status == Unknown && (err == nil || provider.AccessDenied(err))
-	if unsearchable && s.neverSent(ctx, entry) {
+	inconclusive := v.Status == Unknown && (err == nil || provider.AccessDenied(err) || v.Candidate != "")
+	if inconclusive && s.neverSent(ctx, entry) {
 		v, err = Verdict{Status: Absent}, nil
 	}
 	row.PhysicalID = cmp.Or(v.PhysicalID, v.Candidate)

@@ -268,14 +268,11 @@ func TestManualDestroyWaitsForMoves(t *testing.T) {
 		`"account": "222222222222", "resources": {"Tools.Jobs": "Api.Jobs"}`,
 		`"resources": {"Tools.Jobs": "Tools.Tasks"}`,
 		`"resources": {"Api.Jobs": "Tools.Jobs"}`,
-		`"stacks": {"Tools": "Admin"}, "resources": {"Admin.Jobs": "Admin.Tasks", "Other.Jobs": "Api.Jobs"}`,
 	} {
 		mapping(harmless)
 		w.plan("aws Tools")
 	}
 	mapping(`"resources": {"Tools.Jobs": "Tools.Tasks", "Tools.Tasks": "Api.Jobs"}`)
-	w.wantRefusal("aws Tools", "", "moves Tools.Jobs to Api.Jobs")
-	mapping(`"stacks": {"Tools": "Admin"}, "resources": {"Admin.Jobs": "Api.Jobs"}`)
 	w.wantRefusal("aws Tools", "", "moves Tools.Jobs to Api.Jobs")
 	mapping(`"resources": {"Tools.Jobs": "Api.Jobs"}`)
 	w.wantRefusal("aws Tools", "", "moves Tools.Jobs to Api.Jobs.*deploy Api first")

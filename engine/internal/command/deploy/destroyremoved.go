@@ -125,12 +125,10 @@ func adviseOnRemoved(err error) error {
 
 // checkMoves fails if the plan has a resource that the mapping file moves to another top-level stack.
 func (r *RemovedStack) checkMoves(p *plan.Plan, account string) error {
-	file := move.FileOf(r.Moves)
-	mapping, err := file.For(account, p.Region)
+	mapping, err := move.FileOf(r.Moves).For(account, p.Region)
 	if err != nil {
 		return err
 	}
-	mapping = mapping.WithFormerName(p.Stack, func(stack string) move.Renames { return file.Renames(account, p.Region, stack) })
 	isOutside := func(l plan.Location) bool { return l.TopStack() != p.Stack }
 	for in := range plan.All(p) {
 		for _, c := range in.Changes {

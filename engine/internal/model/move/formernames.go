@@ -2,27 +2,17 @@ package move
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // Only a deploy of a stack's new name applies its rename. An environment that lacks that deploy still has the
 // resources under the former name, although the entries that move them to other stacks may use the new one.
-
-// WithFormerName adds a copy of each entry that moves a resource from a later name of a stack. The copy uses the
-// stack's former name, and comes after the entries that already use it. renamesTo is [File.Renames].
-func (m Mapping) WithFormerName(former string, renamesTo func(stack string) Renames) Mapping {
-	all := slices.Clip(m)
-	for _, e := range m {
-		if later := e.From.TopStack(); slices.Contains(renamesTo(later), Rename{former, later}) {
-			all = append(all, Renames{{later, former}}.ApplyToEntries(Mapping{e})...)
-		}
-	}
-	return all
-}
 
 // checkFormerNames rejects an entry whose data store is still under a former name of its source stack, because the
 // destination would start empty. It does not move the store, because only the deploy of the renamed stack verifies
@@ -42,8 +32,12 @@ func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error
 		if names == nil {
 			continue
 		}
-		if failed := records.Gather(ctx, read, names); len(failed) > 0 {
-			return failed[slices.Min(slices.Collect(maps.Keys(failed)))]
+		failed := records.Gather(ctx, read, names)
+		for _, name := range slices.Sorted(maps.Keys(failed)) {
+			// A role may be limited to its own stacks, and a wildcard can give a name that is not one of them.
+			if _, denied := errors.AsType[*state.AccessError](failed[name]); !denied {
+				return failed[name]
+			}
 		}
 		for _, r := range chain.Renames {
 			if slices.Contains(app.InApp, r.From) || records.spent(r) || chain.spentEarlier(records, r) {
@@ -59,7 +53,7 @@ func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error
 
 // sourceIn returns the resource of a stack with a former name that the entries lead to a destination.
 func (a App) sourceIn(records Records, former string, destination plan.Location) (_ plan.Location, found bool) {
-	mapping := a.Mapping.WithFormerName(former, a.RenamesTo)
+	mapping := a.withFormerName(former)
 	declared := func(l plan.Location) bool { return a.Types[l] != "" }
 	for _, from := range records.resources(former) {
 		to := a.Renames.Apply(mapping.Follow(from, declared))
@@ -70,8 +64,21 @@ func (a App) sourceIn(records Records, former string, destination plan.Location)
 	return plan.Location{}, false
 }
 
+// withFormerName returns the mapping with a copy of each entry that moves a resource from a later name of a stack.
+// The copy uses the former name, and comes after the entries that already use it.
+func (a App) withFormerName(former string) Mapping {
+	all := slices.Clip(a.Mapping)
+	for _, e := range a.Mapping {
+		if later := e.From.TopStack(); slices.Contains(a.RenamesTo(later), Rename{former, later}) {
+			all = append(all, Renames{{later, former}}.ApplyToEntries(Mapping{e})...)
+		}
+	}
+	return all
+}
+
 func (a App) refuseUnrenamed(entry Entry, from plan.Location, r Rename) error {
-	next := fmt.Sprintf("add %q: %q to the mapping file, and keep the other entries", from, entry.To)
+	route := append([]plan.Location{from}, a.Mapping.chain(from)...)
+	next := fmt.Sprintf(`if %s was this app's stack, add %q: %q to the mapping file and keep the other entries; otherwise remove the rename from "stacks"`, r.From, route[len(route)-1], entry.To)
 	if slices.Contains(a.InApp, r.To) {
 		next = fmt.Sprintf("deploy %s together with %s", r.To, entry.To.TopStack())
 	}

@@ -2,6 +2,7 @@ package move
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -22,7 +23,9 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 		{"unselected stack", "Old.Table Old.Z", "A.Table New.Z", moved, "deploy New together with A"},
 		{"two renames", "Older.Table", "A.Table", moved, `add "Older.Table"`},
 		{"nested stack", "Old.N Old~N.Table", "A.Table", "New~N.Table>A.Table", `add "Old~N.Table"`},
-		{"entries under both names", "Old.Table1", "A.Table", "Old.Table1>Old.Table " + moved, `add "Old.Table1"`},
+		{"entries under both names", "Old.Table1", "A.Table", "Old.Table1>Old.Table " + moved, `add "Old.Table": "A.Table"`},
+		{"access is denied", "Old.Table", "A.Table", moved, accepted},
+		{"S3 is unavailable", "", "A.Table", moved, "unavailable"},
 		{"new environment", "", "A.Table", moved, accepted},
 		{"no data", "Old.Role", "A.Role", "New.Role>A.Role", accepted},
 		{"another table", "Old.Table2", "A.Table New.Table2", moved, accepted},
@@ -45,7 +48,8 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = e.checkFormerNames(t.Context(), app, func(_ context.Context, stack string) (*state.Record, error) { return stored[stack], nil })
+			failure := map[string]error{"access is denied": &state.AccessError{}, "S3 is unavailable": errors.New("unavailable")}[c.name]
+			err = e.checkFormerNames(t.Context(), app, func(_ context.Context, stack string) (*state.Record, error) { return stored[stack], failure })
 			got := fmt.Sprint(err)
 			if rejected, ok := err.(*Error); ok {
 				got = rejected.Next

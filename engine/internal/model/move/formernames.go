@@ -19,9 +19,10 @@ import (
 // that the former name is not another app's stack.
 func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error {
 	records := maps.Clone(e.After)
-	for _, entry := range e.absent {
+	for _, entry := range app.entries() {
 		source := entry.From.TopStack()
-		if slices.Contains(app.Selected, source) {
+		createsStore := plan.HoldsData(app.Types[entry.To]) && e.After.row(entry.To) == nil
+		if !createsStore || slices.Contains(app.Selected, source) {
 			continue
 		}
 		chain := App{Renames: app.RenamesTo(source)}

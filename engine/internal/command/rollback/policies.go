@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/command/converge"
@@ -271,7 +272,7 @@ type deposedPolicy struct {
 	op   *state.Operation
 }
 
-func (p deposedPolicy) Decide(_ context.Context, in inventory.Instance) (converge.Decision, error) {
+func (p deposedPolicy) Decide(ctx context.Context, in inventory.Instance) (converge.Decision, error) {
 	if why := p.goal.inUse[in.LogicalID]; why != nil {
 		return leave, p.leftBehind(in, why, why.Next)
 	}
@@ -280,6 +281,17 @@ func (p deposedPolicy) Decide(_ context.Context, in inventory.Instance) (converg
 	}
 	if why := p.goal.stillNeeded(in.LogicalID); why != nil {
 		return leave, p.leftBehind(in, why, run.Remedy(why))
+	}
+	// An earlier rollback may have deleted the replacement, and someone else may have its name now.
+	inherited := p.goal.inv.Inherited()
+	i := slices.IndexFunc(inherited, func(o inventory.Instance) bool { return o.Undone && o.Same(in) })
+	if i >= 0 && !p.goal.sameRun() {
+		if gone, err := p.goal.prover.BeginDeposedDelete(ctx, inherited[i]); err != nil {
+			return leave, p.leftBehind(in, err, run.Remedy(err))
+		} else if gone {
+			p.goal.noteRemoved(in)
+			return leave, nil
+		}
 	}
 	return p.goal.deletion(in), nil
 }

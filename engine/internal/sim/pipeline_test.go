@@ -88,6 +88,7 @@ func (p *pipeline) deploy(a action) {
 	}
 	if p.release.needsPlaintext() {
 		p.needed[p.release.generation()] = true
+		p.needUncollected()
 	}
 	p.delivered = slices.DeleteFunc(p.delivered, func(name string) bool { return !slices.Contains(p.synthesis.read, name) })
 	p.uploads.live, p.uploads.consents = append(p.uploads.live, p.release), !p.release.hasDeployment()

@@ -43,6 +43,18 @@ func (p *pipeline) secretsIn(body []byte) []string {
 	})
 }
 
+// needUncollected allows the responses that earlier runs left in plain text, because the current release
+// collects them and stores their field in the form that it needs.
+func (p *pipeline) needUncollected() {
+	for _, o := range p.cloud.s3.Objects(bucketName) {
+		if strings.HasPrefix(o.Key, responsesFolder) && !p.undeletable[o.Key] {
+			for _, g := range p.secretsIn(o.Body) {
+				p.needed[g] = true
+			}
+		}
+	}
+}
+
 func (p *process) wasDeniedKey() bool {
 	return p.faultedCall != nil && p.fault.kind.denies() && p.faultedCall.usesResponseKey()
 }

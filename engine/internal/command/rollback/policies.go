@@ -286,8 +286,8 @@ func (p deposedPolicy) Decide(ctx context.Context, in inventory.Instance) (conve
 	inherited := p.goal.inv.Inherited()
 	i := slices.IndexFunc(inherited, func(o inventory.Instance) bool { return o.Undone && o.Same(in) })
 	if i >= 0 && !p.goal.sameRun() {
-		if gone, err := p.goal.prover.BeginDeposedDelete(ctx, inherited[i]); err != nil {
-			return leave, p.leftBehind(in, err, run.Remedy(err))
+		if gone, err := p.goal.prover.ForgetDeposedIfGone(ctx, inherited[i]); err != nil {
+			return leave, err
 		} else if gone {
 			p.goal.noteRemoved(in)
 			return leave, nil

@@ -233,6 +233,7 @@ func FuzzRecord(f *testing.F) {
 		}
 		f.Add(b)
 	}
+	f.Add([]byte(`{"resources": {"Queue": {"resourceType": "", "properties": {}}}}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		const key = "cdkd/Shop/eu-west-1/state.json"
 		r, err := ParseRecord(key, b)

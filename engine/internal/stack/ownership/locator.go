@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/analysis/refmatch"
 	"github.com/org/cdkd-action/internal/cfn/attribute"
 	"github.com/org/cdkd-action/internal/cfn/template"
 )
@@ -66,7 +67,19 @@ func (s ledgerSearch) locate(ctx context.Context, entry state.Entry) *value.Obje
 	if err != nil || s.HasSecret(properties) {
 		return nil
 	}
+	// A link between older resources, such as a subnet's association, may be someone else's.
+	if restype.IsPart(entry.Type()) && !s.namesPrerequisite(ctx, entry, properties) {
+		return nil
+	}
 	return properties
+}
+
+// namesPrerequisite reports whether properties name a resource that was created for the same plan as entry.
+func (s ledgerSearch) namesPrerequisite(ctx context.Context, entry state.Entry, properties *value.Object) bool {
+	return slices.ContainsFunc(entry.Prerequisites(), func(logicalID string) bool {
+		rows, _ := s.instances(ctx, logicalID)
+		return len(rows) == 1 && refmatch.NamesParent(properties, rows[0].PhysicalID)
+	})
 }
 
 // resolveReferences replaces each Ref and Fn::GetAtt in v whose value is known.

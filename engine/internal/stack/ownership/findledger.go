@@ -53,7 +53,8 @@ func (s ledgerSearch) findFromLedger(ctx context.Context, key string, entry stat
 		c.req.Name, c.req.NameProperty, c.req.Token = c.name.Value, c.name.Property, entry.Token
 		v, err = f.findRebuilt(ctx, driver, c)
 	}
-	inconclusive := v.Status == Unknown && (err == nil || provider.AccessDenied(err) || v.Candidate != "")
+	unsearchable, unverified := err == nil || provider.AccessDenied(err), v.Candidate != ""
+	inconclusive := v.Status == Unknown && (unsearchable || unverified)
 	if inconclusive && s.neverSent(ctx, entry) {
 		v, err = Verdict{Status: Absent}, nil
 	}

@@ -61,7 +61,8 @@ func (m *team) forgetUnreferenced() {
 
 func (m *team) maySwitchStore(c *contents, s store, a action) bool {
 	stack := topStack(c.location())
-	// If a data store moves to another stack and the stacks are deployed separately, no run sees
-	// both the removal and the create, so the engine cannot detect the move.
-	return m.consents(c) || (a.option("only") != "" && stack != topStack(s.location))
+	mapped := slices.Contains(m.tree.route(c.location()), s.location)
+	// If a data store moves to another stack without an entry and the stacks are deployed separately,
+	// no run sees both the removal and the create, so the engine cannot detect the move.
+	return m.consents(c) || (a.option("only") != "" && stack != topStack(s.location) && !mapped)
 }

@@ -61,7 +61,7 @@ func (e *Edit) findRenames(app App) error {
 			}
 		case declared:
 			return r.refuse("the app still declares "+r.From+", so "+r.To+" is a copy", "remove the entry, or remove "+r.From+" from the app")
-		case own > 0 && !app.isPartOf(records, r.From, r.To):
+		case own > 0 && !app.isPartOf(records, r.From, r.To) && !app.reunites(records, r):
 			if app.reusesFormerName(records, r.To) { // the entry leads to the stack that has that name now
 				continue
 			}
@@ -79,6 +79,16 @@ func (e *Edit) findRenames(app App) error {
 		return slices.ContainsFunc(e.Begun, func(begun Rename) bool { return begun.To == r.To })
 	})
 	return nil
+}
+
+// reunites reports whether a rename reverses one that left resources under the old name, because they were to move
+// to an unselected stack. Those have no counterpart under the other name, and the app still uses each of them.
+func (a App) reunites(records Records, r Rename) bool {
+	return records.wasNamed(r.From, r.To) && !slices.ContainsFunc(records.resources(r.To), func(l plan.Location) bool {
+		fits := func(at plan.Location) bool { return a.Types[at] == records.row(l).ResourceType }
+		used := fits(l) || fits(a.Mapping.Follow(l, fits))
+		return !used || records.row(Renames{{r.To, r.From}}.Apply(l)) != nil
+	})
 }
 
 func (a App) declaresResources(top string) bool {
@@ -142,7 +152,14 @@ func (e *Edit) expandRenames(app App, stored Records) error {
 		}
 		to = cmp.Or(rehashed[to], to)
 		m := plan.Move{From: from, To: to, Type: row.ResourceType, PhysicalID: row.PhysicalID}
-		if to == from || moving[from] || !slices.ContainsFunc(app.Selected, m.Involves) {
+		if to == from || moving[from] {
+			continue
+		}
+		if !slices.ContainsFunc(app.Selected, m.Involves) {
+			// The resource stays under the old name, where only entries that use that name will find it.
+			if renamed := e.Begun.Apply(from); renamed != from && app.Mapping.Follow(from, fits) != to {
+				return app.refuseUnrenamed(Entry{renamed, to}, from, Rename{from.TopStack(), renamed.TopStack()})
+			}
 			continue
 		}
 		if e.After.row(to) != nil || taken[to] {

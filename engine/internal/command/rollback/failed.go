@@ -235,6 +235,12 @@ func (g *goal) undoFailure(ctx context.Context, op *state.Operation, s step.Reve
 		return errNotInState
 	}
 	s.Operation, s.Row, s.Unsure, s.Exact = op, row, true, true
+	if !g.sameRun() { // an automatic rollback leaves an earlier run's update pending
+		var err error
+		if s.Row, err = g.repairer.Executor().WithValuesInDoubt(ctx, op, row); err != nil {
+			return err
+		}
+	}
 	return g.revert(ctx, s)
 }
 

@@ -181,7 +181,6 @@ func (m *team) follow(p *process, keep bool) bool {
 		})
 	case entry == nil:
 		return false
-	case advisedTogether.MatchString(f.Remedy): // the next deploy selects all stacks
 	case strings.Contains(f.Remedy, "deploy the nested stack first"):
 		m.tree.nested = true
 		m.deployWithoutMove(entry[1], entry[2])
@@ -217,7 +216,6 @@ var (
 	advisedDiscard  = regexp.MustCompile(`^check its owner, then discard the pending operation: .cdkd-action state orphan (\S+) .*--pending (\w+)`)
 	advisedDestroy  = regexp.MustCompile(`try again: .cdkd-action state destroy ([\w~-]+)`)
 	advisedRefactor = regexp.MustCompile(`^deploy again with the mapping file, or run .cdkd-action refactor`)
-	advisedTogether = regexp.MustCompile(`^deploy \S+ together with \S+$`)
 	advisedMoves    = regexp.MustCompile(`save the planned moves with .cdkd-action refactor (\w+)`)
 	advisedImport   = regexp.MustCompile(`cdkd-action import (\S+) --resource (\w+)=(\S+)( --force)?`)
 )

@@ -13,6 +13,7 @@ import (
 
 // Only a deploy of a stack's new name applies its rename. An environment that lacks that deploy still has the
 // resources under the former name, although the entries that move them to other stacks may use the new one.
+// The rename also leaves a resource there if the stack to which it moves is not selected.
 
 // checkFormerNames rejects an entry whose data store is still under a former name of its source stack, because the
 // destination would start empty. It does not move the store, because only the deploy of the renamed stack verifies
@@ -22,7 +23,7 @@ func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error
 	for _, entry := range app.entries() {
 		source := entry.From.TopStack()
 		createsStore := plan.HoldsData(app.Types[entry.To]) && e.After.row(entry.To) == nil
-		if !createsStore || slices.Contains(app.Selected, source) {
+		if !createsStore || !slices.Contains(app.Selected, entry.To.TopStack()) {
 			continue
 		}
 		chain := App{Renames: app.RenamesTo(source)}
@@ -41,10 +42,15 @@ func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error
 			}
 		}
 		for _, r := range chain.Renames {
-			if slices.Contains(app.InApp, r.From) || records.spent(r) || chain.spentEarlier(records, r) {
+			if slices.Contains(app.InApp, r.From) {
 				continue
 			}
-			if from, found := app.sourceIn(records, r.From, entry.To); found {
+			from, found := app.sourceIn(records, r.From, entry.To)
+			switch {
+			case !found:
+			case records.spent(r), chain.spentEarlier(records, r):
+				return &Error{entry, fmt.Sprintf("the resource is still %s, where the rename of its stack left it", from), app.adviseEntry(from, entry.To)}
+			case !slices.Contains(app.Selected, source):
 				return app.refuseUnrenamed(entry, from, r)
 			}
 		}
@@ -77,9 +83,14 @@ func (a App) withFormerName(former string) Mapping {
 	return all
 }
 
-func (a App) refuseUnrenamed(entry Entry, from plan.Location, r Rename) error {
+// adviseEntry advises the entry that moves a resource from a former name of its stack.
+func (a App) adviseEntry(from, to plan.Location) string {
 	route := append([]plan.Location{from}, a.Mapping.chain(from)...)
-	next := fmt.Sprintf(`if %s was this app's stack, add %q: %q to the mapping file and keep the other entries; otherwise remove the rename from "stacks"`, r.From, route[len(route)-1], entry.To)
+	return fmt.Sprintf(`if %s was this app's stack, add %q: %q to the mapping file and keep the other entries; otherwise remove the rename from "stacks"`, from.TopStack(), route[len(route)-1], to)
+}
+
+func (a App) refuseUnrenamed(entry Entry, from plan.Location, r Rename) error {
+	next := a.adviseEntry(from, entry.To)
 	if slices.Contains(a.InApp, r.To) {
 		next = fmt.Sprintf("deploy %s together with %s", r.To, entry.To.TopStack())
 	}

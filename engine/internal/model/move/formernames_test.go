@@ -24,6 +24,10 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 		{"two renames", "Older.Table", "A.Table", moved, `add "Older.Table"`},
 		{"nested stack", "Old.N Old~N.Table", "A.Table", "New~N.Table>A.Table", `add "Old~N.Table"`},
 		{"entries under both names", "Old.Table1", "A.Table", "Old.Table1>Old.Table " + moved, `add "Old.Table": "A.Table"`},
+		{"left by the rename", "Old.Table New.Z", "A.Table New.Z", moved, `add "Old.Table": "A.Table"`},
+		{"left by the rename, after that advice", "Old.Table New.Z", "A.Table New.Z", moved + " Old.Table>A.Table", accepted},
+		{"left by the rename, both selected", "Old.Table New.Z", "A.Table New.Z", moved, `add "Old.Table": "A.Table"`},
+		{"left by the rename, source selected", "Old.Table New.Z", "A.Table New.Z", moved, accepted},
 		{"access is denied", "Old.Table", "A.Table", moved, accepted},
 		{"S3 is unavailable", "", "A.Table", moved, "unavailable"},
 		{"new environment", "", "A.Table", moved, accepted},
@@ -39,6 +43,14 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 			app.RenamesTo = func(stack string) Renames { return file.Renames("", "", stack) }
 			for l := range app.Types {
 				app.InApp = append(app.InApp, l.TopStack())
+			}
+			if strings.HasPrefix(c.name, "left by the rename") {
+				stored["New"].FormerNames = []string{"Old"}
+			}
+			if strings.HasSuffix(c.name, "both selected") {
+				app.Selected = []string{"A", "New"}
+			} else if strings.HasSuffix(c.name, "source selected") {
+				app.Selected = []string{"New"}
 			}
 			records := Records{}
 			for _, name := range app.Stacks() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 func parseStacks(entries string) (File, error) {
@@ -123,51 +124,37 @@ func TestChainIgnoresAnEmptyNameIfAnotherHasTheResources(t *testing.T) {
 	}
 }
 
-// resolveRename resolves the rename of stack B to the selected stack A, and returns the moves or the remedy's
-// first sentence.
-func resolveRename(app App, records Records) string {
-	app.Renames, app.InApp = Renames{{"B", "A"}}, []string{"A", "C"}
-	app.StackID = func(stack string, _ *state.Record) string { return stack }
-	e, err := Resolve(app, records)
-	if err != nil {
-		remedy, _, _ := strings.Cut(err.(*Error).Next, ". ")
-		return remedy
-	}
-	var moves []string
-	for _, m := range e.Moves {
-		moves = append(moves, m.From.String()+">"+m.To.String())
-	}
-	return strings.Join(moves, " ")
-}
-
-func TestRenameLeavesNoResourceWhereItsEntryCannotFindIt(t *testing.T) {
-	for _, c := range []struct{ name, entries, selected, want string }{
-		{"the entry has the new name", "A.Table>C.Table", "A", "deploy A together with C"},
-		{"after that advice", "A.Table>C.Table", "A C", "B.Queue>A.Queue B.Table>C.Table"},
-		{"a chain has both names", "B.Table>B.Table2 A.Table2>C.Table", "A", "deploy A together with C"},
-		{"the entry has the old name", "B.Table>C.Table", "A", "B.Queue>A.Queue"},
-		{"each name has an entry", "A.Table>C.Table B.Table>C.Table", "A", "B.Queue>A.Queue"},
-	} {
-		app, records := fixture("B.Queue B.Table", "A.Queue C.Table", c.entries)
-		app.Selected = strings.Fields(c.selected)
-		if got := resolveRename(app, records); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
-		}
-	}
-}
-
-func TestRenameCanBeReversedIfTheAppUsesWhatIsUnderTheOldName(t *testing.T) {
-	const rejected = "remove the entry"
-	for _, c := range []struct{ name, recorded, declared, entries, formerName, want string }{
-		{"the move is due", "A.Table B.Queue", "A.Queue C.Table", "A.Table>C.Table", "A", "A.Table>C.Table B.Queue>A.Queue"},
-		{"the move is reverted too", "A.Table B.Queue", "A.Queue A.Table", "", "A", "B.Queue>A.Queue"},
-		{"not a reversal", "A.Table B.Queue", "A.Queue A.Table", "", "Other", rejected},
-		{"the app does not use it", "A.Table B.Queue", "A.Queue", "", "A", rejected},
-		{"both names have it", "A.Table B.Queue B.Table", "A.Queue A.Table", "", "A", rejected},
+// Stack A was renamed to B, and the mapping file now renames B to A.
+func TestRenameCanBeReversedIfTheAppUsesWhatItLeftBehind(t *testing.T) {
+	const rejected = "cannot rename stack B to A: A was already deployed with resources of its own"
+	for _, c := range []struct {
+		name, recorded, declared, entries string
+		edit                              func(a, b *state.Record)
+		want                              string
+	}{
+		{"the move is due", "A.Table B.Queue", "A.Queue C.Table", "A.Table>C.Table", nil, "A.Table>C.Table B.Queue>A.Queue"},
+		{"the move is reverted too", "A.Table B.Queue", "A.Queue A.Table", "", nil, "B.Queue>A.Queue"},
+		{"the app does not use it", "A.Table B.Queue", "A.Queue", "", nil, rejected},
+		{"both names have it", "A.Table B.Queue B.Table", "A.Queue A.Table", "", nil, rejected},
+		{"not a reversal", "A.Table B.Queue", "A.Queue A.Table", "", func(_, b *state.Record) { b.FormerNames = nil }, rejected},
+		{"the name was deployed again", "A.Table B.Queue", "A.Queue A.Table", "", func(a, _ *state.Record) { a.ValuesRead = []state.ValueRead{} }, rejected},
+		{"the name has outputs again", "A.Table B.Queue", "A.Queue A.Table", "", func(a, _ *state.Record) { a.Outputs = value.NewObject("X", "x") }, rejected},
 	} {
 		app, records := fixture(c.recorded, c.declared, c.entries)
-		records["B"].FormerNames = []string{c.formerName}
-		if got := resolveRename(app, records); got != c.want {
+		app.Renames, app.InApp, records["B"].FormerNames = Renames{{"B", "A"}}, []string{"A", "C"}, []string{"A"}
+		app.StackID = func(string, *state.Record) string { return "the same ID" }
+		if c.edit != nil {
+			c.edit(records["A"], records["B"])
+		}
+		var got []string
+		if e, err := Resolve(app, records); err != nil {
+			got = append(got, err.Error())
+		} else {
+			for _, m := range e.Moves {
+				got = append(got, m.From.String()+">"+m.To.String())
+			}
+		}
+		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -84,6 +84,10 @@ func (e *Edit) findRenames(app App) error {
 // reunites reports whether a rename reverses one that left resources under the old name, because they were to move
 // to an unselected stack. Those have no counterpart under the other name, and the app still uses each of them.
 func (a App) reunites(records Records, r Rename) bool {
+	// The earlier rename cleared these fields, so they show that another stack was deployed under the old name.
+	if old := records[r.To]; old.ValuesRead != nil || old.Outputs.Len()+len(old.Imports)+len(old.Orphans) > 0 {
+		return false
+	}
 	return records.wasNamed(r.From, r.To) && !slices.ContainsFunc(records.resources(r.To), func(l plan.Location) bool {
 		fits := func(at plan.Location) bool { return a.Types[at] == records.row(l).ResourceType }
 		used := fits(l) || fits(a.Mapping.Follow(l, fits))
@@ -152,14 +156,7 @@ func (e *Edit) expandRenames(app App, stored Records) error {
 		}
 		to = cmp.Or(rehashed[to], to)
 		m := plan.Move{From: from, To: to, Type: row.ResourceType, PhysicalID: row.PhysicalID}
-		if to == from || moving[from] {
-			continue
-		}
-		if !slices.ContainsFunc(app.Selected, m.Involves) {
-			// The resource stays under the old name, where only entries that use that name will find it.
-			if renamed := e.Begun.Apply(from); renamed != from && app.Mapping.Follow(from, fits) != to {
-				return app.refuseUnrenamed(Entry{renamed, to}, from, Rename{from.TopStack(), renamed.TopStack()})
-			}
+		if to == from || moving[from] || !slices.ContainsFunc(app.Selected, m.Involves) {
 			continue
 		}
 		if e.After.row(to) != nil || taken[to] {

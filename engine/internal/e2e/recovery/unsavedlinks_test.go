@@ -31,9 +31,9 @@ const networkLinks = `
 
 // killLinks kills a deploy after its last create, and discards all that it saved after it recorded
 // its plan in the create-token ledger.
-func killLinks(t *testing.T, deployed ...string) *enginetest.Stack {
+func killLinks(t *testing.T) *enginetest.Stack {
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
-	s.Declare(append(deployed, enginetest.QueueA)...)
+	s.Declare(enginetest.QueueA)
 	s.Want(s.Process().Deploy(), result.Success)
 	before := s.Object(enginetest.SlowKey + "state.json")
 	s.Declare(enginetest.QueueA, linkedNetwork, networkLinks)
@@ -66,9 +66,12 @@ func TestDestroyRemovesUnsavedLinksThatBlockOtherDeletes(t *testing.T) {
 // The ledger does not show that these creates were sent, so someone else may have made the links.
 func TestUnsavedLinksBetweenResourcesThatStayAreKept(t *testing.T) {
 	t.Parallel()
-	s := killLinks(t, linkedNetwork)
+	s := killLinks(t)
 	s.Declare(enginetest.QueueA, linkedNetwork)
-	s.Want(s.Process().Deploy(), result.NoChange)
+	s.Want(s.Process().Deploy(), result.Success)
+	if !strings.Contains(s.Output.String(), "started creating In") {
+		t.Errorf("want a warning about the rule\n%s", &s.Output)
+	}
 	for _, action := range []string{"DetachInternetGateway", "DisassociateRouteTable", "ReplaceNetworkAclAssociation", "RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress"} {
 		if s.CountRequests(action) > 0 {
 			t.Errorf("want no %s\n%s", action, &s.Output)
@@ -80,15 +83,15 @@ func TestInlineRuleIsNotTakenForARuleThatWasNeverSent(t *testing.T) {
 	t.Parallel()
 	const rule = `"IpProtocol": "tcp", "FromPort": 80, "ToPort": 80, "CidrIp": "10.1.0.0/16"`
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
-	s.Declare(linkedNetwork)
-	s.Want(s.Process().Deploy(), result.Success)
-	s.Declare(linkedNetwork, `
-		"First": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}},
+	// The group is new, because a rule of an older group is not searched for.
+	const group = `"Back": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"VpcId": {"Ref": "Vpc"}, "GroupDescription": "back"}}`
+	s.Declare(enginetest.VPC, group, `
+		"First": {"Type": "AWS::EC2::RouteTable", "DependsOn": "Back", "Properties": {"VpcId": {"Ref": "Vpc"}}},
 		"Second": {"Type": "AWS::EC2::SecurityGroup", "DependsOn": "First", "Properties": {"VpcId": {"Ref": "Vpc"}, "GroupDescription": "second"}},
 		"In": {"Type": "AWS::EC2::SecurityGroupIngress", "DependsOn": "Second", "Properties": {"GroupId": {"Fn::GetAtt": ["Back", "GroupId"]}, `+rule+`}}`)
 	s.KillAfter("CreateRouteTable", s.Process().Deploy, `"In"`)
 	expireLock(s)
-	s.Declare(strings.Replace(linkedNetwork, `"back"`, `"back", "SecurityGroupIngress": [{`+rule+`}]`, 1))
+	s.Declare(enginetest.VPC, strings.Replace(group, `"back"`, `"back", "SecurityGroupIngress": [{`+rule+`}]`, 1))
 	s.Want(s.Process().Deploy(), result.Success)
 	if s.CountRequests("RevokeSecurityGroupIngress") > 0 || strings.Contains(s.Output.String(), "started creating In") {
 		t.Errorf("want the rule kept without a warning\n%s", &s.Output)

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
@@ -95,5 +97,44 @@ func TestInlineRuleIsNotTakenForARuleThatWasNeverSent(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 	if s.CountRequests("RevokeSecurityGroupIngress") > 0 || strings.Contains(s.Output.String(), "started creating In") {
 		t.Errorf("want the rule kept without a warning\n%s", &s.Output)
+	}
+}
+
+// The killed deploy never sent its attachment. The rollback deletes Spare, but keeps the VPC and the gateway.
+func TestRollbackKeepsAnotherOwnersLinkBetweenResourcesThatStay(t *testing.T) {
+	t.Parallel()
+	const spare = `"Spare": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.9.0.0/16"}}`
+	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Spare"}`
+	gateway := func(after string) string {
+		return `"Gateway": {"Type": "AWS::EC2::InternetGateway", "DeletionPolicy": "Retain", "DependsOn": [` + after + `]}`
+	}
+	attachment := func(after string) string {
+		return `"Attachment": {"Type": "AWS::EC2::VPCGatewayAttachment", "DependsOn": [` + after + `],
+			"Properties": {"VpcId": {"Ref": "Vpc"}, "InternetGatewayId": {"Ref": "Gateway"}}}`
+	}
+	for name, test := range map[string]struct{ gatewayAfter, attachmentAfter string }{
+		"the link depends on Spare":    {``, `"Jobs", "Spare"`},
+		"the gateway depends on Spare": {`"Jobs", "Spare"`, `"Jobs"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(enginetest.VPC)
+			s.Want(s.Process().Deploy(), result.Success)
+			killBeforeSave(s, `["Spare", "Gateway"]`, []string{`"Attachment"`}, enginetest.VPC, spare, gateway(``), attachment(`"End"`))
+			client := ec2.NewFromConfig(s.Config())
+			for _, g := range enginetest.Must(client.DescribeInternetGateways(t.Context(), nil)).InternetGateways {
+				if len(g.Attachments) == 0 {
+					enginetest.Must(client.AttachInternetGateway(t.Context(), &ec2.AttachInternetGatewayInput{VpcId: s.IDOf("Vpc"), InternetGatewayId: g.InternetGatewayId}))
+				}
+			}
+			s.WantOnce("AttachInternetGateway")
+			s.Declare(enginetest.VPC, spare, jobs, gateway(test.gatewayAfter), attachment(test.attachmentAfter))
+			s.FailAndRollBack()
+			if s.CountRequests("DetachInternetGateway") > 0 {
+				t.Errorf("want the gateway to stay attached\n%s", &s.Output)
+			}
+			s.WantVPCs(1)
+		})
 	}
 }

@@ -115,14 +115,17 @@ func (u *Unconfirmed) CreatedBy(completed []*state.Operation) map[string]*state.
 // indirectly inside one of the containers, such as a subnet in a VPC. They block the container's
 // deletion. Each returned state entry lists the resources that contain it as dependencies.
 func (u *Unconfirmed) Inside(ctx context.Context, containers map[string]*state.Resource) map[string]*state.Resource {
-	return u.inside(ctx, u.stack.Ledger.Unconfirmed(ctx), containers)
+	found, _ := u.inside(ctx, u.stack.Ledger.Unconfirmed(ctx), containers)
+	return found
 }
 
-func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry, containers map[string]*state.Resource) map[string]*state.Resource {
-	rows, actual := map[string]*state.Resource{}, map[string]*state.Resource{}
+// inside also returns the keys of the links, such as a subnet's association, whose create may never
+// have been sent. Someone else may have made those.
+func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry, containers map[string]*state.Resource) (found map[string]*state.Resource, unverified map[string]bool) {
+	rows, actual, unverified := map[string]*state.Resource{}, map[string]*state.Resource{}, map[string]bool{}
 	for _, key := range run.SortedKeys(entries) {
 		if u.stack.StopCause() != nil {
-			return nil
+			return nil, nil
 		}
 		v, err := u.find(ctx, key, entries[key])
 		// Only log the error. The create stays in the create-token ledger for a later run.
@@ -133,6 +136,7 @@ func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry
 			continue
 		}
 		rows[key], actual[key] = v.Row, v.Row
+		unverified[key] = v.Candidate != "" && !v.Exact && restype.IsPart(v.Row.ResourceType)
 		// The template may have changed since the create, so read the properties from AWS.
 		if !v.Exact {
 			if properties, err := u.prover.Cloud.Read(ctx, key, v.Row); err == nil {
@@ -145,7 +149,7 @@ func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry
 	for key, row := range rows {
 		row.Dependencies = run.AppendUnique(inventory.LikelyDependencies(actual[key], all), row.Dependencies...)
 	}
-	return dependents(rows, containers)
+	return dependents(rows, containers), unverified
 }
 
 // declaredDependencies returns the template's dependencies for a resource that an earlier run
@@ -188,11 +192,15 @@ func (u *Unconfirmed) ClaimForRollback(ctx context.Context) {
 	for _, op := range v.Failed() {
 		delete(entries, op.LogicalID)
 	}
-	found, desired := u.inside(ctx, entries, containers), u.prover.Desired()
+	found, unverified := u.inside(ctx, entries, containers)
+	maps.DeleteFunc(found, func(key string, row *state.Resource) bool {
+		return !step.Decide(u.stack, inventory.CurrentOf(key, row), inventory.OnUnplanned).Deletes()
+	})
+	desired, deleted := u.prover.Desired(), append(instancesOf(containers), instancesOf(found)...)
 	logicalIDs := map[string]string{} // the logical ID to use for each create-token ledger key
 	for _, key := range run.SortedKeys(found) {
 		switch c, row := desired.Plan.Change(key), found[key]; {
-		case !step.Decide(u.stack, inventory.CurrentOf(key, row), inventory.OnUnplanned).Deletes():
+		case unverified[key] && inventory.LikelyDependencies(row, deleted) == nil: // all that it joins stays
 		case v.Row(key) == nil && c != nil && c.Action == plan.Create:
 			logicalIDs[key] = key
 			row.DeletionPolicy, row.UpdateReplacePolicy = desired.Policies(key)

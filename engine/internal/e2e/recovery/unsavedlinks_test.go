@@ -138,3 +138,27 @@ func TestRollbackKeepsAnotherOwnersLinkBetweenResourcesThatStay(t *testing.T) {
 		})
 	}
 }
+
+func TestUnsavedRuleThatHasAGroupsNameIsReported(t *testing.T) {
+	t.Parallel()
+	const older = `"Old": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupName": "old", "GroupDescription": "old"}}`
+	const added = `"New": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "new"}}`
+	for name, groups := range map[string]string{
+		"group":  `"GroupName": "old", "SourceSecurityGroupId": {"Fn::GetAtt": ["New", "GroupId"]}`,
+		"source": `"GroupId": {"Fn::GetAtt": ["New", "GroupId"]}, "SourceSecurityGroupName": "old"`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(older)
+			s.Want(s.Process().Deploy(), result.Success)
+			killBeforeSave(s, `"New"`, []string{`"In"`}, older, added,
+				`"In": {"Type": "AWS::EC2::SecurityGroupIngress", "DependsOn": "End", "Properties": {`+groups+`, "IpProtocol": "tcp", "FromPort": 80, "ToPort": 80}}`)
+			s.Declare(older, added)
+			s.Want(s.Process().Deploy(), result.Success)
+			if s.CountRequests("DescribeSecurityGroupRules") > 0 || !strings.Contains(s.Output.String(), "started creating In") {
+				t.Errorf("want a warning, and no search by group ID\n%s", &s.Output)
+			}
+		})
+	}
+}

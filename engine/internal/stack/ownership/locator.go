@@ -71,6 +71,10 @@ func (s ledgerSearch) locate(ctx context.Context, entry state.Entry) *value.Obje
 	if restype.IsPart(entry.Type()) && !s.namesPrerequisite(ctx, entry, properties) {
 		return nil
 	}
+	// The search for a rule compares group IDs, so it would miss a rule that has a group's name.
+	if entry.Type() == "AWS::EC2::SecurityGroupIngress" && (properties.Has("GroupName") || properties.Has("SourceSecurityGroupName")) {
+		return nil
+	}
 	return properties
 }
 

@@ -47,7 +47,7 @@ func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error
 			}
 			from, found := app.sourceIn(records, r.From, entry.To)
 			switch {
-			case !found:
+			case !found, records.movedAlong(from, entry): // another app has reused the name and the logical ID
 			case records.spent(r), chain.spentEarlier(records, r):
 				return &Error{entry, fmt.Sprintf("the resource is still %s, where the rename of its stack left it", from), app.adviseEntry(from, entry.To)}
 			case !slices.Contains(app.Selected, source):
@@ -56,6 +56,12 @@ func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error
 		}
 	}
 	return nil
+}
+
+// movedAlong reports whether a resource has left a location for either end of an entry.
+func (r Records) movedAlong(from plan.Location, e Entry) bool {
+	to := Location(r[from.Stack].MovedTo.String(from.LogicalID))
+	return to == e.From || to == e.To
 }
 
 // sourceIn returns the resource of a stack with a former name that the entries lead to a destination.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // Stack A is selected. The mapping file renames Older to Old, and Old to New.
@@ -28,6 +29,7 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 		{"left by the rename, after that advice", "Old.Table New.Z", "A.Table New.Z", moved + " Old.Table>A.Table", accepted},
 		{"left by the rename, both selected", "Old.Table New.Z", "A.Table New.Z", moved, `add "Old.Table": "A.Table"`},
 		{"left by the rename, source selected", "Old.Table New.Z", "A.Table New.Z", moved, accepted},
+		{"the name was reused", "Old.Table New.Z", "A.Table New.Z", moved, accepted},
 		{"access is denied", "Old.Table", "A.Table", moved, accepted},
 		{"S3 is unavailable", "", "A.Table", moved, "unavailable"},
 		{"new environment", "", "A.Table", moved, accepted},
@@ -46,6 +48,9 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 			}
 			if strings.HasPrefix(c.name, "left by the rename") {
 				stored["New"].FormerNames = []string{"Old"}
+			}
+			if c.name == "the name was reused" {
+				stored["New"].FormerNames, stored["Old"].MovedTo = []string{"Old"}, value.NewObject("Table", "A.Table")
 			}
 			if strings.HasSuffix(c.name, "both selected") {
 				app.Selected = []string{"A", "New"}

@@ -137,7 +137,8 @@ func TestRenameCanBeReversedIfTheAppUsesWhatItLeftBehind(t *testing.T) {
 		{"the app does not use it", "A.Table B.Queue", "A.Queue", "", nil, rejected},
 		{"both names have it", "A.Table B.Queue B.Table", "A.Queue A.Table", "", nil, rejected},
 		{"not a reversal", "A.Table B.Queue", "A.Queue A.Table", "", func(_, b *state.Record) { b.FormerNames = nil }, rejected},
-		{"the name was deployed again", "A.Table B.Queue", "A.Queue A.Table", "", func(a, _ *state.Record) { a.ValuesRead = []state.ValueRead{} }, rejected},
+		{"the app uses only the old name's", "A.Table B.Queue", "A.Table", "", nil, rejected},
+		{"the name is protected", "A.Table B.Queue", "A.Queue A.Table", "", func(a, _ *state.Record) { a.TerminationProtection = true }, rejected},
 		{"the name has outputs again", "A.Table B.Queue", "A.Queue A.Table", "", func(a, _ *state.Record) { a.Outputs = value.NewObject("X", "x") }, rejected},
 	} {
 		app, records := fixture(c.recorded, c.declared, c.entries)

@@ -81,17 +81,19 @@ func (e *Edit) findRenames(app App) error {
 	return nil
 }
 
-// reunites reports whether a rename reverses one that left resources under the old name, because they were to move
-// to an unselected stack. Those have no counterpart under the other name, and the app still uses each of them.
+// reunites reports whether a rename reverses one that may have left resources under the old name, for a move to an
+// unselected stack. State cannot always tell those from a later stack of that name, so merging the two must lose
+// nothing: the app uses the resources of both, and the old name has none of the fields that a rename overwrites.
 func (a App) reunites(records Records, r Rename) bool {
-	// The earlier rename cleared these fields, so they show that another stack was deployed under the old name.
-	if old := records[r.To]; old.ValuesRead != nil || old.Outputs.Len()+len(old.Imports)+len(old.Orphans) > 0 {
+	if old := records[r.To]; old.TerminationProtection || old.Outputs.Len()+len(old.Imports)+len(old.Orphans) > 0 {
 		return false
 	}
-	return records.wasNamed(r.From, r.To) && !slices.ContainsFunc(records.resources(r.To), func(l plan.Location) bool {
+	both := slices.Concat(records.resources(r.To), records.resources(r.From))
+	return records.wasNamed(r.From, r.To) && !slices.ContainsFunc(both, func(l plan.Location) bool {
 		fits := func(at plan.Location) bool { return a.Types[at] == records.row(l).ResourceType }
-		used := fits(l) || fits(a.Mapping.Follow(l, fits))
-		return !used || records.row(Renames{{r.To, r.From}}.Apply(l)) != nil
+		back := Renames{r}.Apply(l)
+		used := fits(back) || fits(a.Mapping.Follow(back, fits))
+		return !used || (back != l && records.row(back) != nil)
 	})
 }
 

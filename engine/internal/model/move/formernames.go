@@ -46,11 +46,12 @@ func (e *Edit) checkFormerNames(ctx context.Context, app App, read Reader) error
 				continue
 			}
 			from, found := app.sourceIn(records, r.From, entry.To)
+			renamed := records.spent(r) || chain.spentEarlier(records, r)
 			switch {
-			case !found, records.movedAlong(from, entry): // another app has reused the name and the logical ID
-			case records.spent(r), chain.spentEarlier(records, r):
+			case !found:
+			case renamed && !records.movedAlong(from, entry): // otherwise, another app has reused the name and the logical ID
 				return &Error{entry, fmt.Sprintf("the resource is still %s, where the rename of its stack left it", from), app.adviseEntry(from, entry.To)}
-			case !slices.Contains(app.Selected, source):
+			case !renamed && !slices.Contains(app.Selected, source):
 				return app.refuseUnrenamed(entry, from, r)
 			}
 		}

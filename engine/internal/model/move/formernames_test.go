@@ -30,6 +30,7 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 		{"left by the rename, both selected", "Old.Table New.Z", "A.Table New.Z", moved, `add "Old.Table": "A.Table"`},
 		{"left by the rename, source selected", "Old.Table New.Z", "A.Table New.Z", moved, accepted},
 		{"the name was reused", "Old.Table New.Z", "A.Table New.Z", moved, accepted},
+		{"the logical ID was reused", "Old.Table", "A.Table", moved, `add "Old.Table": "A.Table"`},
 		{"access is denied", "Old.Table", "A.Table", moved, accepted},
 		{"S3 is unavailable", "", "A.Table", moved, "unavailable"},
 		{"new environment", "", "A.Table", moved, accepted},
@@ -46,11 +47,11 @@ func TestMoveIsRejectedIfItsDataStoreIsUnderAFormerStackName(t *testing.T) {
 			for l := range app.Types {
 				app.InApp = append(app.InApp, l.TopStack())
 			}
-			if strings.HasPrefix(c.name, "left by the rename") {
+			if strings.HasPrefix(c.name, "left by the rename") || c.name == "the name was reused" {
 				stored["New"].FormerNames = []string{"Old"}
 			}
-			if c.name == "the name was reused" {
-				stored["New"].FormerNames, stored["Old"].MovedTo = []string{"Old"}, value.NewObject("Table", "A.Table")
+			if strings.HasSuffix(c.name, "was reused") {
+				stored["Old"].MovedTo = value.NewObject("Table", "A.Table")
 			}
 			if strings.HasSuffix(c.name, "both selected") {
 				app.Selected = []string{"A", "New"}

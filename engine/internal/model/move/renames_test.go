@@ -135,6 +135,7 @@ func TestRenameCanBeReversedIfTheAppUsesWhatItLeftBehind(t *testing.T) {
 		{"the move is due", "A.Table B.Queue", "A.Queue C.Table", "A.Table>C.Table", nil, "A.Table>C.Table B.Queue>A.Queue"},
 		{"the move is reverted too", "A.Table B.Queue", "A.Queue A.Table", "", nil, "B.Queue>A.Queue"},
 		{"the app does not use it", "A.Table B.Queue", "A.Queue", "", nil, rejected},
+		{"only a nested stack has state", "A~N.Table B.Queue", "A.Queue A~N.Table", "", nil, rejected},
 		{"both names have it", "A.Table B.Queue B.Table", "A.Queue A.Table", "", nil, rejected},
 		{"not a reversal", "A.Table B.Queue", "A.Queue A.Table", "", func(_, b *state.Record) { b.FormerNames = nil }, rejected},
 		{"the app uses only the old name's", "A.Table B.Queue", "A.Table", "", nil, rejected},

@@ -85,7 +85,7 @@ func (e *Edit) findRenames(app App) error {
 // unselected stack. State cannot always tell those from a later stack of that name, so merging the two must lose
 // nothing: the app uses the resources of both, and the old name has none of the fields that a rename overwrites.
 func (a App) reunites(records Records, r Rename) bool {
-	if old := records[r.To]; old.TerminationProtection || old.Outputs.Len()+len(old.Imports)+len(old.Orphans) > 0 {
+	if old := records[r.To]; old == nil || old.TerminationProtection || old.Outputs.Len()+len(old.Imports)+len(old.Orphans) > 0 {
 		return false
 	}
 	both := slices.Concat(records.resources(r.To), records.resources(r.From))

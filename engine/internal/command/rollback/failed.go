@@ -13,7 +13,6 @@ import (
 	"github.com/org/cdkd-action/engine/internal/stack/inventory"
 	"github.com/org/cdkd-action/engine/internal/stack/run"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/analysis/refmatch"
 	"github.com/org/cdkd-action/internal/stackname"
 )
@@ -76,7 +75,7 @@ func (g *goal) tryFailed(ctx context.Context, a *attempt) (undone bool, _ error)
 	case automatic:
 		g.inv.Apply(inventory.PartialResolved{LogicalID: id}, inventory.FailureUndone{Op: op})
 	case op.ResourceType != stackname.NestedType:
-		g.endPendingUpdate(op)
+		g.inv.Apply(inventory.Finished{LogicalID: id, ChangeType: state.OpUpdate})
 		if !g.sameRun() {
 			g.countUndone(op)
 		}
@@ -87,27 +86,6 @@ func (g *goal) tryFailed(ctx context.Context, a *attempt) (undone bool, _ error)
 	}
 	g.concluded.Add(op)
 	return err == nil, nil
-}
-
-// endPendingUpdate removes the pending operation of a failed update that was reverted. That operation stays if it
-// also has values from another run, such as a killed one, so that the next deploy plans and corrects them.
-func (g *goal) endPendingUpdate(op *state.Operation) {
-	if pending := g.inv.InDoubt(op.LogicalID); pending != nil && pending.Properties != nil && op.Previous != nil && !g.sameRun() {
-		rest, stays := *pending, false
-		rest.Properties = pending.Properties.Clone()
-		for _, name := range staterow.InDoubt(pending, op.Previous) {
-			if value.Equal(pending.Properties.Value(name), op.Properties.Value(name)) {
-				staterow.SetOrDelete(rest.Properties, name, op.Previous.Properties.Value(name))
-			} else {
-				stays = true
-			}
-		}
-		if stays {
-			g.inv.Apply(inventory.InDoubt{Op: rest}) // the journal may have the run that sent the other values
-			return
-		}
-	}
-	g.inv.Apply(inventory.Finished{LogicalID: op.LogicalID, ChangeType: state.OpUpdate})
 }
 
 // attemptedDependencies returns the dependencies with which a resource's failed update was sent. They

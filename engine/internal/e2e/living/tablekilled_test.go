@@ -17,22 +17,11 @@ func (l *liveTable) killAtUpdate(app tableSettings) {
 	l.Settle()
 }
 
-func TestDeployAfterRollbackCorrectsWhatAKilledRunChanged(t *testing.T) {
-	t.Parallel()
-	l := newLiveTable(t, false, provisionedTable)
-	l.killAtUpdate(provisionedTable.withIndexes("byDate"))
-	l.failAt("", tableSettings{read: 9, write: 9})
-	l.rollBackAll()
-	l.wantSettings(provisionedTable.withIndexes("byDate"))
-	l.deploy(provisionedTable)
-	l.wantSettings(provisionedTable)
-}
-
 func TestRollbackOfTwoFailedUpdatesLeavesNothingPending(t *testing.T) {
 	t.Parallel()
 	l := newLiveTable(t, false, provisionedTable)
 	l.failAt("byDate", tableSettings{read: 9, write: 9}.withIndexes("byDate"))
-	l.failAt("", tableSettings{read: 20, write: 20})
+	l.failAt("", tableSettings{read: 20, write: 20}.withIndexes("second"))
 	l.rollBackAll()
 	l.wantSettings(provisionedTable)
 	if again := l.deploy(provisionedTable); again.Counts.Updated != 0 {

@@ -35,7 +35,8 @@ func BenchmarkPush(b *testing.B) {
 			for _, app := range project.apps {
 				b.Run(app, func(b *testing.B) {
 					r := *r
-					r.t, r.Env = b, append(slices.Clone(r.Env), "APP="+app)
+					// The action sets this limit, which changes the stack traces in the assembly.
+					r.t, r.Env = b, append(slices.Clone(r.Env), "APP="+app, "NODE_OPTIONS=--stack-trace-limit=40")
 					comparePushes(b, &r, old, project.app)
 				})
 			}
@@ -123,6 +124,7 @@ func (samples pushTimes) push(b *testing.B, r *runner, name, workflow string) ma
 	samples[name+"-synth"] = append(samples[name+"-synth"], synth.Seconds())
 	assembly := r.files("cdk.out")
 	delete(assembly, "performance-counters.json") // differs in every synthesis
+	delete(assembly, "cdkd-action-preview.txt")   // added by the action, which the old job does not use
 	return assembly
 }
 

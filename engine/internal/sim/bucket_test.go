@@ -136,6 +136,18 @@ func (b bucketView) hasReplacedResource(id string) bool {
 	return slices.ContainsFunc(b.get(stackOf(id), pendingFile).Leftovers, func(e entry) bool { return e.LogicalID == id })
 }
 
+// replacedAt returns the Stack.LogicalID under which a replaced resource awaits deletion, or "".
+func (b bucketView) replacedAt(r *resource) string {
+	for _, stack := range stackNames {
+		for _, e := range b.get(stack, pendingFile).Leftovers {
+			if e.names(r) {
+				return stack + "." + state.Subject(e.LogicalID)
+			}
+		}
+	}
+	return ""
+}
+
 // tracks reports whether a later run could find the resource: by its ID, by the
 // request that created it, or by its ownership tag. A nested stack counts only while
 // it is in the state of its parent.

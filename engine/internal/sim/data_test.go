@@ -19,6 +19,9 @@ type contents struct {
 	// moved is set if the mapping file moved the resource. It is not set if a queue changed its
 	// location because it was adopted by name.
 	moved bool
+	// movedAndReplaced is set while the resource awaits deletion at a location that its locations
+	// lack, because one deploy both moved and replaced it.
+	movedAndReplaced bool
 	// replacement is set if the resource was created to replace another.
 	replacement bool
 	// inService is set if the resource was part of a successful deploy.
@@ -110,6 +113,8 @@ func (m *team) writeItems(p *process) {
 		r.items = c.items
 		s, locations := m.tree.stores[storeOfType[r.typ]], m.bucket.locations(r)
 		c.moved = c.moved || len(locations) > 0 && !slices.Contains(locations, c.location()) && m.tree.next(c.location()) != ""
+		at := m.bucket.replacedAt(r)
+		c.movedAndReplaced = at != "" && at != c.location() && (c.movedAndReplaced || slices.Contains(m.tree.route(c.location()), at))
 		if slices.Contains(locations, s.location) {
 			locations = []string{s.location}
 		}
@@ -156,6 +161,8 @@ func (m *team) checkLoss(r *resource, c *contents, p *process) {
 		} else if c.named && !c.replacement {
 			reason = "a release pointed the app at it"
 		}
+	// Reverting the commit does not undo a move, so the declaration at the old location is of a new store.
+	case c.movedAndReplaced && s.location == c.location() && s.variant[0] == c.name && slices.Contains(m.force, "true"):
 	case declared && s.variant[0] == c.name && !c.superseded && (c.inService || r.creator.killed()):
 		reason = "the app declares it"
 	case ofFailedDeploy:

@@ -97,6 +97,19 @@ func (a *sharedAccount) leave(r *resource) bool {
 	return true
 }
 
+// disownEdited counts a subscription that the user left as someone else's if the app now declares it with other
+// attributes. The stack has no proof that it owns the subscription, so it takes back only an identical one.
+func (a *sharedAccount) disownEdited(word string) {
+	declared := colliders[word].props(a.current[word])
+	for i, r := range a.left {
+		edited := r.props["Endpoint"] == declared["Endpoint"] && r.props["RawMessageDelivery"] != declared["RawMessageDelivery"]
+		if edited && r.foreign && slices.Contains(a.cloud.resources, r) {
+			r.changeable, a.existing[word], a.left = false, r, slices.Delete(a.left, i, i+1)
+			return
+		}
+	}
+}
+
 func (a *sharedAccount) createExisting(word string, v variant) {
 	c := colliders[word]
 	props := c.props(v)
@@ -163,6 +176,9 @@ func (a *sharedAccount) finish(s step, stuck check, imports bool) bool {
 			break
 		}
 		f := p.failure()
+		if f.Type == subscriptionType && kindOf(f) == guide.AlreadyExists {
+			a.disownEdited(f.LogicalID)
+		}
 		advised := advisedImport.FindStringSubmatch(f.Remedy)
 		switch existing := a.existing[f.LogicalID]; {
 		case attempt == 8:

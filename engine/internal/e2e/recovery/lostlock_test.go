@@ -1,7 +1,9 @@
 package recovery_test
 
 import (
+	"context"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -133,6 +135,11 @@ func TestDeployStopsIfRunThatLostItsLockWritesCreateTokens(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, lostLockTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
+	// On a busy machine, a held write would time out, and its retry would pass the hold.
+	s.Intercept = func(r *http.Request) *http.Response {
+		*r = *r.WithContext(context.WithoutCancel(r.Context()))
+		return nil
+	}
 	hold := func(text string) string {
 		return s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: text, Hold: true, Count: 1})
 	}

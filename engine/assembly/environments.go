@@ -130,6 +130,7 @@ func (a *Assembly) Within(environment string) *Assembly {
 		return a
 	}
 	part := *a
+	part.cachedReferences = nil
 	part.Stacks = a.where(func(s *Stack) bool { return s.Environment == environment })
 	return &part
 }

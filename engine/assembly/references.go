@@ -3,7 +3,9 @@ package assembly
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/cfn/byname"
@@ -39,6 +41,9 @@ type Reference struct {
 // assembly. References of the kind NameRead come last. The stacks of one [Environment] refer to no
 // other's, so that a selection means the same whichever environments were synthesized.
 func (a *Assembly) References() (all []Reference) {
+	if a.cachedReferences != nil {
+		return slices.Clone(a.cachedReferences())
+	}
 	if len(a.Environments) == 0 {
 		return a.references()
 	}
@@ -46,6 +51,14 @@ func (a *Assembly) References() (all []Reference) {
 		all = append(all, a.Within(e.Name).references()...)
 	}
 	return all
+}
+
+// WithCachedReferences returns a copy that finds its references only once, for a caller that makes many
+// selections. The stacks must not change while the copy is in use.
+func (a *Assembly) WithCachedReferences() *Assembly {
+	cached := *a
+	cached.cachedReferences = sync.OnceValue(a.References)
+	return &cached
 }
 
 func (a *Assembly) references() (all []Reference) {

@@ -2,6 +2,7 @@ package assembly_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -133,6 +134,20 @@ func TestSelectReturnsMatchingStacksAndTheirDependencies(t *testing.T) {
 	one := read(t, map[string]string{"manifest.json": manifest(stack("Only", "")), "Only.json": empty})
 	if got, err := one.Select(assembly.Selection{}); err != nil || !cmp.Equal(names(got), []string{"Only"}) {
 		t.Errorf("selecting without a name: got %v, %v; want the app's only stack", names(got), err)
+	}
+}
+
+func TestCachedReferencesEqualFreshOnes(t *testing.T) {
+	a := app(t)
+	cached := a.WithCachedReferences()
+	if _, err := cached.Order(a.Stacks[:1]); err != nil { // filters the references in place
+		t.Fatal(err)
+	}
+	if got, want := cached.References(), a.References(); len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if got := cached.Within("other").References(); got != nil {
+		t.Errorf("an environment without stacks has the references %v", got)
 	}
 }
 

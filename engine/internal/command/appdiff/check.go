@@ -82,11 +82,14 @@ func (k *check) run(ctx context.Context) (err error) {
 	if k.opt.WithoutState {
 		return k.compareOnly(ctx)
 	}
-	planned := make([]*jobPlan, len(k.jobs.all))
-	k.eachJob(func(i int, env *run.Env) { planned[i] = k.planJob(ctx, env, k.jobs.all[i]) })
+	planned, head := make([]*jobPlan, len(k.jobs.all)), k.head.WithCachedReferences()
+	k.eachJob(func(i int, env *run.Env) { planned[i] = k.planJob(ctx, env, head, k.jobs.all[i]) })
 	// The plans of the app have already reported its warnings.
 	defer k.env.Mute()()
-	k.eachJob(func(i int, env *run.Env) { k.planMerged(ctx, env, planned[i]) })
+	if k.base != nil && k.workflow == sameWorkflow {
+		base := k.base.WithCachedReferences()
+		k.eachJob(func(i int, env *run.Env) { k.planMerged(ctx, env, base, planned[i]) })
+	}
 	k.combine(planned)
 	if k.base != nil && k.res.Message == "" {
 		k.addComparison(ctx)

@@ -34,8 +34,8 @@ func (k *check) eachJob(work func(i int, env *run.Env)) {
 	run.InOrder(app.JobsAtOnce(k.planner.StackConcurrency, stacks), views, func(i int) { work(i, views[i]) })
 }
 
-func (k *check) planJob(ctx context.Context, env *run.Env, j job) *jobPlan {
-	selection := app.InParsed(k.opt.Selection, k.head)
+func (k *check) planJob(ctx context.Context, env *run.Env, proposed *assembly.Assembly, j job) *jobPlan {
+	selection := app.InParsed(k.opt.Selection, proposed)
 	selection.Selection = j.selection
 	if len(k.jobs.all) > 1 { // a parameter may be for another job
 		selection = app.WithAnyParameters(selection)
@@ -46,18 +46,18 @@ func (k *check) planJob(ctx context.Context, env *run.Env, j job) *jobPlan {
 }
 
 // planMerged plans the base branch's versions of a job's stacks, unless there is nothing to separate.
-func (k *check) planMerged(ctx context.Context, env *run.Env, p *jobPlan) {
+func (k *check) planMerged(ctx context.Context, env *run.Env, base *assembly.Assembly, p *jobPlan) {
 	idle := p.head.Outcome == result.NoChange && !p.head.Changed() && !slices.ContainsFunc(p.head.Stacks, hasRisks)
-	if idle || k.base == nil || k.workflow != sameWorkflow {
+	if idle {
 		return
 	}
-	stacks := slices.DeleteFunc(slices.Clone(k.base.Stacks), func(b *assembly.Stack) bool {
+	stacks := slices.DeleteFunc(slices.Clone(base.Stacks), func(b *assembly.Stack) bool {
 		return !slices.ContainsFunc(p.stacks, func(s *assembly.Stack) bool { return k.locationOf(s) == k.locationOf(b) })
 	})
 	if len(stacks) == 0 {
 		return
 	}
-	selection := app.WithAnyParameters(app.InParsed(k.opt.Selection, k.base))
+	selection := app.WithAnyParameters(app.InParsed(k.opt.Selection, base))
 	selection.Selection = exactly(stacks)
 	selection.Strict, selection.IgnoreErrors, selection.FailedLookups = false, true, nil
 	p.merged, _ = k.planner.Plan(ctx, env, selection, k.opt.BaseMoves) // without these plans, every change counts

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"regexp"
@@ -189,8 +190,8 @@ func (m *team) follow(p *process, keep bool) bool {
 	case meantSource.MatchString(f.Remedy):
 		delete(m.tree.moves, entry[1])
 		m.tree.moves[meantSource.FindStringSubmatch(f.Remedy)[1]] = entry[2]
-	case strings.Contains(f.Remedy, "remove the destination with state orphan") && slices.Contains(m.advised, entry[1]):
-		stack, logicalID, _ := strings.Cut(entry[2], ".")
+	case advisedVacancy.MatchString(f.Remedy) && slices.Contains(m.advised, entry[1]):
+		stack, logicalID, _ := strings.Cut(cmp.Or(advisedVacancy.FindStringSubmatch(f.Remedy)[1], entry[2]), ".")
 		return m.orphan(engine.OrphanOptions{Stacks: []string{stack}, Resources: []string{logicalID}})
 	case strings.Contains(f.Remedy, "remove"):
 		delete(m.tree.moves, entry[1])
@@ -216,6 +217,7 @@ var (
 	advisedDiscard  = regexp.MustCompile(`^check its owner, then discard the pending operation: .cdkd-action state orphan (\S+) .*--pending (\w+)`)
 	advisedDestroy  = regexp.MustCompile(`try again: .cdkd-action state destroy ([\w~-]+)`)
 	advisedRefactor = regexp.MustCompile(`^deploy again with the mapping file, or run .cdkd-action refactor`)
+	advisedVacancy  = regexp.MustCompile(`remove (?:the destination|(\S+)) with state orphan`)
 	advisedMoves    = regexp.MustCompile(`save the planned moves with .cdkd-action refactor (\w+)`)
 	advisedImport   = regexp.MustCompile(`cdkd-action import (\S+) --resource (\w+)=(\S+)( --force)?`)
 )

@@ -143,8 +143,9 @@ func (e *Edit) expandRenames(app App, stored Records) error {
 	}
 	rehashed := Rehashed(stored.Constructs(func(top string) bool { return !isNewName(top) }).Renamed(e.Renames...), declared)
 	mapping, moving, taken := e.Renames.ApplyToEntries(app.Mapping), map[plan.Location]bool{}, map[plan.Location]bool{}
-	for _, m := range e.started {
-		moving[m.From], taken[m.To] = true, true
+	explicit := e.started // the moves of entries for single resources
+	for _, m := range explicit {
+		moving[m.From] = true
 	}
 	for _, from := range e.After.locations() {
 		row, to := e.After.row(from), e.Begun.Apply(from)
@@ -160,6 +161,10 @@ func (e *Edit) expandRenames(app App, stored Records) error {
 		m := plan.Move{From: from, To: to, Type: row.ResourceType, PhysicalID: row.PhysicalID}
 		if to == from || moving[from] || !slices.ContainsFunc(app.Selected, m.Involves) {
 			continue
+		}
+		if i := slices.IndexFunc(explicit, func(o plan.Move) bool { return o.To == to }); i >= 0 {
+			return &Error{Entry{explicit[i].From, to}, "the rename of a stack moves " + from.String() + " to the same destination",
+				"correct or remove the entry in the mapping file, or remove " + from.String() + " with state orphan --resource"}
 		}
 		if e.After.row(to) != nil || taken[to] {
 			return &Error{Entry{from, to}, "another resource has the same destination", "correct or remove the entry in the mapping file"}

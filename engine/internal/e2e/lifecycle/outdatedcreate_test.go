@@ -113,7 +113,7 @@ func TestCancelledDeployDoesNotStartAnotherUpdate(t *testing.T) {
 			s.Release(held)
 		}
 	}
-	r := s.Process()
+	r := s.ProcessWithoutDeadline()
 	var wg routine.Group
 	wg.Go(func() {
 		s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held })

@@ -387,6 +387,8 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 	}
 	args := []string{event, "--workflows", filepath.Join(w.home, id, workflow), "--eventpath", filepath.Join(w.home, id, "event.json"),
 		"--platform", "ubuntu-latest=-self-hosted", "--pull=false", "--no-cache-server", "--action-cache-path", cache,
+		// The jobs of a called workflow write to one map of secrets, which can crash act 0.2.89 if they run at once.
+		"--concurrent-jobs", "1",
 		// act keeps output and summary files on the host, so mount them.
 		"--container-options", "--network host --volume " + cache + ":" + cache,
 		"--secret", "GITHUB_TOKEN=" + token, "--env", "GITHUB_API_URL=" + w.hub.URL, "--env", "GITHUB_GRAPHQL_URL=" + w.hub.GraphQL,

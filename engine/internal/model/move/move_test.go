@@ -1,6 +1,7 @@
 package move
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -117,6 +118,14 @@ func TestOnlyValidResourceMovesAreAppliedToState(t *testing.T) {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
+	}
+}
+
+func TestAdviceToOrphanADestinationSaysThatTheAppLosesItsData(t *testing.T) {
+	_, err := Resolve(fixture("A.X A.Y", "A.Y", "A.X>A.Y"))
+	const want = "remove the destination with state orphan --resource (it stays in AWS, but the app no longer uses it or its data)"
+	if refusal, ok := errors.AsType[*Error](err); !ok || !strings.HasSuffix(refusal.Remedy(), want) {
+		t.Errorf("got %#v, want the remedy to end with %q", err, want)
 	}
 }
 

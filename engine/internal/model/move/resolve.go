@@ -29,6 +29,11 @@ func (e *Error) Error() string {
 // Remedy suggests how to resolve the error.
 func (e *Error) Remedy() string { return e.Next }
 
+// OrphanAdvice returns the advice to remove a resource that blocks a move, and says what the app loses.
+func OrphanAdvice(resource string) string {
+	return "remove " + resource + " with state orphan --resource (it stays in AWS, but the app no longer uses it or its data)"
+}
+
 // An App describes the app in one account and region.
 type App struct {
 	Region    string
@@ -162,7 +167,7 @@ func (e *Edit) check(app App, entry Entry, row *state.Resource) error {
 	case typ == stackname.NestedType:
 		return &Error{entry, "a nested stack cannot be moved as a whole", "keep its logical ID, or move its resources"}
 	case e.After.row(entry.To) != nil:
-		return &Error{entry, "the destination is already in state", correct + ", or remove the destination with state orphan --resource"}
+		return &Error{entry, "the destination is already in state", correct + ", or " + OrphanAdvice("the destination")}
 	case slices.ContainsFunc(e.started, func(m plan.Move) bool { return m.To == entry.To }):
 		return &Error{entry, "another resource moves to the same destination", correct}
 	}

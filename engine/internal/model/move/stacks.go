@@ -164,7 +164,7 @@ func (e *Edit) expandRenames(app App, stored Records) error {
 		}
 		if i := slices.IndexFunc(explicit, func(o plan.Move) bool { return o.To == to }); i >= 0 {
 			return &Error{Entry{explicit[i].From, to}, "the rename of a stack moves " + from.String() + " to the same destination",
-				"correct or remove the entry in the mapping file, or remove " + from.String() + " with state orphan --resource"}
+				"correct or remove the entry in the mapping file, or " + OrphanAdvice(from.String())}
 		}
 		if e.After.row(to) != nil || taken[to] {
 			return &Error{Entry{from, to}, "another resource has the same destination", "correct or remove the entry in the mapping file"}

@@ -49,8 +49,8 @@ func (e *RevertedMoveError) Remedy() string {
 		return fmt.Sprintf("to reverse the rename, add `{\"stacks\": {%q: %q}}` to \"environments\" in the mapping file", r.From, r.To)
 	}
 	if m := e.back; !slices.Contains(e.all, m) {
-		return fmt.Sprintf(`to delete it, add %q to the mapping file's "delete" list; to move it back, remove the resource that is now at %s with state orphan --resource, then add %q: %q to the mapping file`,
-			m.From, m.To, m.From, m.To)
+		return fmt.Sprintf(`to delete it, add %q to the mapping file's "delete" list; to move it back, %s, then add %q: %q to the mapping file`,
+			m.From, move.OrphanAdvice("the resource that is now at "+m.To.String()), m.From, m.To)
 	}
 	// More than three mapping entries are not spelled out, because the error of every refused
 	// change would repeat the list.

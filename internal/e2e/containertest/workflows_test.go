@@ -152,6 +152,13 @@ func newWorkflowsIn(t *testing.T, a *awsAccount) *workflows {
 	w := &workflows{awsAccount: a, home: mountedDir(t)}
 	w.hub = w.onPullRequest(t)
 	w.S3.AddBucket("cdkd-state-"+account, region, "")
+	// act 0.2.89 closes the terminal of a failed step without reading the rest of its output. A step
+	// cannot tell when act has read it, so a failed shell waits before it exits.
+	bash, err := exec.LookPath("bash")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.write(t, "bin/bash", "#!/bin/sh\n'"+bash+"' \"$@\" && exit\nstatus=$?\nsleep 1\nexit $status\n")
 	w.write(t, "bin/npm", "#!/bin/sh\nexit 0\n")
 	// This stub of "npx cdk synth … --output DIR" copies a prepared assembly to DIR. The file
 	// "assembly" in the checkout says which.

@@ -31,8 +31,9 @@ func (s *Sandbox) newCloudControl() *cloudcontrol.Server {
 	return cloudcontrol.New(o)
 }
 
-// upstreamTimeout is the timeout of the sandbox's internal requests.
-const upstreamTimeout = 10 * time.Second
+// upstreamTimeout is the timeout of the sandbox's internal requests. A resource whose read times out
+// appears to be deleted, so it must be far longer than a read takes on a busy machine.
+const upstreamTimeout = 5 * time.Minute
 
 // upstreamModel reads a resource from moto and returns its properties in Cloud Control's format. It
 // returns nil if the resource does not exist or package model does not support its type. A result

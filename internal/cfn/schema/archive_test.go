@@ -1,7 +1,9 @@
 package schema
 
 import (
+	"archive/zip"
 	"bytes"
+	"hash/crc32"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -71,6 +73,43 @@ func TestSchemaArchiveIsReproducibleAndReadsBackUnchanged(t *testing.T) {
 	}
 	if err := schemafile.Write(&one, map[string]*schemafile.Type{"Module": {}}); err == nil {
 		t.Error("Write accepted a type name without a service")
+	}
+}
+
+func TestServiceFailsIfItsHeaderDoesNotMatchItsContent(t *testing.T) {
+	content := []byte(`{"B":{}}`)
+	size, checksum := uint64(len(content)), crc32.ChecksumIEEE(content)
+	for _, c := range []struct {
+		name     string
+		size     uint64
+		checksum uint32
+		fails    bool
+	}{
+		{"intact", size, checksum, false},
+		{"wrong checksum", size, checksum + 1, true},
+		{"size beyond memory", 1 << 62, checksum, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var b bytes.Buffer
+			z := zip.NewWriter(&b)
+			w, err := z.CreateRaw(&zip.FileHeader{Name: "AWS.A", CRC32: c.checksum, CompressedSize64: size, UncompressedSize64: c.size})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := w.Write(content); err != nil {
+				t.Fatal(err)
+			}
+			if err := z.Close(); err != nil {
+				t.Fatal(err)
+			}
+			file, err := schemafile.Open(b.Bytes())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := file.Service("AWS.A"); (err != nil) != c.fails {
+				t.Errorf("got error %v, want failure: %t", err, c.fails)
+			}
+		})
 	}
 }
 

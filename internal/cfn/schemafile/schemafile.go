@@ -134,8 +134,8 @@ func (f *File) Service(name string) (map[string]json.RawMessage, error) {
 		return nil, fmt.Errorf("read the schemas of %s: %w", name, err)
 	}
 	defer r.Close()
-	b := make([]byte, m.UncompressedSize64)
-	if _, err := io.ReadFull(r, b); err != nil {
+	b, err := io.ReadAll(r)
+	if err != nil {
 		return nil, fmt.Errorf("read the schemas of %s: %w", name, err)
 	}
 	var types map[string]json.RawMessage
